@@ -4,7 +4,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KeyReport;
 import io.castellan.server.config.ZooCfg;
-import io.castellan.server.metrics.Version;
+import io.castellan.server.metrics.CastellanVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -35,12 +35,12 @@ public final class Castellan {
   private static final int EXIT_CONFIG = 2;
 
   /** Time allowed for an interrupted startup to close what it has opened. */
-  private static final int UNWIND_SECONDS = 30;
+  private static final int STARTUP_ABORT_TIMEOUT_SECONDS = 30;
 
   /**
    * System property that names a file to create once the server is ready and to delete on shutdown.
    */
-  private static final String READY_FILE = "castellan.readyFile";
+  private static final String READY_FILE_PROPERTY = "castellan.readyFile";
 
   private Castellan() {}
 
@@ -49,15 +49,15 @@ public final class Castellan {
    * process receives a shutdown signal.
    */
   public static void main(String[] arguments) {
-    List<String> words = List.of(arguments);
+    List<String> args = List.of(arguments);
     try {
-      if (words.isEmpty() || !words.get(0).equals("run")) {
+      if (args.isEmpty() || !args.get(0).equals("run")) {
         throw new ConfigException(
             "castellan: "
-                + (words.isEmpty() ? "no command given" : "unknown command " + words.get(0))
+                + (args.isEmpty() ? "no command given" : "unknown command " + args.get(0))
                 + ". The only command is run");
       }
-      run(CommandLine.parse(words.subList(1, words.size())));
+      run(CommandLine.parse(args.subList(1, args.size())));
     } catch (ConfigException e) {
       System.err.println(e.getMessage());
       System.exit(EXIT_CONFIG);
@@ -74,7 +74,7 @@ public final class Castellan {
       LoggerFactory.getLogger(Castellan.class).error("Castellan failed to start", e);
       System.exit(EXIT_FAILED);
     } catch (Error e) {
-      endBroken(e);
+      exitOnStartupError(e);
     }
   }
 
@@ -83,13 +83,14 @@ public final class Castellan {
    * components that already started have their own threads and would otherwise keep serving. They
    * are not closed, as in a crash, because nothing they might still write can be trusted.
    */
-  private static void endBroken(Error error) {
+  private static void exitOnStartupError(Error error) {
     Throwable cause = error.getCause();
     // An ExceptionInInitializerError has no message, so report its cause.
-    Throwable told = error instanceof ExceptionInInitializerError && cause != null ? cause : error;
+    Throwable reported =
+        error instanceof ExceptionInInitializerError && cause != null ? cause : error;
     try {
       Logger log = LoggerFactory.getLogger(Castellan.class);
-      log.error("Castellan failed to start: {}", told.toString());
+      log.error("Castellan failed to start: {}", reported.toString());
       log.debug("Stack trace of the startup failure", error);
     } finally {
       System.exit(EXIT_FAILED); // even if logging runs out of memory
@@ -105,26 +106,27 @@ public final class Castellan {
         brokerFile == null ? null : BrokerConfig.load(brokerFile, commandLine.overrides());
 
     Logger log = LoggerFactory.getLogger(Castellan.class);
-    log.info("Starting Castellan version={} java={}", Version.TEXT, Runtime.version());
+    log.info("Starting Castellan version={} java={}", CastellanVersion.TEXT, Runtime.version());
     if (zooKeeper != null) {
-      tell(log, zooFile, zooKeeper.report());
+      logWarnings(log, zooFile, zooKeeper.report());
       if (zooKeeper.ensemble() == null && !zooKeeper.servers().isEmpty()) {
         log.warn("{}: only one server is listed, so ZooKeeper runs in standalone mode", zooFile);
       }
     }
     if (broker != null) {
-      tell(log, brokerFile, broker.report());
+      logWarnings(log, brokerFile, broker.report());
     }
     CompletableFuture<Optional<Node>> started = new CompletableFuture<>();
     AtomicBoolean interrupted = new AtomicBoolean();
-    Thread starter = Thread.currentThread();
+    Thread mainThread = Thread.currentThread();
     Runnable interrupt =
         () -> {
           interrupted.set(true);
-          starter.interrupt();
+          mainThread.interrupt();
         };
     Runtime.getRuntime()
-        .addShutdownHook(new Thread(() -> end(log, interrupt, started), "castellan-shutdown-hook"));
+        .addShutdownHook(
+            new Thread(() -> shutDown(log, interrupt, started), "castellan-shutdown-hook"));
     try {
       started.complete(Optional.of(Node.start(zooKeeper, broker)));
     } catch (Exception e) {
@@ -144,22 +146,22 @@ public final class Castellan {
     }
     log.info(
         "Castellan is ready, startup took {} ms", (System.nanoTime() - startNanos) / 1_000_000);
-    awaitEnd(log);
+    awaitShutdown(log);
   }
 
   /** Resizes the young generation as needed and blocks until a signal terminates the process. */
-  private static void awaitEnd(Logger log) throws InterruptedException {
+  private static void awaitShutdown(Logger log) throws InterruptedException {
     CountDownLatch never = new CountDownLatch(1);
     try {
-      YoungGeneration young = YoungGeneration.ofSerialCollector();
-      while (young != null && young.adjust()) {
-        boolean unused = never.await(YoungGeneration.INTERVAL_SECONDS, TimeUnit.SECONDS);
+      YoungGenerationSizer youngGenSizer = YoungGenerationSizer.ofSerialCollector();
+      while (youngGenSizer != null && youngGenSizer.adjust()) {
+        boolean unused = never.await(YoungGenerationSizer.INTERVAL_SECONDS, TimeUnit.SECONDS);
       }
-    } catch (RuntimeException otherJvm) {
+    } catch (RuntimeException unsupportedJvm) {
       log.warn(
           "Cannot resize the young generation on this JVM; set its size with -Xmn if needed"
               + " reason={}",
-          otherJvm.toString());
+          unsupportedJvm.toString());
     }
     never.await();
   }
@@ -168,14 +170,14 @@ public final class Castellan {
    * The shutdown hook, which runs on a signal or on exit after a failed startup. If startup is
    * still in progress, it is interrupted and closes what it has opened.
    */
-  private static void end(
+  private static void shutDown(
       Logger log, Runnable interrupt, CompletableFuture<Optional<Node>> started) {
     boolean starting = !started.isDone();
     if (starting) {
       log.info("Castellan is shutting down during startup");
       interrupt.run();
     }
-    Node node = outcome(log, started);
+    Node node = awaitStartup(log, started);
     if (node == null) {
       if (starting) {
         log.info("Castellan has shut down");
@@ -200,12 +202,14 @@ public final class Castellan {
   }
 
   /** Waits for startup to finish and returns the node, or null if there is none to close. */
-  private static @Nullable Node outcome(Logger log, CompletableFuture<Optional<Node>> started) {
+  private static @Nullable Node awaitStartup(
+      Logger log, CompletableFuture<Optional<Node>> started) {
     try {
-      return started.get(UNWIND_SECONDS, TimeUnit.SECONDS).orElse(null);
+      return started.get(STARTUP_ABORT_TIMEOUT_SECONDS, TimeUnit.SECONDS).orElse(null);
     } catch (TimeoutException e) {
       log.warn(
-          "Startup did not abort within {} s; exiting without a clean shutdown", UNWIND_SECONDS);
+          "Startup did not abort within {} s; exiting without a clean shutdown",
+          STARTUP_ABORT_TIMEOUT_SECONDS);
     } catch (InterruptedException | ExecutionException e) {
       log.warn(
           "Failed to wait for startup to abort; exiting without a clean shutdown: {}",
@@ -214,7 +218,7 @@ public final class Castellan {
     return null;
   }
 
-  private static void tell(Logger log, @Nullable Path file, KeyReport report) {
+  private static void logWarnings(Logger log, @Nullable Path file, KeyReport report) {
     for (String line : report.warnings()) {
       log.warn("{}", line);
     }
@@ -227,7 +231,7 @@ public final class Castellan {
   }
 
   private static @Nullable Path readyFile() {
-    String file = System.getProperty(READY_FILE);
+    String file = System.getProperty(READY_FILE_PROPERTY);
     return file == null ? null : Path.of(file);
   }
 

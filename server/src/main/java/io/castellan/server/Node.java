@@ -7,17 +7,17 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.controller.ChrootProbe;
-import io.castellan.server.kafka.controller.MembershipException;
+import io.castellan.server.kafka.controller.ClusterJoinException;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.CloseStack;
 import io.castellan.server.net.ChannelSecurity;
-import io.castellan.server.net.Transport;
+import io.castellan.server.net.NetworkTransport;
 import io.castellan.server.storage.NativeLibraries;
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.tls.Tls;
+import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zk.ZooKeeperServer;
-import io.castellan.server.zkclient.ZkServers;
+import io.castellan.server.zkclient.ZkEndpoints;
 import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -45,7 +45,7 @@ public final class Node implements AutoCloseable {
       Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
 
   /** Initial delay before restarting a broker whose log directories have all failed. */
-  private static final long BROKER_PAUSE_MS = 5_000;
+  private static final long BROKER_RESTART_BACKOFF_MS = 5_000;
 
   /** Exit code after a disk failure or a broken invariant, as in Apache's servers. */
   private static final int EXIT_FAILED = 1;
@@ -58,7 +58,7 @@ public final class Node implements AutoCloseable {
 
   private final CloseStack resources = new CloseStack();
   private @Nullable ZooKeeperServer zooKeeperServer;
-  private @Nullable BrokerBesideMember besideMember;
+  private @Nullable BrokerSupervisor brokerSupervisor;
 
   private Node() {}
 
@@ -83,7 +83,7 @@ public final class Node implements AutoCloseable {
         node.startBroker(broker, zooKeeper != null && zooKeeper.ensemble() != null);
       }
       return node;
-    } catch (IOException | StorageException | MembershipException e) {
+    } catch (IOException | StorageException | ClusterJoinException e) {
       node.close();
       throw new StartException(e);
     } catch (Exception e) {
@@ -106,7 +106,7 @@ public final class Node implements AutoCloseable {
       fallbacks.addAll(broker.logs().dirs());
     }
     Stream.of("/tmp", "/var/tmp", "/dev/shm").map(Path::of).forEach(fallbacks::add);
-    NativeLibraries.fallBackTo(fallbacks);
+    NativeLibraries.setFallbackDirectories(fallbacks);
     if (!"nio".equals(System.getProperty("castellan.transport"))
         && System.getProperty("os.name", "").equals("Linux")) {
       NativeLibraries.loadNetty(Epoll::isAvailable);
@@ -127,64 +127,72 @@ public final class Node implements AutoCloseable {
         "Starting ZooKeeper dataDir={} clientPort={}",
         config.disk().dataDir(),
         config.listener().port());
-    Transport transport = resources.add(Transport.open("zk-io", ZOOKEEPER_EVENT_LOOPS));
+    NetworkTransport transport =
+        resources.add(NetworkTransport.open("zk-io", ZOOKEEPER_EVENT_LOOPS));
     zooKeeperServer =
-        resources.add(ZooKeeperServer.start(config, transport, Clock.SYSTEM, Node::onFailure));
+        resources.add(ZooKeeperServer.start(config, transport, Clock.SYSTEM, Node::onLaneFailure));
   }
 
   /**
    * Starts the broker: logs, ZooKeeper session, controller and finally the listeners.
    *
-   * @param besideMember whether this process also runs an ensemble member that other nodes depend
-   *     on. If so, the broker waits indefinitely for a quorum, and a failure of all log directories
-   *     stops only the broker
+   * @param brokerSupervisor whether this process also runs an ensemble member that other nodes
+   *     depend on. If so, the broker waits indefinitely for a quorum, and a failure of all log
+   *     directories stops only the broker
    */
-  private void startBroker(BrokerConfig config, boolean besideMember) throws Exception {
+  private void startBroker(BrokerConfig config, boolean brokerSupervisor) throws Exception {
     LOG.info(
         "Starting the broker logDirs={} listeners={}",
         config.logs().dirs(),
         config.listeners().listeners());
     Compression.setLibraryLoader(Node::loadLibrary);
-    if (besideMember) {
-      BrokerConfig patient = config.waitingForZooKeeper();
-      BrokerBesideMember broker =
-          new BrokerBesideMember(
-              onDisksLost -> broker(patient, onDisksLost), BROKER_PAUSE_MS, Node::onFailure);
+    if (brokerSupervisor) {
+      BrokerConfig waitingConfig = config.waitingForZooKeeper();
+      BrokerSupervisor broker =
+          new BrokerSupervisor(
+              onAllLogDirsOffline -> newBroker(waitingConfig, onAllLogDirsOffline),
+              BROKER_RESTART_BACKOFF_MS,
+              Node::onLaneFailure);
       broker.start();
-      this.besideMember = resources.add(broker);
+      this.brokerSupervisor = resources.add(broker);
     } else {
-      resources.add(broker(config, Node::onDisksLost));
+      resources.add(newBroker(config, Node::onAllLogDirsOffline));
     }
   }
 
-  private KafkaBroker broker(BrokerConfig config, Runnable onDisksLost) throws Exception {
+  private KafkaBroker newBroker(BrokerConfig config, Runnable onAllLogDirsOffline)
+      throws Exception {
     return KafkaBroker.start(
-        ChrootProbe.settle(config, transport -> way(transport, config.zooKeeper())),
-        transport -> way(transport, config.zooKeeper()),
+        ChrootProbe.resolveChroot(config, transport -> zkServers(transport, config.zooKeeper())),
+        transport -> zkServers(transport, config.zooKeeper()),
         Clock.SYSTEM,
-        Node::onFailure,
-        onDisksLost);
+        Node::onLaneFailure,
+        onAllLogDirsOffline);
   }
 
   /**
    * Returns how the broker connects to ZooKeeper: in process if zookeeper.connect names only the
    * server in this process, otherwise over TCP. The same client is used for both.
    */
-  private ZkServers way(Transport transport, ZooKeeperConnect connect) {
+  private ZkEndpoints zkServers(NetworkTransport transport, ZooKeeperConnect connect) {
     List<HostPort> servers = connect.servers();
-    ZooKeeperServer own = zooKeeperServer;
-    if (own != null && servers.size() == 1 && isOwn(servers.get(0), own.address())) {
-      return ZkServers.inProcess(own.localEventLoops(), own.localAddress());
+    ZooKeeperServer localServer = zooKeeperServer;
+    if (localServer != null
+        && servers.size() == 1
+        && isLocalServer(servers.get(0), localServer.address())) {
+      return ZkEndpoints.inProcess(localServer.localEventLoops(), localServer.localAddress());
     }
-    return ZkServers.tcp(
-        transport.securedBy(
-            connect.tls() == null ? ChannelSecurity.NONE : Tls.open(connect.tls()).ofClient()),
+    return ZkEndpoints.tcp(
+        transport.withSecurity(
+            connect.tls() == null
+                ? ChannelSecurity.NONE
+                : TlsContext.open(connect.tls()).clientSecurity()),
         servers.stream()
             .map(server -> InetSocketAddress.createUnresolved(server.host(), server.port()))
             .toList());
   }
 
-  private static boolean isOwn(HostPort server, InetSocketAddress bound) {
+  private static boolean isLocalServer(HostPort server, InetSocketAddress bound) {
     InetAddress address = bound.getAddress();
     return server.port() == bound.getPort()
         && LOOPBACK_NAMES.contains(server.host())
@@ -193,7 +201,7 @@ public final class Node implements AutoCloseable {
 
   /** Returns whether the broker is down after a disk failure while ZooKeeper keeps serving. */
   boolean hasFailed() {
-    return besideMember != null && besideMember.hasFailed();
+    return brokerSupervisor != null && brokerSupervisor.hasFailed();
   }
 
   /** Closes all started components in reverse order, continuing if one of them fails to close. */
@@ -206,7 +214,7 @@ public final class Node implements AutoCloseable {
    * Halts the process after a lane has failed. Nothing is closed, because anything the lane might
    * still write cannot be trusted; its unacknowledged requests are never acknowledged.
    */
-  private static void onFailure(Lane lane, Throwable cause) {
+  private static void onLaneFailure(Lane lane, Throwable cause) {
     try {
       LOG.error("Castellan is halting because lane {} failed: {}", lane.name(), cause.toString());
     } finally {
@@ -215,7 +223,7 @@ public final class Node implements AutoCloseable {
   }
 
   /** Halts the process when all log directories are offline, as Apache Kafka does. */
-  private static void onDisksLost() {
+  private static void onAllLogDirsOffline() {
     LOG.error(
         "Castellan is halting because all directories in log.dirs are offline. Fix the disk errors"
             + " logged above and restart");

@@ -55,8 +55,8 @@ class AuthorizerTest {
   private static final List<ACL> OPEN = ZooDefs.Ids.OPEN_ACL_UNSAFE;
 
   @TempDir Path directory;
-  private final int zkPort = Ports.free();
-  private final int kafkaPort = Ports.free();
+  private final int zkPort = FreePorts.free();
+  private final int kafkaPort = FreePorts.free();
   private final List<AutoCloseable> opened = new ArrayList<>();
   private ZooKeeper zk;
 
@@ -74,10 +74,10 @@ class AuthorizerTest {
 
   @Test
   void readsWatchesAndWritesAclsInSeparateAuthorizerZooKeeper() throws Exception {
-    int otherPort = Ports.free();
+    int otherPort = FreePorts.free();
     ZooKeeper other = zooKeeper(otherPort);
     create(other, "/acls/kafka-acl/Topic/secret", ONLY_ALICE, OPEN);
-    BlockingQueue<String> changes = lines("io.castellan.server.kafka.controller.AclStore");
+    BlockingQueue<String> changes = captureLog("io.castellan.server.kafka.controller.ZkAclStore");
     Admin admin = broker(Map.of("authorizer.zookeeper.url", "127.0.0.1:" + otherPort + "/acls"));
     assertDenied(admin, "secret");
 
@@ -106,7 +106,7 @@ class AuthorizerTest {
 
   @Test
   void doesNotStartWithoutTheAuthorizersZooKeeper() {
-    String url = "127.0.0.1:" + Ports.free();
+    String url = "127.0.0.1:" + FreePorts.free();
     Map<String, String> keys =
         Map.of("authorizer.zookeeper.url", url, "authorizer.zookeeper.connection.timeout.ms", "50");
     String message = String.valueOf(assertThrows(StartException.class, () -> broker(keys)));
@@ -132,7 +132,7 @@ class AuthorizerTest {
     create(zk, "/kafka-acl/Cluster/kafka-cluster", acl("User:ANONYMOUS", "ClusterAction"), OPEN);
     create(zk, "/kafka-acl/Topic/own", acl("User:ANONYMOUS", "Create"), OPEN);
     create(zk, "/kafka-acl/Topic/secret", ONLY_ALICE, OPEN);
-    BlockingQueue<String> denials = lines("kafka.authorizer.logger");
+    BlockingQueue<String> denials = captureLog("kafka.authorizer.logger");
     Admin admin = broker(Map.of());
 
     admin.createTopics(List.of(new NewTopic("own", 1, (short) 1))).all().get();
@@ -152,7 +152,8 @@ class AuthorizerTest {
 
   @Test
   void logsADynamicKeyWithoutEffectOnce() throws Exception {
-    BlockingQueue<String> lines = lines("io.castellan.server.kafka.broker.DynamicSettings");
+    BlockingQueue<String> lines =
+        captureLog("io.castellan.server.kafka.broker.DynamicBrokerConfig");
     Admin admin = broker(Map.of());
     List<String> warnings = new ArrayList<>();
     for (String key : List.of("sasl.kerberos.min.time.before.relogin", "log.retention.ms")) {
@@ -205,7 +206,7 @@ class AuthorizerTest {
     return client;
   }
 
-  private BlockingQueue<String> lines(String name) {
+  private BlockingQueue<String> captureLog(String name) {
     BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     AppenderBase<ILoggingEvent> appender =
         new AppenderBase<>() {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the main program in a separate process. */
 class CastellanTest {
-  private static final int LIMIT_SECONDS = 60;
+  private static final int TIMEOUT_SECONDS = 60;
 
   @TempDir Path directory;
 
@@ -28,24 +28,24 @@ class CastellanTest {
    */
   @Test
   void errorDuringStartupExitsProcessWithOneErrorLine() throws Exception {
-    int port = Ports.free();
+    int port = FreePorts.free();
     Path output = directory.resolve("output");
     Process castellan = start(port, "", classPathWithout(Compression.class), output);
     try {
       assertTrue(
-          castellan.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS),
+          castellan.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS),
           () -> "the process is still running: " + lines(output));
       assertEquals(1, castellan.exitValue(), () -> lines(output).toString());
-      List<String> complaints =
+      List<String> errorLines =
           lines(output).stream().filter(line -> !line.matches(".* (INFO|WARN) .*")).toList();
-      assertEquals(1, complaints.size(), complaints::toString);
+      assertEquals(1, errorLines.size(), errorLines::toString);
       assertTrue(
-          complaints
+          errorLines
               .get(0)
               .endsWith(
                   "Castellan failed to start: java.lang.NoClassDefFoundError: "
                       + Compression.class.getName().replace('.', '/')),
-          complaints::toString);
+          errorLines::toString);
     } finally {
       castellan.destroyForcibly().waitFor();
     }
@@ -99,7 +99,7 @@ class CastellanTest {
             .start();
     try {
       assertTrue(
-          castellan.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS), () -> lines(output).toString());
+          castellan.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS), () -> lines(output).toString());
       assertEquals(1, castellan.exitValue(), () -> lines(output).toString());
       return lines(output);
     } finally {
@@ -112,24 +112,24 @@ class CastellanTest {
    */
   @Test
   void ensembleMemberKeepsServingWithoutBrokerAndExitsWithFailure() throws Exception {
-    int port = Ports.free();
+    int port = FreePorts.free();
     Files.createDirectory(directory.resolve("zookeeper"));
     Files.writeString(directory.resolve("zookeeper/myid"), "1");
     Files.writeString(directory.resolve("logs"), "no directory");
     String ensemble =
         "standaloneEnabled=false\ninitLimit=10\nsyncLimit=10\nserver.1=127.0.0.1:%d:%d\n"
-            .formatted(Ports.free(), Ports.free());
+            .formatted(FreePorts.free(), FreePorts.free());
     Path output = directory.resolve("output");
     Process castellan = start(port, ensemble, System.getProperty("java.class.path"), output);
     try {
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
+      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
       while (!lines(output).toString().contains("Castellan is ready")) {
         assertTrue(castellan.isAlive(), () -> lines(output).toString());
         assertTrue(System.nanoTime() < deadline, () -> lines(output).toString());
         castellan.waitFor(50, TimeUnit.MILLISECONDS);
       }
       castellan.destroy();
-      assertTrue(castellan.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS));
+      assertTrue(castellan.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS));
       assertEquals(1, castellan.exitValue(), () -> lines(output).toString());
       assertTrue(
           lines(output).stream()
@@ -171,9 +171,9 @@ class CastellanTest {
 
   /** Returns this JVM's class path without the directory or jar that contains the given class. */
   private static String classPathWithout(Class<?> type) throws Exception {
-    Path left = Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
+    Path excluded = Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
     return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-        .filter(entry -> !Path.of(entry).toAbsolutePath().normalize().equals(left))
+        .filter(entry -> !Path.of(entry).toAbsolutePath().normalize().equals(excluded))
         .collect(Collectors.joining(File.pathSeparator));
   }
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that a broker stays in its cluster when a trailing comment has become part of the chroot.
  */
 class LiteralChrootTest {
-  private final int port = Ports.free();
+  private final int port = FreePorts.free();
 
   @TempDir Path dir;
 

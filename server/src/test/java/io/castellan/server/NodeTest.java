@@ -35,10 +35,10 @@ class NodeTest {
 
   @Test
   void brokerConnectsToLocalZooKeeperInProcess() throws Exception {
-    int port = Ports.free();
+    int port = FreePorts.free();
     for (int start = 0; start < 2; start++) {
       try (Node node = Node.start(zooKeeper(port), broker("localhost:" + port, "logs"))) {
-        String connections = word(port, "cons");
+        String connections = fourLetterWord(port, "cons");
         assertTrue(connections.contains("/127.0.0.1:0["), connections);
       }
     }
@@ -46,9 +46,9 @@ class NodeTest {
 
   @Test
   void brokerConnectsToOtherHostNamesOverTcp() throws Exception {
-    int port = Ports.free();
+    int port = FreePorts.free();
     try (Node node = Node.start(zooKeeper(port), broker("127.0.0.2:" + port, "logs"))) {
-      String connections = word(port, "cons");
+      String connections = fourLetterWord(port, "cons");
       assertFalse(connections.contains("/127.0.0.1:0["), connections);
       assertTrue(connections.contains("sid="), connections);
     }
@@ -56,25 +56,25 @@ class NodeTest {
 
   @Test
   void startupFailureHasOneLineMessageAndReleasesResources() throws Exception {
-    int port = Ports.free();
+    int port = FreePorts.free();
     BrokerConfig config = broker("localhost:" + port, "logs");
     try (Node node = Node.start(zooKeeper(port), config)) {
-      StartException refused = assertThrows(StartException.class, () -> Node.start(null, config));
+      StartException failure = assertThrows(StartException.class, () -> Node.start(null, config));
       assertEquals(
           directory.resolve("logs")
               + ": directory is in use: another process holds .lock. Stop that process or configure"
               + " another directory",
-          refused.getMessage());
+          failure.getMessage());
       ZooCfg samePort =
           ZooCfg.of(
               Map.of("dataDir", directory.resolve("other").toString(), "clientPort", "" + port),
               Map.of());
       for (int i = 0; i < 2; i++) {
-        refused = assertThrows(StartException.class, () -> Node.start(samePort, null));
+        failure = assertThrows(StartException.class, () -> Node.start(samePort, null));
         assertTrue(
-            String.valueOf(refused.getMessage())
+            String.valueOf(failure.getMessage())
                 .startsWith("Cannot listen on 0.0.0.0:" + port + " ("),
-            refused.getMessage());
+            failure.getMessage());
       }
     }
   }
@@ -82,7 +82,7 @@ class NodeTest {
   /** If the process exited, the ensemble would lose a member that the others need for a quorum. */
   @Test
   void brokerWaitsForQuorumOfColocatedEnsemble() throws Exception {
-    int[] ports = IntStream.range(0, 6).map(i -> Ports.free()).toArray();
+    int[] ports = IntStream.range(0, 6).map(i -> FreePorts.free()).toArray();
     Map<String, String> connect =
         Map.of(
             "broker.id",
@@ -107,7 +107,7 @@ class NodeTest {
     assertThrows(TimeoutException.class, () -> first.get(1, TimeUnit.SECONDS));
     try (Node second = Node.start(member(2, ports), null);
         Node joined = first.get(60, TimeUnit.SECONDS)) {
-      assertTrue(word(ports[0], "cons").contains("sid="));
+      assertTrue(fourLetterWord(ports[0], "cons").contains("sid="));
     }
   }
 
@@ -116,13 +116,13 @@ class NodeTest {
    */
   @Test
   void ensembleMemberKeepsServingWhenBrokerLogDirsFail() throws Exception {
-    int port = Ports.free();
-    int kafkaPort = Ports.free();
+    int port = FreePorts.free();
+    int kafkaPort = FreePorts.free();
     Map<String, String> lines = new HashMap<>(brokerLines("localhost:" + port, "logs"));
     lines.put("listeners", "PLAINTEXT://127.0.0.1:" + kafkaPort);
     lines.put("controlled.shutdown.max.retries", "1");
     Path logs = directory.resolve("logs");
-    int[] ports = {port, Ports.free(), Ports.free()};
+    int[] ports = {port, FreePorts.free(), FreePorts.free()};
     try (Node node = Node.start(onlyMember(ports), BrokerConfig.of(lines));
         Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + kafkaPort))) {
       assertFalse(node.hasFailed());
@@ -133,19 +133,19 @@ class NodeTest {
       awaitRefused(kafkaPort);
       admin.close(Duration.ZERO); // the request will never get a response
       assertTrue(node.hasFailed());
-      assertTrue(word(port, "srvr").contains("Mode: leader"));
+      assertTrue(fourLetterWord(port, "srvr").contains("Mode: leader"));
 
       Files.delete(logs);
       Files.move(directory.resolve("gone"), logs);
       awaitAccepted(kafkaPort);
-      assertTrue(word(port, "srvr").contains("Mode: leader"));
+      assertTrue(fourLetterWord(port, "srvr").contains("Mode: leader"));
     }
     Files.move(logs, directory.resolve("gone"));
     Files.writeString(logs, "no directory");
     try (Node node = Node.start(onlyMember(ports), BrokerConfig.of(lines))) {
       assertTrue(node.hasFailed());
       long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-      while (!word(port, "srvr").contains("Mode: leader")) {
+      while (!fourLetterWord(port, "srvr").contains("Mode: leader")) {
         assertTrue(System.nanoTime() < deadline);
       }
     }
@@ -160,7 +160,7 @@ class NodeTest {
       try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
         assertTrue(
             System.nanoTime() < deadline, () -> "the port still accepts connections: " + socket);
-      } catch (ConnectException refused) {
+      } catch (ConnectException failure) {
         return;
       }
     }
@@ -257,9 +257,9 @@ class NodeTest {
         "PLAINTEXT://127.0.0.1:0");
   }
 
-  private static String word(int port, String word) throws IOException {
+  private static String fourLetterWord(int port, String command) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      socket.getOutputStream().write(word.getBytes(StandardCharsets.US_ASCII));
+      socket.getOutputStream().write(command.getBytes(StandardCharsets.US_ASCII));
       return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
     }
   }

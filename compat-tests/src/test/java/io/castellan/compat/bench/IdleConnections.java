@@ -14,20 +14,20 @@ import java.util.List;
  * with many clients do.
  */
 final class IdleConnections implements AutoCloseable {
-  private final Subject subject;
+  private final BenchmarkTarget target;
   private final List<Socket> sockets = new ArrayList<>();
 
-  IdleConnections(Subject subject) {
-    this.subject = subject;
+  IdleConnections(BenchmarkTarget target) {
+    this.target = target;
   }
 
   /** Opens {@code count} additional connections. */
   void open(int count) {
     try {
       for (int i = 0; i < count; i++) {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), subject.servers().kafkaPort());
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), target.servers().kafkaPort());
         sockets.add(socket);
-        greet(socket);
+        sendApiVersions(socket);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -35,7 +35,7 @@ final class IdleConnections implements AutoCloseable {
   }
 
   /** Sends ApiVersions v0, the first request of every client, and reads the response. */
-  private static void greet(Socket socket) throws IOException {
+  private static void sendApiVersions(Socket socket) throws IOException {
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());
     out.write(new byte[] {0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0, 0});
     DataInputStream in = new DataInputStream(socket.getInputStream());
@@ -47,7 +47,7 @@ final class IdleConnections implements AutoCloseable {
     for (Socket socket : sockets) {
       try {
         socket.close();
-      } catch (IOException gone) {
+      } catch (IOException ignored) {
         // The socket is unusable either way.
       }
     }

@@ -37,13 +37,13 @@ import org.jspecify.annotations.Nullable;
  * <p>It runs with every client library from 0.11 on.
  */
 public final class CopyInTransactions {
-  private static final int RECORDS_OF_A_TRANSACTION = 50;
-  private static final int ABORTED_OF = 4;
+  private static final int RECORDS_PER_TRANSACTION = 50;
+  private static final int ABORT_EVERY = 4;
   private static final long POLL_MS = 100;
 
   private final String[] args;
   private final PrintWriter journal;
-  private int begun;
+  private int transactionCount;
 
   private CopyInTransactions(String[] args, PrintWriter journal) {
     this.args = args;
@@ -66,7 +66,7 @@ public final class CopyInTransactions {
 
   /** Copies until all records are done, or throws an error that requires new clients. */
   private boolean run() {
-    Map<String, String> producing =
+    Map<String, String> producerConfig =
         Map.of(
             "transactional.id", args[3],
             "transaction.timeout.ms", "20000",
@@ -74,13 +74,15 @@ public final class CopyInTransactions {
             // timeout.
             "max.block.ms", "15000",
             "linger.ms", "5");
-    try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(args[0], producing);
-        KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(args[0], consuming())) {
+    try (KafkaProducer<byte[], byte[]> producer =
+            ByteArrayKafkaClients.producer(args[0], producerConfig);
+        KafkaConsumer<byte[], byte[]> consumer =
+            ByteArrayKafkaClients.consumer(args[0], consumerConfig())) {
       producer.initTransactions();
       consumer.subscribe(List.of(args[1]));
       Map<TopicPartition, Long> done = committed(consumer);
       while (sum(done) < Long.parseLong(args[4])) {
-        ConsumerRecords<byte[], byte[]> records = Polling.poll(consumer, POLL_MS);
+        ConsumerRecords<byte[], byte[]> records = CrossVersionPoller.poll(consumer, POLL_MS);
         if (records.isEmpty()) {
           // another instance with the same name may have advanced them
           done.putAll(committed(consumer));
@@ -94,7 +96,7 @@ public final class CopyInTransactions {
         }
         sendOffsets(producer, consumer, next);
         journal.println("ending");
-        if (++begun % ABORTED_OF == 0) {
+        if (++transactionCount % ABORT_EVERY == 0) {
           producer.flush();
           producer.abortTransaction();
           next.keySet().forEach(p -> consumer.seek(p, done.getOrDefault(p, 0L)));
@@ -108,18 +110,18 @@ public final class CopyInTransactions {
     }
   }
 
-  private Map<String, String> consuming() {
-    Map<String, String> settings = new HashMap<>();
-    settings.put("group.id", args[3]);
-    settings.put("enable.auto.commit", "false");
-    settings.put("auto.offset.reset", "earliest");
-    settings.put("isolation.level", "read_committed");
-    settings.put("max.poll.records", String.valueOf(RECORDS_OF_A_TRANSACTION));
+  private Map<String, String> consumerConfig() {
+    Map<String, String> config = new HashMap<>();
+    config.put("group.id", args[3]);
+    config.put("enable.auto.commit", "false");
+    config.put("auto.offset.reset", "earliest");
+    config.put("isolation.level", "read_committed");
+    config.put("max.poll.records", String.valueOf(RECORDS_PER_TRANSACTION));
     Arrays.stream(args)
         .skip(6)
         .map(setting -> setting.split("=", 2))
-        .forEach(setting -> settings.put(setting[0], setting[1]));
-    return settings;
+        .forEach(setting -> config.put(setting[0], setting[1]));
+    return config;
   }
 
   private static Map<TopicPartition, Long> next(ConsumerRecords<byte[], byte[]> records) {

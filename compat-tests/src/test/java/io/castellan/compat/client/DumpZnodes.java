@@ -19,7 +19,7 @@ public final class DumpZnodes {
   }
 
   public static void main(String[] args) throws Exception {
-    ZooKeeper session = ZooKeeperSession.open(args[0]);
+    ZooKeeper session = ZooKeeperSessionOpener.open(args[0]);
     try {
       new DumpZnodes(session).print("");
     } finally {

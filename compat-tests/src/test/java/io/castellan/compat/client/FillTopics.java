@@ -32,7 +32,7 @@ public final class FillTopics {
 
   private static void fill(String bootstrap, String topic, String codec, int count)
       throws Exception {
-    Map<String, String> settings =
+    Map<String, String> config =
         Map.of(
             "compression.type",
             codec,
@@ -42,7 +42,8 @@ public final class FillTopics {
             "5",
             "enable.idempotence",
             "true");
-    try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(bootstrap, settings)) {
+    try (KafkaProducer<byte[], byte[]> producer =
+        ByteArrayKafkaClients.producer(bootstrap, config)) {
       int partitions = producer.partitionsFor(topic).size();
       for (int i = 0; i < count; i++) {
         byte[] key = i % 3 == 0 ? null : bytes("key-" + i % 50);
@@ -58,8 +59,9 @@ public final class FillTopics {
   }
 
   private static void commit(String bootstrap, String topic, int offset) {
-    Map<String, String> settings = Map.of("group.id", "readers", "enable.auto.commit", "false");
-    try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(bootstrap, settings)) {
+    Map<String, String> config = Map.of("group.id", "readers", "enable.auto.commit", "false");
+    try (KafkaConsumer<byte[], byte[]> consumer =
+        ByteArrayKafkaClients.consumer(bootstrap, config)) {
       consumer.commitSync(
           consumer.partitionsFor(topic).stream()
               .collect(

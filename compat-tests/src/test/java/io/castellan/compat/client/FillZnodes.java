@@ -24,7 +24,7 @@ public final class FillZnodes {
   private FillZnodes() {}
 
   public static void main(String[] args) throws Exception {
-    ZooKeeper session = ZooKeeperSession.open(args[0]);
+    ZooKeeper session = ZooKeeperSessionOpener.open(args[0]);
     String root = args[1];
     int count = Integer.parseInt(args[2]);
     create(session, root, null);
@@ -38,11 +38,11 @@ public final class FillZnodes {
       }
       session.multi(batch);
     }
-    leaveTraces(session, root);
+    applyEachOperation(session, root);
     session.close();
   }
 
-  private static void leaveTraces(ZooKeeper session, String root)
+  private static void applyEachOperation(ZooKeeper session, String root)
       throws KeeperException, InterruptedException {
     String changed = root + "/changed";
     create(session, changed, data(1));

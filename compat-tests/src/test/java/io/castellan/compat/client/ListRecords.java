@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ListRecords {
   private static final Duration POLL = Duration.ofMillis(200);
-  private static final long LIMIT_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final long TIMEOUT_NANOS = Duration.ofSeconds(30).toNanos();
 
   private ListRecords() {}
 
   public static void main(String[] args) {
-    Map<String, String> settings =
+    Map<String, String> config =
         Map.of("group.id", "readers", "enable.auto.commit", "false", "auto.offset.reset", "none");
     StringBuilder lines = new StringBuilder();
-    try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(args[0], settings)) {
+    try (KafkaConsumer<byte[], byte[]> consumer = ByteArrayKafkaClients.consumer(args[0], config)) {
       for (String topic : Arrays.asList(args).subList(1, args.length)) {
         list(consumer, topic, lines);
       }
@@ -49,7 +49,7 @@ public final class ListRecords {
     consumer.assign(partitions);
     consumer.seekToBeginning(partitions);
     Map<Integer, StringBuilder> records = new TreeMap<>();
-    long deadline = System.nanoTime() + LIMIT_NANOS;
+    long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (ends.entrySet().stream()
         .anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
       if (System.nanoTime() > deadline) {

@@ -33,9 +33,9 @@ public final class ListZnodes {
   }
 
   public static void main(String[] args) throws Exception {
-    ZooKeeper session = ZooKeeperSession.open(args[0]);
+    ZooKeeper session = ZooKeeperSessionOpener.open(args[0]);
     ListZnodes listing = new ListZnodes(session);
-    listing.ask(args[1]);
+    listing.fetch(args[1]);
     listing.done.await();
     session.close();
     if (listing.failure.get() != Code.OK) {
@@ -46,7 +46,7 @@ public final class ListZnodes {
     System.out.print(lines);
   }
 
-  private void ask(String path) {
+  private void fetch(String path) {
     Znode znode = new Znode();
     znodes.put(path, znode);
     outstanding.addAndGet(3);
@@ -58,7 +58,7 @@ public final class ListZnodes {
             znode.data = data == null ? "null" : data.length + "/" + Arrays.hashCode(data);
             znode.stat = text(stat);
           }
-          answered();
+          onResponse();
         },
         null);
     session.getACL(
@@ -68,7 +68,7 @@ public final class ListZnodes {
           if (succeeded(code)) {
             znode.acl = text(acl);
           }
-          answered();
+          onResponse();
         },
         null);
     session.getChildren(
@@ -76,9 +76,9 @@ public final class ListZnodes {
         false,
         (code, p, context, children) -> {
           if (succeeded(code)) {
-            children.forEach(child -> ask(path.equals("/") ? "/" + child : path + "/" + child));
+            children.forEach(child -> fetch(path.equals("/") ? "/" + child : path + "/" + child));
           }
-          answered();
+          onResponse();
         },
         null);
   }
@@ -87,7 +87,7 @@ public final class ListZnodes {
    * Counts a response. Children are requested before their parent's response is counted, so the
    * count reaches zero only once.
    */
-  private void answered() {
+  private void onResponse() {
     if (outstanding.decrementAndGet() == 0) {
       done.countDown();
     }

@@ -13,7 +13,7 @@ public final class PrintZnodes {
   private PrintZnodes() {}
 
   public static void main(String[] args) throws Exception {
-    ZooKeeper session = ZooKeeperSession.open(args[0]);
+    ZooKeeper session = ZooKeeperSessionOpener.open(args[0]);
     try {
       for (int i = 1; i < args.length; i++) {
         System.out.println(line(session, args[i]));

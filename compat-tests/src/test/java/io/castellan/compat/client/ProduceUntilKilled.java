@@ -32,9 +32,9 @@ public final class ProduceUntilKilled {
     AtomicInteger count = new AtomicInteger();
     CountDownLatch killed = new CountDownLatch(1);
     AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
-    Map<String, String> settings =
+    Map<String, String> config =
         Map.of("acks", "all", "linger.ms", "1", "batch.size", "2000", "max.block.ms", "30000");
-    KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(args[0], settings);
+    KafkaProducer<byte[], byte[]> producer = ByteArrayKafkaClients.producer(args[0], config);
     for (int i = 0; killed.getCount() > 0 && failure.get() == null; i++) {
       String value = args[4] + i;
       producer.send(

@@ -19,7 +19,7 @@ import org.apache.kafka.common.header.Header;
  * <p>It runs with every client library from 0.9 on.
  */
 public final class ReadRecords {
-  private static final long LIMIT_NANOS = Duration.ofSeconds(60).toNanos();
+  private static final long TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
   private static final long POLL_MS = 100;
 
   private ReadRecords() {}
@@ -35,12 +35,13 @@ public final class ReadRecords {
 
   private static void read(String bootstrap, String topic, int count, StringBuilder lines)
       throws ReflectiveOperationException {
-    Map<String, String> settings =
+    Map<String, String> config =
         Map.of(
             "group.id", "reader", "enable.auto.commit", "false", "auto.offset.reset", "earliest");
-    try (KafkaConsumer<byte[], byte[]> consumer = KafkaClients.consumer(bootstrap, settings)) {
+    try (KafkaConsumer<byte[], byte[]> consumer =
+        ByteArrayKafkaClients.consumer(bootstrap, config)) {
       // starts here because loading the consumer is slow on a busy machine
-      long deadline = System.nanoTime() + LIMIT_NANOS;
+      long deadline = System.nanoTime() + TIMEOUT_NANOS;
       // The parameter of assign was a List before 0.10.
       method("assign").invoke(consumer, List.of(new TopicPartition(topic, 0)));
       int found = 0;
@@ -48,7 +49,7 @@ public final class ReadRecords {
         if (System.nanoTime() > deadline) {
           throw new IllegalStateException(topic + ": " + found + " of " + count + " records");
         }
-        for (ConsumerRecord<byte[], byte[]> record : Polling.poll(consumer, POLL_MS)) {
+        for (ConsumerRecord<byte[], byte[]> record : CrossVersionPoller.poll(consumer, POLL_MS)) {
           lines.append(topic).append('|').append(text(record)).append('\n');
           found++;
         }

@@ -30,7 +30,7 @@ public final class WriteRecords {
     for (String topicAndCodec : topics) {
       String[] parts = topicAndCodec.split("=", 2);
       try (KafkaProducer<byte[], byte[]> producer =
-          KafkaClients.producer(
+          ByteArrayKafkaClients.producer(
               args[0], Map.of("acks", "-1", "compression.type", parts[1], "linger.ms", "20"))) {
         List<Future<RecordMetadata>> sent = new ArrayList<>();
         for (int i = 0; i < count; i++) {

@@ -15,73 +15,79 @@ import java.util.Map;
  *
  * <p>By default it runs from the class path that the build wrote. If the {@code castellan.command}
  * system property names a script ({@code bin/castellan}), that script is used instead, with its
- * class-data archive and its own JVM options in place of {@link Jvm#LIGHT}. With {@code
- * castellan.subject=stock}, Apache ZooKeeper 3.9.6 or Apache Kafka 3.4.1 is started instead, to
- * check that a test's expectations hold for the Apache servers.
+ * class-data archive and its own JVM options in place of {@link JavaCommand#LIGHTWEIGHT_OPTIONS}.
+ * With {@code castellan.subject=stock}, Apache ZooKeeper 3.9.6 or Apache Kafka 3.4.1 is started
+ * instead, to check that a test's expectations hold for the Apache servers.
  */
 public final class CastellanProcess {
   static final String MAIN_CLASS = "io.castellan.server.Castellan";
 
-  private static final Duration START_LIMIT = Duration.ofSeconds(60);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
-  static final boolean STOCK = System.getProperty("castellan.subject", "").equals("stock");
+  static final boolean USE_APACHE = System.getProperty("castellan.subject", "").equals("stock");
 
   private CastellanProcess() {}
 
   /**
    * Starts only the ZooKeeper server, with the same files as {@link
-   * StockServers#zooKeeper(StockRelease, Path, int, String...)}.
+   * ApacheServers#zooKeeper(ApacheRelease, Path, int, String...)}.
    */
   public static ServerProcess zooKeeper(Path directory, int port, String... lines) {
-    return zooKeeper(directory, port, List.of(lines), Jvm.LIGHT);
+    return zooKeeper(directory, port, List.of(lines), JavaCommand.LIGHTWEIGHT_OPTIONS);
   }
 
   /** Starts only the ZooKeeper server, with the given JVM options. */
   public static ServerProcess zooKeeper(
       Path directory, int port, List<String> lines, List<String> jvm) {
-    if (STOCK) {
-      return StockServers.zooKeeper(StockRelease.ZOOKEEPER_3_9_6, directory, port, lines, jvm);
+    if (USE_APACHE) {
+      return ApacheServers.zooKeeper(ApacheRelease.ZOOKEEPER_3_9_6, directory, port, lines, jvm);
     }
-    return zooKeeper(StockServers.zooCfg(directory, port, lines), port, jvm);
+    return zooKeeper(ApacheServers.zooCfg(directory, port, lines), port, jvm);
   }
 
   /**
    * Starts only the ZooKeeper server from an existing zoo.cfg, which the server may have rewritten.
    */
   public static ServerProcess zooKeeper(Path zooCfg, int port, List<String> jvm) {
-    if (STOCK) {
-      return StockServers.zooKeeper(StockRelease.ZOOKEEPER_3_9_6, zooCfg, port, jvm);
+    if (USE_APACHE) {
+      return ApacheServers.zooKeeper(ApacheRelease.ZOOKEEPER_3_9_6, zooCfg, port, jvm);
     }
     return start(
-        zooCfg.resolveSibling(""), Probe.zooKeeper(port), jvm, "--zoo-cfg", zooCfg.toString());
+        zooCfg.resolveSibling(""),
+        ReadinessProbe.zooKeeper(port),
+        jvm,
+        "--zoo-cfg",
+        zooCfg.toString());
   }
 
   /** Starts only the broker, connected to an external ZooKeeper. */
   public static ServerProcess kafka(
       Path directory, int port, String zooKeeperConnect, String... lines) {
-    return kafka(directory, port, zooKeeperConnect, List.of(lines), Jvm.LIGHT);
+    return kafka(
+        directory, port, zooKeeperConnect, List.of(lines), JavaCommand.LIGHTWEIGHT_OPTIONS);
   }
 
   /** Starts only the broker, with the given JVM options. */
   public static ServerProcess kafka(
       Path directory, int port, String zooKeeperConnect, List<String> lines, List<String> jvm) {
-    if (STOCK) {
-      return StockServers.kafka(
-          StockRelease.KAFKA_3_4_1, directory, port, zooKeeperConnect, lines, jvm);
+    if (USE_APACHE) {
+      return ApacheServers.kafka(
+          ApacheRelease.KAFKA_3_4_1, directory, port, zooKeeperConnect, lines, jvm);
     }
-    Path properties = StockServers.serverProperties(directory, port, zooKeeperConnect, lines);
-    return start(directory, Probe.kafka(port), jvm, "--server-properties", properties.toString());
+    Path properties = ApacheServers.serverProperties(directory, port, zooKeeperConnect, lines);
+    return start(
+        directory, ReadinessProbe.kafka(port), jvm, "--server-properties", properties.toString());
   }
 
   /**
    * Starts ZooKeeper and the broker in one process, using the same directories as the two Apache
    * servers would.
    */
-  public static ServerProcess both(
+  public static ServerProcess combined(
       Path directory, int zooKeeperPort, int kafkaPort, List<String> lines, List<String> jvm) {
     return start(
         directory,
-        Probe.zooKeeper(zooKeeperPort).and(Probe.kafka(kafkaPort)),
+        ReadinessProbe.zooKeeper(zooKeeperPort).and(ReadinessProbe.kafka(kafkaPort)),
         jvm,
         writeConfigs(directory, zooKeeperPort, kafkaPort, lines).toArray(String[]::new));
   }
@@ -90,26 +96,31 @@ public final class CastellanProcess {
   static List<String> writeConfigs(
       Path directory, int zooKeeperPort, int kafkaPort, List<String> lines) {
     Path cfg =
-        StockServers.zooCfg(Pair.subdirectory(directory, "zookeeper"), zooKeeperPort, List.of());
+        ApacheServers.zooCfg(
+            ZkAndBroker.subdirectory(directory, "zookeeper"), zooKeeperPort, List.of());
     Path properties =
-        StockServers.serverProperties(
-            Pair.subdirectory(directory, "kafka"), kafkaPort, "127.0.0.1:" + zooKeeperPort, lines);
+        ApacheServers.serverProperties(
+            ZkAndBroker.subdirectory(directory, "kafka"),
+            kafkaPort,
+            "127.0.0.1:" + zooKeeperPort,
+            lines);
     return List.of("--zoo-cfg", cfg.toString(), "--server-properties", properties.toString());
   }
 
   /** Returns the root of the source tree in which these classes were built. */
   public static Path home() {
-    Path target = Resources.classes().getParent();
+    Path target = HarnessResources.classes().getParent();
     Path module = target == null ? null : target.getParent();
     Path home = module == null ? null : module.getParent();
     if (home == null) {
-      throw new IllegalStateException("Cannot find the source tree above " + Resources.classes());
+      throw new IllegalStateException(
+          "Cannot find the source tree above " + HarnessResources.classes());
     }
     return home;
   }
 
   private static ServerProcess start(
-      Path directory, Probe ready, List<String> jvm, String... arguments) {
+      Path directory, ReadinessProbe ready, List<String> jvm, String... arguments) {
     List<String> all = new ArrayList<>(List.of("run"));
     all.addAll(List.of(arguments));
     String script = System.getProperty("castellan.command", "");
@@ -119,30 +130,40 @@ public final class CastellanProcess {
               "castellan",
               all,
               directory,
-              Map.of("CASTELLAN_OPTS", jvm.equals(Jvm.LIGHT) ? "" : String.join(" ", jvm)),
+              Map.of(
+                  "CASTELLAN_OPTS",
+                  jvm.equals(JavaCommand.LIGHTWEIGHT_OPTIONS) ? "" : String.join(" ", jvm)),
               ready,
-              START_LIMIT)
-          .heeding(Complaints.of());
+              START_TIMEOUT)
+          .withLogErrorCheck(LogErrorCheck.of());
     }
     return start(classPath(), directory, ready, jvm, all);
   }
 
   /** Runs the main class from the given class path. */
   static ServerProcess start(
-      String classPath, Path directory, Probe ready, List<String> jvm, List<String> arguments) {
+      String classPath,
+      Path directory,
+      ReadinessProbe ready,
+      List<String> jvm,
+      List<String> arguments) {
     List<String> flags = new ArrayList<>(jvm);
-    if (jvm.equals(Jvm.LIGHT)) {
+    if (jvm.equals(JavaCommand.LIGHTWEIGHT_OPTIONS)) {
       flags.add("-Dio.netty.leakDetection.level=paranoid"); // tracks every buffer
     }
-    List<String> command = Jvm.command(flags, classPath, MAIN_CLASS, arguments);
-    return ServerProcess.start("castellan", command, directory, Map.of(), ready, START_LIMIT)
-        .heeding(Complaints.of());
+    List<String> command = JavaCommand.command(flags, classPath, MAIN_CLASS, arguments);
+    return ServerProcess.start("castellan", command, directory, Map.of(), ready, START_TIMEOUT)
+        .withLogErrorCheck(LogErrorCheck.of());
   }
 
   /** Runs a Castellan command-line tool, such as {@code lag}, and waits for it to exit. */
-  public static ToolRun tool(String... words) {
+  public static ToolRun tool(String... arguments) {
     List<String> command =
-        Jvm.command(Jvm.LIGHT, classPath(), "io.castellan.server.main.KafkaTools", List.of(words));
+        JavaCommand.command(
+            JavaCommand.LIGHTWEIGHT_OPTIONS,
+            classPath(),
+            "io.castellan.server.main.KafkaTools",
+            List.of(arguments));
     try {
       Path errors = Files.createTempFile("castellan-tool-", ".log");
       Process process = new ProcessBuilder(command).redirectError(errors.toFile()).start();
@@ -165,7 +186,7 @@ public final class CastellanProcess {
         Path.of(
             System.getProperty(
                 "castellan.classpath.file",
-                Resources.classes().resolveSibling("castellan.classpath").toString()));
+                HarnessResources.classes().resolveSibling("castellan.classpath").toString()));
     try {
       return Files.readString(file).strip();
     } catch (IOException e) {

@@ -34,7 +34,7 @@ public record ReleasedBuild(String commit) {
    * Returns the directory with the release's classes and resources, compiling them on first use.
    */
   public Path classes() {
-    Path directory = Resources.classes().resolveSibling("release-" + commit);
+    Path directory = HarnessResources.classes().resolveSibling("release-" + commit);
     Path classes = directory.resolve("classes");
     try {
       Files.createDirectories(directory);
@@ -58,10 +58,12 @@ public record ReleasedBuild(String commit) {
     }
   }
 
-  /** Starts the release on the same files that {@link Pair#castellan} uses in this directory. */
-  public Pair start(Path directory, List<String> brokerLines) {
-    int zooKeeperPort = Ports.free();
-    int kafkaPort = Ports.free();
+  /**
+   * Starts the release on the same files that {@link ZkAndBroker#castellan} uses in this directory.
+   */
+  public ZkAndBroker start(Path directory, List<String> brokerLines) {
+    int zooKeeperPort = PortAllocator.free();
+    int kafkaPort = PortAllocator.free();
     List<String> arguments = new ArrayList<>(List.of("run"));
     arguments.addAll(
         CastellanProcess.writeConfigs(directory, zooKeeperPort, kafkaPort, brokerLines));
@@ -69,10 +71,10 @@ public record ReleasedBuild(String commit) {
         CastellanProcess.start(
             classes() + File.pathSeparator + join(libraries()),
             directory,
-            Probe.zooKeeper(zooKeeperPort).and(Probe.kafka(kafkaPort)),
-            Jvm.LIGHT,
+            ReadinessProbe.zooKeeper(zooKeeperPort).and(ReadinessProbe.kafka(kafkaPort)),
+            JavaCommand.LIGHTWEIGHT_OPTIONS,
             arguments);
-    return new Pair(process, process, zooKeeperPort, kafkaPort, process.startTime());
+    return new ZkAndBroker(process, process, zooKeeperPort, kafkaPort, process.startTime());
   }
 
   /** Returns the server's third-party jars. */
@@ -103,7 +105,7 @@ public record ReleasedBuild(String commit) {
     boolean exported = run(CastellanProcess.home(), log, export) == 0;
     assumeTrue(exported || System.getenv("CI") != null, "commit " + commit + " is not available");
     if (!exported) {
-      throw new IllegalStateException("Cannot export " + commit + ": " + Tail.of(log, 10));
+      throw new IllegalStateException("Cannot export " + commit + ": " + LogFileTail.of(log, 10));
     }
     runJdkTool(work, log, "jar", "xf", archive.toString());
 
@@ -140,7 +142,7 @@ public record ReleasedBuild(String commit) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", tool).toString());
     command.addAll(List.of(arguments));
-    assertEquals(0, run(directory, log, command), () -> Tail.of(log, 40));
+    assertEquals(0, run(directory, log, command), () -> LogFileTail.of(log, 40));
   }
 
   /** Returns the exit code, or 127 if the program does not exist. */

@@ -20,28 +20,33 @@ import org.jspecify.annotations.Nullable;
  * messages. A shutdown hook kills the server if the test JVM exits first.
  */
 public final class ServerProcess implements AutoCloseable {
-  private static final Duration STOP_LIMIT = Waiting.patience(30);
+  private static final Duration STOP_TIMEOUT = Await.scaledTimeout(30);
 
   /** The exit code of a process that was killed by SIGKILL. */
-  private static final int KILLED = 128 + 9;
+  private static final int SIGKILL_EXIT_CODE = 128 + 9;
 
   private final String name;
   private final Process process;
   private final Path log;
   private final long logStart;
   private final Duration startTime;
-  private final Thread endWithUs;
-  private boolean endedByUs;
-  private @Nullable Complaints complaints;
+  private final Thread shutdownHook;
+  private boolean exitExpected;
+  private @Nullable LogErrorCheck logErrorCheck;
 
   private ServerProcess(
-      String name, Process process, Path log, long logStart, Duration startTime, Thread endWithUs) {
+      String name,
+      Process process,
+      Path log,
+      long logStart,
+      Duration startTime,
+      Thread shutdownHook) {
     this.name = name;
     this.process = process;
     this.log = log;
     this.logStart = logStart;
     this.startTime = startTime;
-    this.endWithUs = endWithUs;
+    this.shutdownHook = shutdownHook;
   }
 
   /**
@@ -50,7 +55,7 @@ public final class ServerProcess implements AutoCloseable {
    * @param name the name used in failure messages
    * @param directory the working directory; output is appended to {@code server.log} in it
    * @param environment variables to add to the inherited environment
-   * @param limit the maximum time to wait for readiness
+   * @param timeout the maximum time to wait for readiness
    * @throws IllegalStateException if the server exits or times out first; the message includes the
    *     end of its output
    */
@@ -59,16 +64,16 @@ public final class ServerProcess implements AutoCloseable {
       List<String> command,
       Path directory,
       Map<String, String> environment,
-      Probe ready,
-      Duration limit) {
+      ReadinessProbe ready,
+      Duration timeout) {
     Path log = directory.resolve("server.log");
     long logStart = log.toFile().length();
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     Process process = spawn(command, directory, environment, log);
-    Thread endWithUs = new Thread(process::destroyForcibly, "end-" + name);
-    Runtime.getRuntime().addShutdownHook(endWithUs);
+    Thread shutdownHook = new Thread(process::destroyForcibly, "end-" + name);
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
     try {
-      Waiting.until(name + " to become ready", limit, () -> !process.isAlive() || ready.answers());
+      Await.until(name + " to become ready", timeout, () -> !process.isAlive() || ready.isReady());
       if (!process.isAlive()) {
         throw new IllegalStateException(
             name
@@ -79,12 +84,17 @@ public final class ServerProcess implements AutoCloseable {
     } catch (IllegalStateException e) {
       process.destroyForcibly();
       process.onExit().join();
-      Runtime.getRuntime().removeShutdownHook(endWithUs);
+      Runtime.getRuntime().removeShutdownHook(shutdownHook);
       throw new IllegalStateException(
-          e.getMessage() + ", in " + directory + "\n" + Tail.of(log, 60), e);
+          e.getMessage() + ", in " + directory + "\n" + LogFileTail.of(log, 60), e);
     }
     return new ServerProcess(
-        name, process, log, logStart, Duration.ofNanos(System.nanoTime() - begun), endWithUs);
+        name,
+        process,
+        log,
+        logStart,
+        Duration.ofNanos(System.nanoTime() - startNanos),
+        shutdownHook);
   }
 
   private static Process spawn(
@@ -108,8 +118,8 @@ public final class ServerProcess implements AutoCloseable {
    *
    * @return this process
    */
-  ServerProcess heeding(Complaints heeded) {
-    complaints = heeded;
+  ServerProcess withLogErrorCheck(LogErrorCheck check) {
+    logErrorCheck = check;
     return this;
   }
 
@@ -118,10 +128,10 @@ public final class ServerProcess implements AutoCloseable {
    *
    * @param regex matches the output lines to allow
    */
-  public void expectComplaint(String regex) {
-    Complaints heeded = complaints;
-    if (heeded != null) {
-      complaints = heeded.except(regex);
+  public void expectLogError(String regex) {
+    LogErrorCheck check = logErrorCheck;
+    if (check != null) {
+      logErrorCheck = check.allow(regex);
     }
   }
 
@@ -171,23 +181,23 @@ public final class ServerProcess implements AutoCloseable {
    * @throws IllegalStateException if it does not exit within 30 s
    */
   public Duration stop() {
-    long begun = System.nanoTime();
-    endAs("stopped");
+    long startNanos = System.nanoTime();
+    markExitExpected("stopped");
     process.destroy();
-    if (!awaitEnd(STOP_LIMIT)) {
+    if (!waitForExit(STOP_TIMEOUT)) {
       process.destroyForcibly();
       throw new IllegalStateException(
           name
               + " did not exit within "
-              + STOP_LIMIT.toSeconds()
+              + STOP_TIMEOUT.toSeconds()
               + " s of SIGTERM\n"
-              + Tail.of(log, 60));
+              + LogFileTail.of(log, 60));
     }
-    forget();
-    if (complaints != null) {
-      complaints.check(name, output());
+    removeShutdownHook();
+    if (logErrorCheck != null) {
+      logErrorCheck.check(name, output());
     }
-    return Duration.ofNanos(System.nanoTime() - begun);
+    return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
   /**
@@ -197,12 +207,12 @@ public final class ServerProcess implements AutoCloseable {
    * @throws IllegalStateException if it does not exit within 30 s
    */
   public int awaitExit() {
-    endedByUs = true;
-    if (!awaitEnd(STOP_LIMIT)) {
+    exitExpected = true;
+    if (!waitForExit(STOP_TIMEOUT)) {
       throw new IllegalStateException(
-          name + " did not exit and is still running\n" + Tail.of(log, 60));
+          name + " did not exit and is still running\n" + LogFileTail.of(log, 60));
     }
-    forget();
+    removeShutdownHook();
     return process.exitValue();
   }
 
@@ -226,7 +236,13 @@ public final class ServerProcess implements AutoCloseable {
         String state =
             process.isAlive() ? "it is still running" : "exit code " + process.exitValue();
         throw new IllegalStateException(
-            name + " could not be sent SIG" + signal + ", " + state + "\n" + Tail.of(log, 60));
+            name
+                + " could not be sent SIG"
+                + signal
+                + ", "
+                + state
+                + "\n"
+                + LogFileTail.of(log, 60));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -242,15 +258,15 @@ public final class ServerProcess implements AutoCloseable {
    * already killed it.
    */
   public void kill() {
-    if (process.isAlive() || process.exitValue() != KILLED) {
-      endAs("killed");
+    if (process.isAlive() || process.exitValue() != SIGKILL_EXIT_CODE) {
+      markExitExpected("killed");
     }
-    endedByUs = true;
+    exitExpected = true;
     process.destroyForcibly();
-    if (!awaitEnd(STOP_LIMIT)) {
+    if (!waitForExit(STOP_TIMEOUT)) {
       throw new IllegalStateException(name + " survived SIGKILL, pid " + process.pid());
     }
-    forget();
+    removeShutdownHook();
   }
 
   /**
@@ -261,40 +277,40 @@ public final class ServerProcess implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (endedByUs) {
-      forget();
+    if (exitExpected) {
+      removeShutdownHook();
     } else {
       stop();
     }
   }
 
-  private void endAs(String what) {
-    if (complaints != null && !process.isAlive() && !endedByUs) {
-      endedByUs = true;
-      forget();
+  private void markExitExpected(String action) {
+    if (logErrorCheck != null && !process.isAlive() && !exitExpected) {
+      exitExpected = true;
+      removeShutdownHook();
       throw new IllegalStateException(
           name
               + " exited unexpectedly with status "
               + process.exitValue()
               + " before it was "
-              + what
+              + action
               + "\n"
-              + Tail.of(log, 60));
+              + LogFileTail.of(log, 60));
     }
-    endedByUs = true;
+    exitExpected = true;
   }
 
-  private void forget() {
+  private void removeShutdownHook() {
     try {
-      Runtime.getRuntime().removeShutdownHook(endWithUs);
+      Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException shuttingDown) {
       // The JVM is shutting down. The hook is harmless, because the process has already exited.
     }
   }
 
-  private boolean awaitEnd(Duration limit) {
+  private boolean waitForExit(Duration timeout) {
     try {
-      return process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
+      return process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("Interrupted while waiting for " + name + " to exit", e);

@@ -25,19 +25,19 @@ final class ToolHost {
   /** Runs tools until standard input is closed. */
   public static void main(String[] args) throws IOException {
     DataInputStream requests = new DataInputStream(System.in);
-    DataOutputStream answers = new DataOutputStream(System.out);
+    DataOutputStream responses = new DataOutputStream(System.out);
     URL[] jars = urls(args[0]);
-    PrintStream out = StreamRouter.install(System.err);
+    PrintStream out = ToolOutputRouter.install(System.err);
     trapExit();
     Properties properties = (Properties) System.getProperties().clone();
-    while (requests.read() == ToolRequest.MARK) {
+    while (requests.read() == ToolRequest.REQUEST_MARKER) {
       ToolRequest request = ToolRequest.read(requests);
-      Invocation invocation = new Invocation(request, jars);
+      ToolInvocation invocation = new ToolInvocation(request, jars);
       ToolRun run = invocation.run();
       out.flush();
       System.setProperties((Properties) properties.clone());
-      run.write(answers);
-      answers.flush();
+      run.write(responses);
+      responses.flush();
     }
     Runtime.getRuntime().halt(0);
   }
@@ -57,7 +57,7 @@ final class ToolHost {
         new SecurityManager() {
           @Override
           public void checkExit(int status) {
-            Invocation invocation = Invocation.current();
+            ToolInvocation invocation = ToolInvocation.current();
             if (invocation != null) {
               invocation.exit(status);
             }

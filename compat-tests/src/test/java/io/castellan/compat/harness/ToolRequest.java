@@ -12,24 +12,24 @@ import java.util.List;
  * @param input the lines of the tool's standard input, followed by end of file
  * @param echo whether to capture output as a terminal would show it, with input lines echoed as
  *     they are read and both output streams merged
- * @param limitMs the time after which the tool is considered hung
+ * @param timeoutMs the time after which the tool is considered hung
  */
 record ToolRequest(
-    String mainClass, List<String> arguments, List<String> input, boolean echo, long limitMs) {
+    String mainClass, List<String> arguments, List<String> input, boolean echo, long timeoutMs) {
   /** The byte that precedes each request, to distinguish a request from the end of the input. */
-  static final int MARK = 'R';
+  static final int REQUEST_MARKER = 'R';
 
   static ToolRequest read(DataInputStream in) throws IOException {
     return new ToolRequest(in.readUTF(), strings(in), strings(in), in.readBoolean(), in.readLong());
   }
 
   void write(DataOutputStream out) throws IOException {
-    out.writeByte(MARK);
+    out.writeByte(REQUEST_MARKER);
     out.writeUTF(mainClass);
     strings(out, arguments);
     strings(out, input);
     out.writeBoolean(echo);
-    out.writeLong(limitMs);
+    out.writeLong(timeoutMs);
   }
 
   private static List<String> strings(DataInputStream in) throws IOException {

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * security manager to survive a tool's exit; the Apache releases also need a JDK of that age.
  */
 public final class ToolRunner implements AutoCloseable {
-  private static final Duration TOOL_LIMIT = Waiting.patience(60);
-  private static final Duration LOAD_LIMIT = Duration.ofMinutes(10);
+  private static final Duration TOOL_TIMEOUT = Await.scaledTimeout(60);
+  private static final Duration LOAD_TIMEOUT = Duration.ofMinutes(10);
 
   /**
    * JVM options for fast startup and low resource use. Tools do not run long enough to benefit from
@@ -35,64 +35,66 @@ public final class ToolRunner implements AutoCloseable {
   private static final List<String> LOAD_JVM =
       List.of("-Xms512m", "-Xmx512m", "-XX:+UseParallelGC");
 
-  private final StockRelease release;
+  private final ApacheRelease release;
   private final String extraClassPath;
   private final List<String> jvm;
-  private final Duration limit;
-  private @Nullable Host host;
+  private final Duration timeout;
+  private @Nullable HostProcess host;
 
   /** Creates a runner for the tools of {@code release}. */
-  public ToolRunner(StockRelease release) {
-    this(release, "", TOOL_JVM, TOOL_LIMIT);
+  public ToolRunner(ApacheRelease release) {
+    this(release, "", TOOL_JVM, TOOL_TIMEOUT);
   }
 
   private ToolRunner(
-      StockRelease release, String extraClassPath, List<String> jvm, Duration limit) {
+      ApacheRelease release, String extraClassPath, List<String> jvm, Duration timeout) {
     this.release = release;
     this.extraClassPath = extraClassPath;
     this.jvm = jvm;
-    this.limit = limit;
+    this.timeout = timeout;
   }
 
   /**
    * Returns a runner that can also run this module's main classes against the release's client
    * libraries.
    */
-  public static ToolRunner withOwnClients(StockRelease release) {
-    return new ToolRunner(release, File.pathSeparator + Resources.classes(), TOOL_JVM, TOOL_LIMIT);
+  public static ToolRunner withTestClients(ApacheRelease release) {
+    return new ToolRunner(
+        release, File.pathSeparator + HarnessResources.classes(), TOOL_JVM, TOOL_TIMEOUT);
   }
 
   /**
-   * Returns a runner like {@link #withOwnClients}, with a JVM sized for load generation and a
+   * Returns a runner like {@link #withTestClients}, with a JVM sized for load generation and a
    * ten-minute timeout.
    */
-  public static ToolRunner forLoad(StockRelease release) {
-    return new ToolRunner(release, File.pathSeparator + Resources.classes(), LOAD_JVM, LOAD_LIMIT);
+  public static ToolRunner forLoad(ApacheRelease release) {
+    return new ToolRunner(
+        release, File.pathSeparator + HarnessResources.classes(), LOAD_JVM, LOAD_TIMEOUT);
   }
 
   /** Returns a copy of this runner with additional JVM options. */
-  public ToolRunner with(List<String> options) {
+  public ToolRunner withJvmOptions(List<String> options) {
     List<String> all = new ArrayList<>(jvm);
     all.addAll(options);
-    return new ToolRunner(release, extraClassPath, all, limit);
+    return new ToolRunner(release, extraClassPath, all, timeout);
   }
 
   /** Returns the process id of the tool JVM, starting it if necessary. */
   public long pid() {
-    return running().process.pid();
+    return ensureHostRunning().process.pid();
   }
 
-  public StockRelease release() {
+  public ApacheRelease release() {
     return release;
   }
 
   /** Runs a tool with an empty standard input. */
-  public ToolRun run(StockTool tool, String... arguments) {
+  public ToolRun run(ApacheTool tool, String... arguments) {
     return run(tool.mainClass(release), List.of(arguments), List.of(), false);
   }
 
   /** Runs a tool with the given lines as its standard input. */
-  public ToolRun runWithInput(StockTool tool, List<String> input, String... arguments) {
+  public ToolRun runWithInput(ApacheTool tool, List<String> input, String... arguments) {
     return run(tool.mainClass(release), List.of(arguments), input, false);
   }
 
@@ -100,7 +102,7 @@ public final class ToolRunner implements AutoCloseable {
    * Runs an interactive tool and captures its output as a terminal would show it. Standard error is
    * included, and each input line is echoed after {@code "> "} when the tool reads it.
    */
-  public ToolRun converse(StockTool tool, List<String> input, String... arguments) {
+  public ToolRun runInteractive(ApacheTool tool, List<String> input, String... arguments) {
     return run(tool.mainClass(release), List.of(arguments), input, true);
   }
 
@@ -110,8 +112,8 @@ public final class ToolRunner implements AutoCloseable {
    * @return the result, with exit code {@link ToolRun#HUNG} if the run timed out
    */
   public ToolRun run(String mainClass, List<String> arguments, List<String> input, boolean echo) {
-    ToolRequest request = new ToolRequest(mainClass, arguments, input, echo, limit.toMillis());
-    Host running = running();
+    ToolRequest request = new ToolRequest(mainClass, arguments, input, echo, timeout.toMillis());
+    HostProcess running = ensureHostRunning();
     try {
       ToolRun run = running.run(request);
       if (run.exitCode() == ToolRun.HUNG) {
@@ -119,15 +121,15 @@ public final class ToolRunner implements AutoCloseable {
       }
       return run;
     } catch (IOException e) {
-      String log = Tail.of(running.log, 40);
+      String log = LogFileTail.of(running.log, 40);
       close();
       throw new UncheckedIOException(release.id() + " tool host JVM exited: " + log, e);
     }
   }
 
-  private Host running() {
+  private HostProcess ensureHostRunning() {
     if (host == null || !host.process.isAlive()) {
-      host = Host.start(release, extraClassPath, jvm);
+      host = HostProcess.start(release, extraClassPath, jvm);
     }
     return host;
   }
@@ -141,9 +143,9 @@ public final class ToolRunner implements AutoCloseable {
   }
 
   /** A running {@link ToolHost} JVM and its streams. */
-  private record Host(
-      Process process, DataOutputStream requests, DataInputStream answers, Path log) {
-    static Host start(StockRelease release, String extraClassPath, List<String> jvm) {
+  private record HostProcess(
+      Process process, DataOutputStream requests, DataInputStream responses, Path log) {
+    static HostProcess start(ApacheRelease release, String extraClassPath, List<String> jvm) {
       List<String> flags = new ArrayList<>(jvm);
       flags.addAll(
           List.of(
@@ -158,13 +160,13 @@ public final class ToolRunner implements AutoCloseable {
       try {
         Path log = Files.createTempFile("castellan-tools-" + release.id() + "-", ".log");
         List<String> command =
-            Jvm.command(
+            JavaCommand.command(
                 flags,
-                Resources.classes().toString(),
+                HarnessResources.classes().toString(),
                 ToolHost.class.getName(),
                 List.of(release.classPath() + extraClassPath));
         Process process = new ProcessBuilder(command).redirectError(log.toFile()).start();
-        return new Host(
+        return new HostProcess(
             process,
             new DataOutputStream(new BufferedOutputStream(process.getOutputStream())),
             new DataInputStream(new BufferedInputStream(process.getInputStream())),
@@ -177,7 +179,7 @@ public final class ToolRunner implements AutoCloseable {
     ToolRun run(ToolRequest request) throws IOException {
       request.write(requests);
       requests.flush();
-      return ToolRun.read(answers);
+      return ToolRun.read(responses);
     }
 
     void close() {

@@ -2,7 +2,7 @@
  * Runs Castellan, and the tools, clients and servers of widely used Apache releases, in separate
  * processes.
  *
- * <p>A release is a list of jars ({@link io.castellan.compat.harness.StockRelease}), and its class
+ * <p>A release is a list of jars ({@link io.castellan.compat.harness.ApacheRelease}), and its class
  * path is isolated from Castellan's. Each server is a {@link
  * io.castellan.compat.harness.ServerProcess} on a free port of 127.0.0.1. It is probed for
  * readiness in its own protocol and stopped through its process handle. Castellan is started like

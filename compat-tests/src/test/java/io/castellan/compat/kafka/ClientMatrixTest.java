@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.ReadRecords;
 import io.castellan.compat.client.WriteRecords;
-import io.castellan.compat.harness.LeakCheck;
-import io.castellan.compat.harness.Matrix;
-import io.castellan.compat.harness.Pair;
-import io.castellan.compat.harness.StockRelease;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.TempWorkspace;
 import io.castellan.compat.harness.ToolRun;
 import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.Workspace;
+import io.castellan.compat.harness.ZkAndBroker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tests clients of all supported releases on one broker. Each release's consumer must read what
  * each release's producer wrote, in every codec and with every record field that both support.
  */
-@ExtendWith(LeakCheck.class)
+@ExtendWith(ProcessLeakCheck.class)
 class ClientMatrixTest {
   private static final int COUNT = 7;
   private static final List<String> OLD_CODECS = List.of("none", "gzip", "snappy", "lz4");
@@ -35,15 +35,15 @@ class ClientMatrixTest {
   private static final long FIRST_TIMESTAMP = System.currentTimeMillis() - 3_600_000;
 
   private static final String CONSOLE = "console";
-  private static final Workspace WORKSPACE = new Workspace("client-matrix");
-  private static Pair servers;
+  private static final TempWorkspace WORKSPACE = new TempWorkspace("client-matrix");
+  private static ZkAndBroker servers;
 
   @BeforeAll
   static void startAndWrite() {
-    servers = Pair.castellan(WORKSPACE.directory("ours"), List.of());
-    for (StockRelease release : StockRelease.kafkaClients()) {
-      try (ToolRunner tools = ToolRunner.withOwnClients(release)) {
-        new MatrixTools(tools, servers).createTopicsOnZooKeeper(CONSOLE, "measured");
+    servers = ZkAndBroker.castellan(WORKSPACE.directory("ours"), List.of());
+    for (ApacheRelease release : ApacheRelease.kafkaClients()) {
+      try (ToolRunner tools = ToolRunner.withTestClients(release)) {
+        new VersionedKafkaTools(tools, servers).createTopicsOnZooKeeper(CONSOLE, "measured");
         write(tools);
       }
     }
@@ -66,21 +66,22 @@ class ClientMatrixTest {
     codecs(tools.release()).forEach(codec -> arguments.add("matrix-" + codec + "=" + codec));
     ToolRun run = tools.run(WriteRecords.class.getName(), arguments, List.of(), false);
     assertEquals(0, run.exitCode(), run::err);
-    List<String> typed =
+    List<String> consoleLines =
         IntStream.range(0, COUNT).mapToObj(i -> consoleLine(tools.release(), i, ":")).toList();
     // Every consumer version reads this topic, so it must not use zstd.
-    List<String> codecs = Matrix.isFull() ? OLD_CODECS : List.of("gzip");
+    List<String> codecs = CompatibilityMatrix.isFull() ? OLD_CODECS : List.of("gzip");
     for (int i = 0; i < codecs.size(); i++) {
-      List<String> part = typed.subList(i * COUNT / codecs.size(), (i + 1) * COUNT / codecs.size());
-      new MatrixTools(tools, servers).produce(CONSOLE, codecs.get(i), part);
+      List<String> part =
+          consoleLines.subList(i * COUNT / codecs.size(), (i + 1) * COUNT / codecs.size());
+      new VersionedKafkaTools(tools, servers).produce(CONSOLE, codecs.get(i), part);
     }
   }
 
-  private static String consoleLine(StockRelease release, int i, String between) {
-    return release.version() + " " + i + between + "typed " + i;
+  private static String consoleLine(ApacheRelease release, int i, String separator) {
+    return release.version() + " " + i + separator + "typed " + i;
   }
 
-  private static List<String> codecs(StockRelease release) {
+  private static List<String> codecs(ApacheRelease release) {
     List<String> codecs = new ArrayList<>(OLD_CODECS);
     if (release.isAtLeast(2, 1)) {
       codecs.add("zstd");
@@ -89,9 +90,9 @@ class ClientMatrixTest {
   }
 
   @ParameterizedTest
-  @MethodSource("io.castellan.compat.harness.StockRelease#kafkaClients")
-  void everyConsumerReadsWhatEveryProducerWrote(StockRelease reader) {
-    try (ToolRunner tools = ToolRunner.withOwnClients(reader)) {
+  @MethodSource("io.castellan.compat.harness.ApacheRelease#kafkaClients")
+  void everyConsumerReadsWhatEveryProducerWrote(ApacheRelease reader) {
+    try (ToolRunner tools = ToolRunner.withTestClients(reader)) {
       List<String> expected = new ArrayList<>();
       for (String codec : codecs(reader)) {
         expected.addAll(expected(codec, reader));
@@ -122,15 +123,15 @@ class ClientMatrixTest {
   private static List<String> readByConsole(ToolRunner tools) {
     List<String> lines = new ArrayList<>();
     for (String codec : codecs(tools.release())) {
-      new MatrixTools(tools, servers)
+      new VersionedKafkaTools(tools, servers)
           .consume("matrix-" + codec, countOf(codec), "old-" + codec)
           .forEach(line -> lines.add("matrix-" + codec + "|" + line.replace('\t', '|') + "|-|-"));
     }
     return lines;
   }
 
-  private static List<StockRelease> writers(String codec) {
-    return StockRelease.kafkaClients().stream()
+  private static List<ApacheRelease> writers(String codec) {
+    return ApacheRelease.kafkaClients().stream()
         .filter(writer -> codecs(writer).contains(codec))
         .toList();
   }
@@ -139,9 +140,9 @@ class ClientMatrixTest {
     return writers(codec).size() * COUNT;
   }
 
-  private static List<String> expected(String codec, StockRelease reader) {
+  private static List<String> expected(String codec, ApacheRelease reader) {
     List<String> lines = new ArrayList<>();
-    for (StockRelease writer : writers(codec)) {
+    for (ApacheRelease writer : writers(codec)) {
       String version = writer.version();
       for (int i = 0; i < COUNT; i++) {
         String timestamp = writer.isAtLeast(0, 10) ? String.valueOf(FIRST_TIMESTAMP + i) : "-1";
@@ -159,35 +160,37 @@ class ClientMatrixTest {
   }
 
   @ParameterizedTest
-  @MethodSource("io.castellan.compat.harness.StockRelease#kafkaClients")
-  void toolsOfEveryReleaseWork(StockRelease release) {
-    try (ToolRunner runner = ToolRunner.withOwnClients(release)) {
-      MatrixTools tools = new MatrixTools(runner, servers);
-      List<StockRelease> writers = StockRelease.kafkaClients();
-      List<String> typed = new ArrayList<>();
-      for (StockRelease writer : writers) {
-        IntStream.range(0, COUNT).forEach(i -> typed.add(consoleLine(writer, i, "\t")));
+  @MethodSource("io.castellan.compat.harness.ApacheRelease#kafkaClients")
+  void toolsOfEveryReleaseWork(ApacheRelease release) {
+    try (ToolRunner runner = ToolRunner.withTestClients(release)) {
+      VersionedKafkaTools tools = new VersionedKafkaTools(runner, servers);
+      List<ApacheRelease> writers = ApacheRelease.kafkaClients();
+      List<String> consoleLines = new ArrayList<>();
+      for (ApacheRelease writer : writers) {
+        IntStream.range(0, COUNT).forEach(i -> consoleLines.add(consoleLine(writer, i, "\t")));
       }
       String group = "group-" + release.version();
-      assertEquals(typed, tools.consume(CONSOLE, typed.size(), group));
-      assertEquals(CONSOLE + ":0:" + typed.size(), tools.endOffset(CONSOLE));
+      assertEquals(consoleLines, tools.consume(CONSOLE, consoleLines.size(), group));
+      assertEquals(CONSOLE + ":0:" + consoleLines.size(), tools.endOffset(CONSOLE));
       String listed = tools.groups(group, CONSOLE);
       assertTrue(listed.contains(group), listed);
-      if (release.isAtLeast(0, 10) && release != StockRelease.KAFKA_0_10_0_1) {
+      if (release.isAtLeast(0, 10) && release != ApacheRelease.KAFKA_0_10_0_1) {
         String offsets = tools.offsets(group).replaceAll(" +", " ");
-        assertTrue(offsets.contains("%s 0 %d %2$d 0 ".formatted(CONSOLE, typed.size())), offsets);
+        assertTrue(
+            offsets.contains("%s 0 %d %2$d 0 ".formatted(CONSOLE, consoleLines.size())), offsets);
       }
-      tools.measure("measured", 500);
+      tools.runPerfTools("measured", 500);
     }
   }
 
   @Test
   void kafka08ConsumerResumesFromOffsetsStoredInKafka() {
-    try (ToolRunner runner = ToolRunner.withOwnClients(StockRelease.KAFKA_0_8_2_2)) {
-      MatrixTools tools = new MatrixTools(runner, servers);
-      List<String> read = new ArrayList<>(tools.consumeOn(CONSOLE, 3, "kept-in-kafka", true));
-      read.addAll(tools.consumeOn(CONSOLE, 4, "kept-in-kafka", false));
-      StockRelease first = StockRelease.kafkaClients().get(0);
+    try (ToolRunner runner = ToolRunner.withTestClients(ApacheRelease.KAFKA_0_8_2_2)) {
+      VersionedKafkaTools tools = new VersionedKafkaTools(runner, servers);
+      List<String> read =
+          new ArrayList<>(tools.consumeWithKafkaOffsetStorage(CONSOLE, 3, "kept-in-kafka", true));
+      read.addAll(tools.consumeWithKafkaOffsetStorage(CONSOLE, 4, "kept-in-kafka", false));
+      ApacheRelease first = ApacheRelease.kafkaClients().get(0);
       assertEquals(
           IntStream.range(0, COUNT).mapToObj(i -> consoleLine(first, i, "\t")).toList(), read);
     }

@@ -1,10 +1,10 @@
 package io.castellan.compat.kafka;
 
-import io.castellan.compat.harness.Ports;
-import io.castellan.compat.harness.Probe;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.StockRelease;
-import io.castellan.compat.harness.StockServers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -24,13 +24,13 @@ import java.util.stream.Collectors;
 /** A cluster of distributed Kafka Connect workers, with a client for their REST API. */
 final class ConnectWorkers implements AutoCloseable {
   /** The config of both standalone and distributed workers. */
-  private static final List<String> FORMAT =
+  private static final List<String> COMMON_CONFIG =
       List.of(
           "key.converter=org.apache.kafka.connect.storage.StringConverter",
           "value.converter=org.apache.kafka.connect.storage.StringConverter",
           "offset.flush.interval.ms=500");
 
-  private static final List<String> SHARED =
+  private static final List<String> DISTRIBUTED_CONFIG =
       List.of(
           "group.id=connect",
           "config.storage.topic=connect-configs",
@@ -53,7 +53,7 @@ final class ConnectWorkers implements AutoCloseable {
       Pattern.compile("\"tasks\":\\[\\{[^}]*\"worker_id\":\"127\\.0\\.0\\.1:(\\d+)\"");
 
   private final HttpClient http = HttpClient.newHttpClient();
-  private final StockRelease release;
+  private final ApacheRelease release;
   private final String bootstrap;
   private final Path directory;
   private final Map<Integer, ServerProcess> workers = new TreeMap<>();
@@ -63,7 +63,7 @@ final class ConnectWorkers implements AutoCloseable {
    *
    * @param directory the parent of the workers' directories
    */
-  ConnectWorkers(StockRelease release, String bootstrap, Path directory) {
+  ConnectWorkers(ApacheRelease release, String bootstrap, Path directory) {
     this.release = release;
     this.bootstrap = bootstrap;
     this.directory = directory;
@@ -71,23 +71,23 @@ final class ConnectWorkers implements AutoCloseable {
 
   /** Starts a new worker and returns its port, which identifies it. */
   int start() {
-    int port = Ports.free();
+    int port = PortAllocator.free();
     start(port);
     return port;
   }
 
   /** Starts or restarts the worker with the given port. */
   void start(int port) {
-    List<String> settings = settings(bootstrap, port);
-    settings.addAll(SHARED);
+    List<String> config = baseConfig(bootstrap, port);
+    config.addAll(DISTRIBUTED_CONFIG);
     workers.put(
         port,
-        StockServers.program(
+        ApacheServers.startProgram(
             release,
             "org.apache.kafka.connect.cli.ConnectDistributed",
-            List.of(file(port, "worker.properties", settings)),
+            List.of(file(port, "worker.properties", config)),
             directory(port),
-            Probe.http(port, "/connectors")));
+            ReadinessProbe.http(port, "/connectors")));
   }
 
   /**
@@ -95,39 +95,39 @@ final class ConnectWorkers implements AutoCloseable {
    *
    * @param connectors the config of each connector
    */
-  static ServerProcess alone(
-      StockRelease release,
+  static ServerProcess startStandalone(
+      ApacheRelease release,
       String bootstrap,
       Path directory,
       List<Map<String, String>> connectors) {
-    int port = Ports.free();
-    List<String> settings = settings(bootstrap, port);
-    settings.add("offset.storage.file.filename=" + directory.resolve("offsets"));
+    int port = PortAllocator.free();
+    List<String> config = baseConfig(bootstrap, port);
+    config.add("offset.storage.file.filename=" + directory.resolve("offsets"));
     List<String> files = new ArrayList<>();
-    files.add(StockServers.write(directory.resolve("worker.properties"), settings).toString());
+    files.add(ApacheServers.write(directory.resolve("worker.properties"), config).toString());
     for (Map<String, String> connector : connectors) {
       List<String> lines =
           connector.entrySet().stream().map(e -> e.getKey() + "=" + e.getValue()).toList();
       Path file = directory.resolve(connector.get("name") + ".properties");
-      files.add(StockServers.write(file, lines).toString());
+      files.add(ApacheServers.write(file, lines).toString());
     }
-    return StockServers.program(
+    return ApacheServers.startProgram(
         release,
         "org.apache.kafka.connect.cli.ConnectStandalone",
         files,
         directory,
-        Probe.http(port, "/connectors"));
+        ReadinessProbe.http(port, "/connectors"));
   }
 
-  private static List<String> settings(String bootstrap, int port) {
-    List<String> settings = new ArrayList<>(FORMAT);
-    settings.add("bootstrap.servers=" + bootstrap);
-    settings.add("listeners=http://127.0.0.1:" + port);
-    return settings;
+  private static List<String> baseConfig(String bootstrap, int port) {
+    List<String> config = new ArrayList<>(COMMON_CONFIG);
+    config.add("bootstrap.servers=" + bootstrap);
+    config.add("listeners=http://127.0.0.1:" + port);
+    return config;
   }
 
   private String file(int port, String name, List<String> lines) {
-    return StockServers.write(directory(port).resolve(name), lines).toString();
+    return ApacheServers.write(directory(port).resolve(name), lines).toString();
   }
 
   private Path directory(int port) {
@@ -187,11 +187,11 @@ final class ConnectWorkers implements AutoCloseable {
   }
 
   /** Sets the HTTP method and body of a request. */
-  private interface Method {
-    HttpRequest.Builder of(HttpRequest.Builder address);
+  private interface RequestCustomizer {
+    HttpRequest.Builder apply(HttpRequest.Builder request);
   }
 
-  private String send(String path, Method method) throws IOException {
+  private String send(String path, RequestCustomizer customizer) throws IOException {
     int port =
         workers.entrySet().stream()
             .filter(worker -> worker.getValue().isAlive())
@@ -199,16 +199,16 @@ final class ConnectWorkers implements AutoCloseable {
             .findFirst()
             .orElseThrow();
     try {
-      HttpResponse<String> answer =
+      HttpResponse<String> response =
           http.send(
-              method
-                  .of(HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)))
+              customizer
+                  .apply(HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)))
                   .build(),
               HttpResponse.BodyHandlers.ofString());
-      if (answer.statusCode() / 100 != 2) {
-        throw new IOException(path + ": " + answer.statusCode() + " " + answer.body());
+      if (response.statusCode() / 100 != 2) {
+        throw new IOException(path + ": " + response.statusCode() + " " + response.body());
       }
-      return answer.body();
+      return response.body();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException(e);

@@ -3,10 +3,10 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.LeakCheck;
-import io.castellan.compat.harness.Pair;
-import io.castellan.compat.harness.StockRelease;
-import io.castellan.compat.harness.StockTool;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ZkAndBroker;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -18,36 +18,36 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that the 2.7 console consumer (classic protocol) and the 4.4 console consumer (KIP-848
  * protocol) can take turns in one group.
  */
-@ExtendWith(LeakCheck.class)
+@ExtendWith(ProcessLeakCheck.class)
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
 class ConsoleConsumersTest {
   private static final String READ = "--topic t --group g --from-beginning --max-messages 1";
 
   @Test
   void classicAndConsumerProtocolsResumeFromEachOthersOffsets(@TempDir Path directory) {
-    try (Pair ours = Pair.castellan(directory, List.of());
-        Clerk old = new Clerk(StockRelease.KAFKA_2_7_2);
-        Clerk modern = new Clerk(StockRelease.KAFKA_4_4_0)) {
-      String bootstrap = ours.bootstrap();
+    try (ZkAndBroker castellan = ZkAndBroker.castellan(directory, List.of());
+        KafkaSetupClient old = new KafkaSetupClient(ApacheRelease.KAFKA_2_7_2);
+        KafkaSetupClient modern = new KafkaSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+      String bootstrap = castellan.bootstrap();
       modern.createTopic(bootstrap, "t", 1);
       modern.write(bootstrap, "t", 3);
 
-      assertEquals("value 0\n", old.run(StockTool.CONSOLE_CONSUMER, bootstrap, READ));
+      assertEquals("value 0\n", old.run(ApacheTool.CONSOLE_CONSUMER, bootstrap, READ));
       assertType("Classic", modern, bootstrap);
       assertEquals(
           "value 1\n",
           modern.run(
-              StockTool.CONSOLE_CONSUMER,
+              ApacheTool.CONSOLE_CONSUMER,
               bootstrap,
               READ + " --command-property group.protocol=consumer"));
       assertType("Consumer", modern, bootstrap);
-      assertEquals("value 2\n", old.run(StockTool.CONSOLE_CONSUMER, bootstrap, READ));
+      assertEquals("value 2\n", old.run(ApacheTool.CONSOLE_CONSUMER, bootstrap, READ));
       assertType("Classic", modern, bootstrap);
     }
   }
 
-  private static void assertType(String type, Clerk clerk, String bootstrap) {
-    String groups = clerk.run(StockTool.GROUPS, bootstrap, "--list");
+  private static void assertType(String type, KafkaSetupClient testClient, String bootstrap) {
+    String groups = testClient.run(ApacheTool.GROUPS, bootstrap, "--list");
     assertTrue(groups.matches("(?s).*\ng +" + type + " .*"), groups);
   }
 }

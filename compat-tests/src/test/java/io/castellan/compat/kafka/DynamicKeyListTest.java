@@ -3,9 +3,9 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.StockRelease;
+import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.server.config.ConfigTable;
-import io.castellan.server.config.DynamicKeys;
+import io.castellan.server.config.DynamicBrokerKeys;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
@@ -22,24 +22,25 @@ class DynamicKeyListTest {
   @Test
   void dynamicConfigsAndUpdateModesMatchApacheKafka() throws Exception {
     Map<String, String> apache =
-        updateModes(StockRelease.KAFKA_3_9_2, "kafka.server.DynamicBrokerConfig$");
+        updateModes(ApacheRelease.KAFKA_3_9_2, "kafka.server.DynamicBrokerConfig$");
     apache.putAll(
         updateModes(
-            StockRelease.KAFKA_4_4_0, "org.apache.kafka.server.config.DynamicBrokerConfig"));
+            ApacheRelease.KAFKA_4_4_0, "org.apache.kafka.server.config.DynamicBrokerConfig"));
     assertTrue(apache.size() > 80, apache::toString);
 
     List<String> names = new ArrayList<>(ConfigTable.broker().names());
     names.addAll(apache.keySet());
     Map<String, String> castellan = new TreeMap<>();
     for (String name : names) {
-      if (!DynamicKeys.isReadOnly(name)) {
-        castellan.put(name, DynamicKeys.isOfOneBroker(name) ? "per-broker" : "cluster-wide");
+      if (!DynamicBrokerKeys.isReadOnly(name)) {
+        castellan.put(
+            name, DynamicBrokerKeys.isPerBrokerOnly(name) ? "per-broker" : "cluster-wide");
       }
     }
     assertEquals(apache, castellan);
   }
 
-  private static Map<String, String> updateModes(StockRelease release, String className)
+  private static Map<String, String> updateModes(ApacheRelease release, String className)
       throws Exception {
     List<URL> jars = new ArrayList<>();
     for (Path jar : release.jars()) {

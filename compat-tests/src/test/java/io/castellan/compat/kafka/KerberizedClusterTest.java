@@ -3,18 +3,18 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcess;
-import io.castellan.compat.harness.Jvm;
-import io.castellan.compat.harness.Kdc;
-import io.castellan.compat.harness.LeakCheck;
-import io.castellan.compat.harness.Ports;
+import io.castellan.compat.harness.EmbeddedKdc;
+import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.StockRelease;
-import io.castellan.compat.harness.StockServers;
-import io.castellan.compat.harness.StockTool;
 import io.castellan.compat.harness.ToolRun;
 import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.Waiting;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,12 +29,12 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests Kerberos authentication between a Castellan broker and an Apache Kafka broker, from both to
  * Apache ZooKeeper, and from clients to the brokers.
  */
-@ExtendWith(LeakCheck.class)
-@EnabledIf("io.castellan.compat.harness.Matrix#isFull")
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
 class KerberizedClusterTest {
-  private static final List<String> THREE = List.of("one", "two", "three");
+  private static final List<String> MESSAGES = List.of("one", "two", "three");
 
-  private static List<String> broker(int id, int port) {
+  private static List<String> brokerConfig(int id, int port) {
     String listeners =
         "PLAINTEXT://127.0.0.1:%d,SASL_PLAINTEXT://localhost:%d".formatted(port, port(id));
     return List.of(
@@ -51,32 +51,36 @@ class KerberizedClusterTest {
         "super.users=User:kafka;User:ANONYMOUS;User:alice");
   }
 
-  private static final int[] SECURED = {Ports.free(), Ports.free()};
+  private static final int[] SASL_PORTS = {PortAllocator.free(), PortAllocator.free()};
 
   private static int port(int id) {
-    return SECURED[id];
+    return SASL_PORTS[id];
   }
 
   @Test
   void brokersZooKeeperAndClientsAuthenticateWithKerberos(@TempDir Path directory)
       throws Exception {
-    try (Kdc kdc = new Kdc(Files.createDirectory(directory.resolve("kdc")))) {
-      String broker = kdc.login("kafka/localhost");
+    try (EmbeddedKdc kdc = new EmbeddedKdc(Files.createDirectory(directory.resolve("kdc")))) {
+      String broker = kdc.createJaasLogin("kafka/localhost");
       Path jaas =
           Files.writeString(
               directory.resolve("jaas.conf"),
               "Server { %s };%nKafkaServer { %s };%nClient { %s };%nKafkaClient { %s };%n"
-                  .formatted(kdc.login("zookeeper/localhost"), broker, broker, kdc.login("alice")));
-      List<String> options = List.of(kdc.option(), "-Djava.security.auth.login.config=" + jaas);
-      List<String> jvm = new ArrayList<>(Jvm.LIGHT);
+                  .formatted(
+                      kdc.createJaasLogin("zookeeper/localhost"),
+                      broker,
+                      broker,
+                      kdc.createJaasLogin("alice")));
+      List<String> options = List.of(kdc.jvmOption(), "-Djava.security.auth.login.config=" + jaas);
+      List<String> jvm = new ArrayList<>(JavaCommand.LIGHTWEIGHT_OPTIONS);
       jvm.addAll(options);
-      int client = Ports.free();
+      int client = PortAllocator.free();
       String connect = "localhost:" + client;
-      int first = Ports.free();
-      int second = Ports.free();
+      int first = PortAllocator.free();
+      int second = PortAllocator.free();
       try (ServerProcess zooKeeper =
-              StockServers.zooKeeper(
-                  StockRelease.ZOOKEEPER_3_9_6,
+              ApacheServers.zooKeeper(
+                  ApacheRelease.ZOOKEEPER_3_9_6,
                   Files.createDirectory(directory.resolve("zk")),
                   client,
                   List.of(
@@ -85,37 +89,38 @@ class KerberizedClusterTest {
                       "kerberos.removeHostFromPrincipal=true",
                       "kerberos.removeRealmFromPrincipal=true"),
                   jvm);
-          ServerProcess ours =
+          ServerProcess castellan =
               CastellanProcess.kafka(
                   Files.createDirectory(directory.resolve("ours")),
                   first,
                   connect,
-                  broker(0, first),
+                  brokerConfig(0, first),
                   jvm);
-          ServerProcess stock =
-              StockServers.kafka(
-                  StockRelease.KAFKA_3_4_1,
+          ServerProcess apache =
+              ApacheServers.kafka(
+                  ApacheRelease.KAFKA_3_4_1,
                   Files.createDirectory(directory.resolve("stock")),
                   second,
                   connect,
-                  broker(1, second),
+                  brokerConfig(1, second),
                   jvm)) {
-        for (StockRelease release :
+        for (ApacheRelease release :
             List.of(
-                StockRelease.KAFKA_3_9_2,
-                StockRelease.KAFKA_0_10_2_2,
-                StockRelease.KAFKA_0_9_0_1)) {
-          try (ToolRunner tools = new ToolRunner(StockRelease.KAFKA_3_9_2);
-              ToolRunner clients = new ToolRunner(release).with(options)) {
-            exchange(directory, tools, clients, "127.0.0.1:" + first);
+                ApacheRelease.KAFKA_3_9_2,
+                ApacheRelease.KAFKA_0_10_2_2,
+                ApacheRelease.KAFKA_0_9_0_1)) {
+          try (ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_3_9_2);
+              ToolRunner clients = new ToolRunner(release).withJvmOptions(options)) {
+            produceAndConsume(directory, tools, clients, "127.0.0.1:" + first);
           }
         }
-        assertTrue(zooKeeper.isAlive() && ours.isAlive() && stock.isAlive());
+        assertTrue(zooKeeper.isAlive() && castellan.isAlive() && apache.isAlive());
       }
     }
   }
 
-  private static void exchange(Path directory, ToolRunner tools, ToolRunner clients, String plain)
+  private static void produceAndConsume(
+      Path directory, ToolRunner tools, ToolRunner clients, String plaintextBootstrap)
       throws Exception {
     String topic = clients.release().id();
     Path config =
@@ -128,23 +133,23 @@ class KerberizedClusterTest {
             """);
     run(
         tools,
-        StockTool.TOPICS,
+        ApacheTool.TOPICS,
         "--bootstrap-server",
-        plain,
+        plaintextBootstrap,
         "--create",
         "--topic",
         topic,
         "--replica-assignment",
         "0:1,1:0");
-    Waiting.until(
+    Await.until(
         "both replicas to be in sync",
         Duration.ofSeconds(60),
         () ->
             run(
                     tools,
-                    StockTool.TOPICS,
+                    ApacheTool.TOPICS,
                     "--bootstrap-server",
-                    plain,
+                    plaintextBootstrap,
                     "--describe",
                     "--topic",
                     topic)
@@ -152,8 +157,8 @@ class KerberizedClusterTest {
                 .matches("(?s).*Isr: 0,1.*Isr: 1,0.*"));
     ToolRun produced =
         clients.runWithInput(
-            StockTool.CONSOLE_PRODUCER,
-            THREE,
+            ApacheTool.CONSOLE_PRODUCER,
+            MESSAGES,
             "--broker-list",
             "localhost:" + port(0),
             "--topic",
@@ -161,7 +166,7 @@ class KerberizedClusterTest {
             "--producer.config",
             config.toString());
     assertEquals(0, produced.exitCode(), produced::toString);
-    List<String> consuming =
+    List<String> consumerArguments =
         new ArrayList<>(
             List.of(
                 "--bootstrap-server",
@@ -175,15 +180,15 @@ class KerberizedClusterTest {
                 "3",
                 "--timeout-ms",
                 "20000"));
-    if (clients.release() == StockRelease.KAFKA_0_9_0_1) {
-      consuming.add("--new-consumer");
+    if (clients.release() == ApacheRelease.KAFKA_0_9_0_1) {
+      consumerArguments.add("--new-consumer");
     }
     String consumed =
-        run(clients, StockTool.CONSOLE_CONSUMER, consuming.toArray(String[]::new)).out();
-    assertEquals(THREE.stream().sorted().toList(), consumed.lines().sorted().toList(), consumed);
+        run(clients, ApacheTool.CONSOLE_CONSUMER, consumerArguments.toArray(String[]::new)).out();
+    assertEquals(MESSAGES.stream().sorted().toList(), consumed.lines().sorted().toList(), consumed);
   }
 
-  private static ToolRun run(ToolRunner tools, StockTool tool, String... arguments) {
+  private static ToolRun run(ToolRunner tools, ApacheTool tool, String... arguments) {
     ToolRun run = tools.run(tool, arguments);
     assertEquals(0, run.exitCode(), run::toString);
     return run;

@@ -2,14 +2,14 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.LeakCheck;
-import io.castellan.compat.harness.Matrix;
-import io.castellan.compat.harness.Pair;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.StockRelease;
-import io.castellan.compat.harness.StockServers;
-import io.castellan.compat.harness.StockTool;
-import io.castellan.compat.harness.Waiting;
+import io.castellan.compat.harness.ZkAndBroker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,15 +30,15 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tests MirrorMaker 1 and 2 in both directions between an Apache Kafka cluster and a Castellan
  * cluster. It takes minutes, so it runs only in the full matrix.
  */
-@ExtendWith(LeakCheck.class)
+@ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
 class MirrorMakerTest {
-  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int PARTITIONS = 3;
   private static final int RECORDS = 3_000;
 
-  static boolean isAsked() {
-    return Matrix.isFull();
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
   }
 
   /**
@@ -46,36 +46,40 @@ class MirrorMakerTest {
    * with its groups' offsets.
    */
   @ParameterizedTest
-  @MethodSource("io.castellan.compat.harness.StockRelease#connect")
-  void mirrorMaker2ReplicatesInBothDirections(StockRelease release, @TempDir Path directory)
+  @MethodSource("io.castellan.compat.harness.ApacheRelease#connect")
+  void mirrorMaker2ReplicatesInBothDirections(ApacheRelease release, @TempDir Path directory)
       throws IOException {
-    Path own = Files.createDirectory(directory.resolve("mirror"));
-    try (Pair stock = Pair.stock(Files.createDirectory(directory.resolve("stock")), List.of());
-        Pair ours = Pair.castellan(Files.createDirectory(directory.resolve("ours")), List.of());
-        Clerk clerk = new Clerk()) {
-      Map<String, Pair> sides = new TreeMap<>(Map.of("stock", stock, "ours", ours));
-      for (Pair side : sides.values()) {
-        clerk.createTopic(
-            side.bootstrap(), "t", PARTITIONS, "--config", "max.message.bytes=2000000");
-        clerk.write(side.bootstrap(), "t", RECORDS);
-        clerk.run(
-            StockTool.CONSOLE_CONSUMER,
-            side.bootstrap(),
+    Path mirrorDirectory = Files.createDirectory(directory.resolve("mirror"));
+    try (ZkAndBroker apache =
+            ZkAndBroker.apache(Files.createDirectory(directory.resolve("stock")), List.of());
+        ZkAndBroker castellan =
+            ZkAndBroker.castellan(Files.createDirectory(directory.resolve("ours")), List.of());
+        KafkaSetupClient testClient = new KafkaSetupClient()) {
+      Map<String, ZkAndBroker> clusters = new TreeMap<>(Map.of("stock", apache, "ours", castellan));
+      for (ZkAndBroker cluster : clusters.values()) {
+        testClient.createTopic(
+            cluster.bootstrap(), "t", PARTITIONS, "--config", "max.message.bytes=2000000");
+        testClient.write(cluster.bootstrap(), "t", RECORDS);
+        testClient.run(
+            ApacheTool.CONSOLE_CONSUMER,
+            cluster.bootstrap(),
             "--topic t --group g --from-beginning --max-messages " + RECORDS);
       }
-      ServerProcess mirror = mirror(release, own, stock, ours);
+      ServerProcess mirror = startMirrorMaker2(release, mirrorDirectory, apache, castellan);
       try {
-        awaitCopies(clerk, stock, ours, 1);
+        awaitCopies(testClient, apache, castellan, 1);
         // Newer releases do not translate offsets from before their start.
-        awaitGroup(clerk, ours, "stock.t");
-        awaitGroup(clerk, stock, "ours.t");
+        awaitGroup(testClient, castellan, "stock.t");
+        awaitGroup(testClient, apache, "ours.t");
         mirror.kill();
-        write(clerk, sides);
-        mirror = mirror(release, own, stock, ours);
-        awaitCopies(clerk, stock, ours, 3);
+        write(testClient, clusters);
+        mirror = startMirrorMaker2(release, mirrorDirectory, apache, castellan);
+        awaitCopies(testClient, apache, castellan, 3);
         assertEquals(
             List.of("max.message.bytes=2000000", "max.message.bytes=2000000"),
-            Stream.of(config(clerk, ours, "stock.t"), config(clerk, stock, "ours.t")).toList());
+            Stream.of(
+                    config(testClient, castellan, "stock.t"), config(testClient, apache, "ours.t"))
+                .toList());
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError(e.getMessage() + "\n" + mirror.output(), e);
       } finally {
@@ -88,17 +92,18 @@ class MirrorMakerTest {
    * Writes twice as many records as before. Half of the values are new, so they cannot be mistaken
    * for duplicates.
    */
-  private static void write(Clerk clerk, Map<String, Pair> sides) {
-    sides.values().forEach(side -> clerk.write(side.bootstrap(), "t", 2 * RECORDS));
+  private static void write(KafkaSetupClient testClient, Map<String, ZkAndBroker> clusters) {
+    clusters.values().forEach(cluster -> testClient.write(cluster.bootstrap(), "t", 2 * RECORDS));
   }
 
-  private static ServerProcess mirror(StockRelease release, Path directory, Pair stock, Pair ours) {
+  private static ServerProcess startMirrorMaker2(
+      ApacheRelease release, Path directory, ZkAndBroker apache, ZkAndBroker castellan) {
     List<String> lines =
         new ArrayList<>(
             List.of(
                 "clusters=stock,ours",
-                "stock.bootstrap.servers=" + stock.bootstrap(),
-                "ours.bootstrap.servers=" + ours.bootstrap(),
+                "stock.bootstrap.servers=" + apache.bootstrap(),
+                "ours.bootstrap.servers=" + castellan.bootstrap(),
                 "stock->ours.enabled=true",
                 "ours->stock.enabled=true",
                 "topics=t",
@@ -113,7 +118,7 @@ class MirrorMakerTest {
         List.of("", "checkpoints.topic.", "heartbeats.topic.", "offset-syncs.topic.")) {
       lines.add(topic + "replication.factor=1");
     }
-    for (String work :
+    for (String task :
         List.of(
             "refresh.topics",
             "refresh.groups",
@@ -121,19 +126,20 @@ class MirrorMakerTest {
             "sync.topic.configs",
             "emit.checkpoints",
             "emit.heartbeats")) {
-      lines.add(work + ".interval.seconds=1");
+      lines.add(task + ".interval.seconds=1");
     }
-    return StockServers.program(
+    return ApacheServers.startProgram(
         release,
         "org.apache.kafka.connect.mirror.MirrorMaker",
-        List.of(StockServers.write(directory.resolve("mm2.properties"), lines).toString()),
+        List.of(ApacheServers.write(directory.resolve("mm2.properties"), lines).toString()),
         directory,
         () -> true);
   }
 
-  private static void awaitCopies(Clerk clerk, Pair stock, Pair ours, int times) {
-    awaitCopy(clerk, stock, "t", ours, "stock.t", times);
-    awaitCopy(clerk, ours, "t", stock, "ours.t", times);
+  private static void awaitCopies(
+      KafkaSetupClient testClient, ZkAndBroker apache, ZkAndBroker castellan, int times) {
+    awaitCopy(testClient, apache, "t", castellan, "stock.t", times);
+    awaitCopy(testClient, castellan, "t", apache, "ours.t", times);
   }
 
   /**
@@ -141,21 +147,26 @@ class MirrorMakerTest {
    * may have duplicated some.
    */
   private static void awaitCopy(
-      Clerk clerk, Pair from, String topic, Pair to, String copy, int times) {
-    Map<Integer, List<String>> expected = clerk.values(from.bootstrap(), topic);
+      KafkaSetupClient testClient,
+      ZkAndBroker from,
+      String topic,
+      ZkAndBroker to,
+      String copy,
+      int times) {
+    Map<Integer, List<String>> expected = testClient.values(from.bootstrap(), topic);
     assertEquals(times * RECORDS, expected.values().stream().mapToInt(List::size).sum());
-    Waiting.until(
+    Await.until(
         copy + " to match " + topic,
-        LIMIT,
+        TIMEOUT,
         () -> {
-          if (!clerk
-              .run(StockTool.TOPICS, to.bootstrap(), "--list")
+          if (!testClient
+              .run(ApacheTool.TOPICS, to.bootstrap(), "--list")
               .lines()
               .toList()
               .contains(copy)) {
             return false;
           }
-          Map<Integer, List<String>> values = clerk.values(to.bootstrap(), copy);
+          Map<Integer, List<String>> values = testClient.values(to.bootstrap(), copy);
           return times == 1
               ? values.equals(expected)
               : distinct(values).equals(distinct(expected))
@@ -170,21 +181,22 @@ class MirrorMakerTest {
   }
 
   /** Waits until the group has an offset for each partition of the copy. */
-  private static void awaitGroup(Clerk clerk, Pair side, String copy) {
-    Waiting.until(
+  private static void awaitGroup(KafkaSetupClient testClient, ZkAndBroker cluster, String copy) {
+    Await.until(
         "offsets in " + copy,
-        LIMIT,
+        TIMEOUT,
         () ->
-            clerk
-                    .run(StockTool.CONSUMER_GROUPS, side.bootstrap(), "--describe --group g")
+            testClient
+                    .run(ApacheTool.CONSUMER_GROUPS, cluster.bootstrap(), "--describe --group g")
                     .lines()
                     .filter(line -> line.matches("g +" + copy + " +\\d +\\d+ .*"))
                     .count()
                 == PARTITIONS);
   }
 
-  private static String config(Clerk clerk, Pair side, String topic) {
-    String described = clerk.run(StockTool.TOPICS, side.bootstrap(), "--describe --topic " + topic);
+  private static String config(KafkaSetupClient testClient, ZkAndBroker cluster, String topic) {
+    String described =
+        testClient.run(ApacheTool.TOPICS, cluster.bootstrap(), "--describe --topic " + topic);
     return Stream.of(described.split("[\\s,]+"))
         .filter(word -> word.startsWith("max.message.bytes"))
         .findFirst()
@@ -196,32 +208,41 @@ class MirrorMakerTest {
    */
   @Test
   void mirrorMaker1ReplicatesInBothDirections(@TempDir Path directory) throws IOException {
-    try (Pair stock = Pair.stock(Files.createDirectory(directory.resolve("stock")), List.of());
-        Pair ours = Pair.castellan(Files.createDirectory(directory.resolve("ours")), List.of());
-        Clerk clerk = new Clerk()) {
-      copy(clerk, stock, ours, "there", Files.createDirectory(directory.resolve("there")));
-      copy(clerk, ours, stock, "back", Files.createDirectory(directory.resolve("back")));
+    try (ZkAndBroker apache =
+            ZkAndBroker.apache(Files.createDirectory(directory.resolve("stock")), List.of());
+        ZkAndBroker castellan =
+            ZkAndBroker.castellan(Files.createDirectory(directory.resolve("ours")), List.of());
+        KafkaSetupClient testClient = new KafkaSetupClient()) {
+      mirrorWithMirrorMaker1(
+          testClient,
+          apache,
+          castellan,
+          "there",
+          Files.createDirectory(directory.resolve("there")));
+      mirrorWithMirrorMaker1(
+          testClient, castellan, apache, "back", Files.createDirectory(directory.resolve("back")));
     }
   }
 
-  private static void copy(Clerk clerk, Pair from, Pair to, String topic, Path directory) {
-    clerk.createTopic(from.bootstrap(), topic, PARTITIONS);
-    clerk.createTopic(to.bootstrap(), topic, 1);
-    clerk.write(from.bootstrap(), topic, RECORDS);
+  private static void mirrorWithMirrorMaker1(
+      KafkaSetupClient testClient, ZkAndBroker from, ZkAndBroker to, String topic, Path directory) {
+    testClient.createTopic(from.bootstrap(), topic, PARTITIONS);
+    testClient.createTopic(to.bootstrap(), topic, 1);
+    testClient.write(from.bootstrap(), topic, RECORDS);
     Path consumer =
-        StockServers.write(
+        ApacheServers.write(
             directory.resolve("consumer.properties"),
             List.of(
                 "bootstrap.servers=" + from.bootstrap(),
                 "group.id=mirror",
                 "auto.offset.reset=earliest"));
     Path producer =
-        StockServers.write(
+        ApacheServers.write(
             directory.resolve("producer.properties"),
             List.of("bootstrap.servers=" + to.bootstrap()));
     try (ServerProcess mirror =
-        StockServers.program(
-            StockRelease.KAFKA_2_7_2,
+        ApacheServers.startProgram(
+            ApacheRelease.KAFKA_2_7_2,
             "kafka.tools.MirrorMaker",
             List.of(
                 "--consumer.config",
@@ -232,12 +253,12 @@ class MirrorMakerTest {
                 topic),
             directory,
             () -> true)) {
-      List<String> expected = sorted(clerk.values(from.bootstrap(), topic));
+      List<String> expected = sorted(testClient.values(from.bootstrap(), topic));
       assertEquals(RECORDS, expected.size());
-      Waiting.until(
+      Await.until(
           "all records of " + topic,
-          LIMIT,
-          () -> sorted(clerk.values(to.bootstrap(), topic)).equals(expected));
+          TIMEOUT,
+          () -> sorted(testClient.values(to.bootstrap(), topic)).equals(expected));
       mirror.stop();
     }
   }

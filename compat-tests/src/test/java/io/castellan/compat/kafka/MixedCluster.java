@@ -3,17 +3,17 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcess;
-import io.castellan.compat.harness.Ports;
+import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.StockRelease;
-import io.castellan.compat.harness.StockServers;
-import io.castellan.compat.harness.StockTool;
 import io.castellan.compat.harness.ToolRun;
 import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.Waiting;
-import io.castellan.compat.raw.Ops;
-import io.castellan.compat.raw.RawSession;
+import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -33,14 +33,14 @@ import java.util.stream.IntStream;
  * Kafka's tools against it.
  */
 final class MixedCluster implements AutoCloseable {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** The opcode of ZooKeeper's exists request. */
   private static final int EXISTS = 3;
 
   private final Path directory;
   private final String connect;
-  private final List<String> lines;
+  private final List<String> brokerConfig;
   private final ToolRunner tools;
   private final Map<Integer, Integer> ports = new TreeMap<>();
   private final Map<Integer, ServerProcess> brokers = new TreeMap<>();
@@ -49,13 +49,13 @@ final class MixedCluster implements AutoCloseable {
    * Creates the cluster without starting a broker.
    *
    * @param connect the ZooKeeper connect string
-   * @param lines the server.properties lines for every broker
+   * @param brokerConfig the server.properties lines for every broker
    * @param tools the release whose tools are used
    */
-  MixedCluster(Path directory, String connect, List<String> lines, StockRelease tools) {
+  MixedCluster(Path directory, String connect, List<String> brokerConfig, ApacheRelease tools) {
     this.directory = directory;
     this.connect = connect;
-    this.lines = lines;
+    this.brokerConfig = brokerConfig;
     this.tools = new ToolRunner(tools);
   }
 
@@ -63,16 +63,17 @@ final class MixedCluster implements AutoCloseable {
    * Starts a Castellan broker on its existing directory. The broker itself waits for the
    * registration of a killed Apache broker to expire.
    */
-  ServerProcess startOurs(int id, String... more) {
-    return started(
-        id, CastellanProcess.kafka(directory(id), port(id), connect, settings(id, more)));
+  ServerProcess startCastellan(int id, String... extraConfig) {
+    return register(
+        id, CastellanProcess.kafka(directory(id), port(id), connect, configFor(id, extraConfig)));
   }
 
   /** Starts an Apache Kafka broker on its existing directory. */
-  ServerProcess startStock(int id, StockRelease release, String... more) {
+  ServerProcess startApache(int id, ApacheRelease release, String... extraConfig) {
     awaitUnregistered(id);
-    return started(
-        id, StockServers.kafka(release, directory(id), port(id), connect, settings(id, more)));
+    return register(
+        id,
+        ApacheServers.kafka(release, directory(id), port(id), connect, configFor(id, extraConfig)));
   }
 
   /**
@@ -85,29 +86,33 @@ final class MixedCluster implements AutoCloseable {
 
   /** Waits until the broker id is no longer registered in the ZooKeeper on the given port. */
   static void awaitUnregistered(int port, int id) {
-    Waiting.until(
+    Await.until(
         "broker " + id + " to be unregistered",
-        LIMIT,
+        TIMEOUT,
         () -> {
-          try (RawSession session = RawSession.open(port)) {
-            boolean forgotten =
-                session.ask(Ops.read(EXISTS, "/brokers/ids/" + id, false)).answers().get(0).error()
+          try (RawZkSession session = RawZkSession.open(port)) {
+            boolean unregistered =
+                session
+                        .exchange(RawZkRequests.read(EXISTS, "/brokers/ids/" + id, false))
+                        .responses()
+                        .get(0)
+                        .error()
                     != 0;
-            session.ask(Ops.closeSession());
-            return forgotten;
+            session.exchange(RawZkRequests.closeSession());
+            return unregistered;
           }
         });
   }
 
-  private ServerProcess started(int id, ServerProcess broker) {
+  private ServerProcess register(int id, ServerProcess broker) {
     brokers.put(id, broker);
     return broker;
   }
 
-  private String[] settings(int id, String... more) {
-    List<String> all = new ArrayList<>(lines);
+  private String[] configFor(int id, String... extraConfig) {
+    List<String> all = new ArrayList<>(brokerConfig);
     all.add("broker.id=" + id);
-    all.addAll(List.of(more));
+    all.addAll(List.of(extraConfig));
     return all.toArray(new String[0]);
   }
 
@@ -121,7 +126,7 @@ final class MixedCluster implements AutoCloseable {
   }
 
   int port(int id) {
-    return ports.computeIfAbsent(id, unused -> Ports.free());
+    return ports.computeIfAbsent(id, unused -> PortAllocator.free());
   }
 
   /** Returns the bootstrap servers of all brokers that have been started. */
@@ -144,15 +149,15 @@ final class MixedCluster implements AutoCloseable {
    * Runs a tool against a broker and asserts that it succeeds. The options are separated by spaces,
    * without quoting.
    */
-  String run(int id, StockTool tool, String options) {
+  String run(int id, ApacheTool tool, String options) {
     return run(id, tool, List.of(), options);
   }
 
   /** Runs a tool from 2.7 or older directly against ZooKeeper and asserts that it succeeds. */
-  String runOnZooKeeper(StockTool tool, String options) {
-    List<String> words = new ArrayList<>(List.of("--zookeeper", connect));
-    words.addAll(List.of(options.split(" ")));
-    ToolRun run = tools.run(tool, words.toArray(new String[0]));
+  String runOnZooKeeper(ApacheTool tool, String options) {
+    List<String> arguments = new ArrayList<>(List.of("--zookeeper", connect));
+    arguments.addAll(List.of(options.split(" ")));
+    ToolRun run = tools.run(tool, arguments.toArray(new String[0]));
     assertEquals(0, run.exitCode(), run::toString);
     return run.out();
   }
@@ -161,10 +166,11 @@ final class MixedCluster implements AutoCloseable {
    * Runs a tool against a broker with the given lines on its standard input, and asserts that it
    * succeeds.
    */
-  String run(int id, StockTool tool, List<String> input, String options) {
-    List<String> words = new ArrayList<>(List.of("--bootstrap-server", "127.0.0.1:" + port(id)));
-    words.addAll(List.of(options.split(" ")));
-    ToolRun run = tools.runWithInput(tool, input, words.toArray(new String[0]));
+  String run(int id, ApacheTool tool, List<String> input, String options) {
+    List<String> arguments =
+        new ArrayList<>(List.of("--bootstrap-server", "127.0.0.1:" + port(id)));
+    arguments.addAll(List.of(options.split(" ")));
+    ToolRun run = tools.runWithInput(tool, input, arguments.toArray(new String[0]));
     assertEquals(0, run.exitCode(), run::toString);
     return run.out();
   }
@@ -172,24 +178,24 @@ final class MixedCluster implements AutoCloseable {
   /**
    * Waits until a broker's description of the topic matches.
    *
-   * @param lines the text that each partition's line must contain, in partition order
+   * @param brokerConfig the text that each partition's line must contain, in partition order
    */
-  void awaitDescribed(int id, String topic, String... lines) {
-    Waiting.until(
-        "broker " + id + " to describe " + topic + " as " + List.of(lines),
-        LIMIT,
+  void awaitDescribed(int id, String topic, String... brokerConfig) {
+    Await.until(
+        "broker " + id + " to describe " + topic + " as " + List.of(brokerConfig),
+        TIMEOUT,
         () -> {
           List<String> found =
-              run(id, StockTool.TOPICS, "--describe --topic " + topic)
+              run(id, ApacheTool.TOPICS, "--describe --topic " + topic)
                   .lines()
                   .filter(line -> line.contains("Leader:"))
                   .map(line -> Pattern.compile("\\s+").matcher(line).replaceAll(" "))
                   .toList();
-          if (found.size() != lines.length) {
+          if (found.size() != brokerConfig.length) {
             throw new IllegalStateException(found.toString());
           }
-          for (int i = 0; i < lines.length; i++) {
-            if (!(found.get(i) + " ").contains(lines[i] + " ")) {
+          for (int i = 0; i < brokerConfig.length; i++) {
+            if (!(found.get(i) + " ").contains(brokerConfig[i] + " ")) {
               throw new IllegalStateException(found.toString());
             }
           }
@@ -198,7 +204,7 @@ final class MixedCluster implements AutoCloseable {
   }
 
   /** Creates a topic with a replica on every broker and leaders assigned round-robin. */
-  void createSpread(String topic, int partitions) {
+  void createFullyReplicatedTopic(String topic, int partitions) {
     List<Integer> ids = List.copyOf(ports.keySet());
     String assignment =
         IntStream.range(0, partitions)
@@ -210,7 +216,7 @@ final class MixedCluster implements AutoCloseable {
             .collect(Collectors.joining(","));
     run(
         ids.get(0),
-        StockTool.TOPICS,
+        ApacheTool.TOPICS,
         "--create --topic " + topic + " --replica-assignment " + assignment);
   }
 
@@ -230,15 +236,15 @@ final class MixedCluster implements AutoCloseable {
             .map(Map.Entry::getKey)
             .findFirst()
             .orElseThrow();
-    return run(id, StockTool.TOPICS, "--describe --topic " + topic);
+    return run(id, ApacheTool.TOPICS, "--describe --topic " + topic);
   }
 
   /** Waits until each partition of the topic has an ISR of the given size. */
   void awaitInSync(String topic, int replicas, int partitions) {
     Pattern full = Pattern.compile("Isr: \\d+(,\\d+){" + (replicas - 1) + "}\\b(?!,)");
-    Waiting.until(
+    Await.until(
         replicas + " replicas of " + topic + " to be in sync",
-        LIMIT,
+        TIMEOUT,
         () -> {
           String found = describe(topic);
           if (full.matcher(found).results().count() != partitions) {
@@ -249,11 +255,11 @@ final class MixedCluster implements AutoCloseable {
   }
 
   /** Waits until the broker leads a partition of the topic and is its only ISR member. */
-  void awaitAloneInSync(String topic, int id) {
+  void awaitOnlyIsrMember(String topic, int id) {
     Pattern alone = Pattern.compile("Leader: " + id + "\\s.*Isr: " + id + "\\b(?!,)");
-    Waiting.until(
+    Await.until(
         "broker " + id + " to be the only ISR member",
-        LIMIT,
+        TIMEOUT,
         () -> {
           String found = describe(topic);
           if (!alone.matcher(found).find()) {

@@ -32,7 +32,7 @@ class PublicApiTest {
   @Test
   void publicTypesAreBinaryAndSourceCompatibleWithTheFirstRelease() throws Exception {
     Path released = ReleasedBuild.FIRST.classes();
-    Set<String> api = PublicApi.of(released, ReleasedBuild.libraries());
+    Set<String> api = PublicApiScanner.of(released, ReleasedBuild.libraries());
     assertTrue(api.contains("io.castellan.kafka.protocol.message.Produce$Request"));
     assertTrue(api.contains("io.castellan.server.config.ZooDisk"), "exposed by ZooCfg.disk()");
     assertFalse(api.contains("io.castellan.server.lane.Lane"), "internal");

@@ -6,16 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.client.DumpZnodes;
 import io.castellan.compat.client.FillTopics;
 import io.castellan.compat.client.FillZnodes;
-import io.castellan.compat.client.LeaveTransactions;
+import io.castellan.compat.client.ListRecordValues;
 import io.castellan.compat.client.ListRecords;
-import io.castellan.compat.client.ListValues;
-import io.castellan.compat.harness.LeakCheck;
-import io.castellan.compat.harness.Pair;
+import io.castellan.compat.client.WriteMixedTransactions;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReleasedBuild;
-import io.castellan.compat.harness.StockRelease;
-import io.castellan.compat.harness.StockTool;
 import io.castellan.compat.harness.ToolRun;
 import io.castellan.compat.harness.ToolRunner;
+import io.castellan.compat.harness.ZkAndBroker;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that this version reads all data written in format version 1, and that a rollback to the
  * first release works.
  */
-@ExtendWith(LeakCheck.class)
+@ExtendWith(ProcessLeakCheck.class)
 class UpgradeTest {
   /** FillTopics uses a different compression codec for each topic. */
   private static final List<String> TOPICS = List.of("none", "gzip", "lz4", "zstd", "snappy");
@@ -43,7 +43,7 @@ class UpgradeTest {
           "transaction.state.log.num.partitions=3",
           "zookeeper.session.timeout.ms=4000");
 
-  private static final ToolRunner CLIENT = ToolRunner.withOwnClients(StockRelease.KAFKA_3_9_2);
+  private static final ToolRunner CLIENT = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2);
 
   @AfterAll
   static void stopClient() {
@@ -55,7 +55,7 @@ class UpgradeTest {
   void recordsOffsetsTransactionsAndZnodesSurviveUpgradeAndRollback(
       boolean killed, @TempDir Path directory) {
     List<String> before;
-    try (Pair release = ReleasedBuild.FIRST.start(directory, BROKER)) {
+    try (ZkAndBroker release = ReleasedBuild.FIRST.start(directory, BROKER)) {
       TOPICS.forEach(topic -> createTopic(release, topic));
       createTopic(release, TRANSACTIONAL_TOPIC);
       write(release, "before");
@@ -71,7 +71,7 @@ class UpgradeTest {
     assertTrue(before.stream().anyMatch(line -> line.startsWith("/data-before/changed\t")));
 
     List<String> after;
-    try (Pair current = Pair.castellan(directory, BROKER)) {
+    try (ZkAndBroker current = ZkAndBroker.castellan(directory, BROKER)) {
       assertEquals(before, read(current));
       write(current, "after");
       after = read(current);
@@ -80,14 +80,14 @@ class UpgradeTest {
       }
     }
 
-    try (Pair release = ReleasedBuild.FIRST.start(directory, BROKER)) {
+    try (ZkAndBroker release = ReleasedBuild.FIRST.start(directory, BROKER)) {
       assertEquals(after, read(release));
     }
   }
 
-  private static void createTopic(Pair server, String topic) {
+  private static void createTopic(ZkAndBroker server, String topic) {
     run(
-        StockTool.TOPICS.mainClass(CLIENT.release()),
+        ApacheTool.TOPICS.mainClass(CLIENT.release()),
         List.of("--bootstrap-server", server.bootstrap(), "--create", "--topic", topic));
   }
 
@@ -95,20 +95,20 @@ class UpgradeTest {
    * Writes records, transactions and znodes. One transaction is left open, and the next call aborts
    * it.
    */
-  private static void write(Pair server, String name) {
+  private static void write(ZkAndBroker server, String name) {
     run(FillTopics.class.getName(), withTopics(server.bootstrap(), String.valueOf(RECORDS)));
     run(
-        LeaveTransactions.class.getName(),
+        WriteMixedTransactions.class.getName(),
         List.of(server.bootstrap(), TRANSACTIONAL_TOPIC, name, "1"));
     run(FillZnodes.class.getName(), List.of(server.connect(), "/data-" + name, "300"));
   }
 
-  private static List<String> read(Pair server) {
+  private static List<String> read(ZkAndBroker server) {
     List<String> lines =
         new ArrayList<>(run(ListRecords.class.getName(), withTopics(server.bootstrap())));
     lines.addAll(
         run(
-            ListValues.class.getName(),
+            ListRecordValues.class.getName(),
             List.of(server.bootstrap(), TRANSACTIONAL_TOPIC, "", "transactions")));
     run(DumpZnodes.class.getName(), List.of(server.connect())).stream()
         .filter(line -> line.startsWith("/data-"))

@@ -5,17 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.ListZnodes;
-import io.castellan.compat.harness.LeakCheck;
-import io.castellan.compat.harness.Matrix;
-import io.castellan.compat.harness.StockRelease;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ToolRun;
 import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.Waiting;
-import io.castellan.compat.history.Workload;
-import io.castellan.compat.raw.Op;
-import io.castellan.compat.raw.Ops;
-import io.castellan.compat.raw.RawSession;
-import io.castellan.compat.raw.RovingSession;
+import io.castellan.compat.history.ZkConsistencyWorkload;
+import io.castellan.compat.raw.RawZkRequest;
+import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkSession;
+import io.castellan.compat.raw.ReconnectingZkSession;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,88 +38,95 @@ import org.junit.jupiter.params.provider.MethodSource;
  * No acknowledged write may be lost, no session may see its state go backwards, and all trees must
  * end up equal.
  */
-@ExtendWith(LeakCheck.class)
+@ExtendWith(ProcessLeakCheck.class)
 class MixedEnsembleTest {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int CLIENTS = 6;
   private static final int PAUSE_MICROS = 500;
   private static final int MARSHALLING_ERROR = -5;
 
   /** A round may not produce a TRUNC, for example if an old session expires in between. */
-  private static final int MOST_ROUNDS = 6;
+  private static final int MAX_ROUNDS = 6;
 
   /**
    * More writes than the committed log holds, so that the leader syncs from its transaction log.
    */
-  private static final int MORE_THAN_REMEMBERED = 800;
+  private static final int BEYOND_COMMITTED_LOG = 800;
 
-  private static final ToolRunner CLIENT = ToolRunner.withOwnClients(StockRelease.ZOOKEEPER_3_6_3);
+  private static final ToolRunner CLIENT =
+      ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3);
 
   @AfterAll
-  static void endClient() {
+  static void closeClient() {
     CLIENT.close();
   }
 
-  static Stream<StockRelease> releases() {
-    return Matrix.isFull()
-        ? StockRelease.zookeeper().stream()
-        : Stream.of(StockRelease.ZOOKEEPER_3_6_3);
+  static Stream<ApacheRelease> releases() {
+    return CompatibilityMatrix.isFull()
+        ? ApacheRelease.zookeeper().stream()
+        : Stream.of(ApacheRelease.ZOOKEEPER_3_6_3);
   }
 
   @ParameterizedTest
   @MethodSource("releases")
-  void mixedEnsembleLosesNoWriteWhileEachRoleIsKilled(StockRelease release, @TempDir Path directory)
-      throws IOException {
-    try (Members members = new Members(directory, 3, 1, "preAllocSize=1024")) {
+  void mixedEnsembleLosesNoWriteWhileEachRoleIsKilled(
+      ApacheRelease release, @TempDir Path directory) throws IOException {
+    try (ZkEnsembleProcesses members =
+        new ZkEnsembleProcesses(directory, 3, 1, "preAllocSize=1024")) {
       members.start(of(1, null, 2, release));
       members.awaitLeader(2); // Apache ZooKeeper leads
       members.start(of(3, null, 4, null));
       members.awaitLeader(2);
-      try (Workload load = new Workload(members.ports(), CLIENTS, PAUSE_MICROS)) {
+      try (ZkConsistencyWorkload load =
+          new ZkConsistencyWorkload(members.ports(), CLIENTS, PAUSE_MICROS)) {
         load.awaitProgress(50);
         restart(members, load, 1, null, 50); // Castellan follows
-        restart(members, load, 4, null, MORE_THAN_REMEMBERED); // Castellan observes
+        restart(members, load, 4, null, BEYOND_COMMITTED_LOG); // Castellan observes
         members.kill(2);
         int leader = members.awaitLeader(); // the Castellan server with the longer log
         load.awaitProgress(50);
         members.start(2, release);
         members.awaitLeader(leader);
         // Apache ZooKeeper follows
-        restart(members, load, 2, release, MORE_THAN_REMEMBERED);
-        nonsenseIsItsClientsFault(members.port(2));
+        restart(members, load, 2, release, BEYOND_COMMITTED_LOG);
+        assertMalformedRequestsFailOnlyTheirClient(members.port(2));
         long diffs = members.metric(leader, "zk_diff_count");
         long snapshots = members.metric(leader, "zk_snap_count");
         members.kill(4);
         load.awaitProgress(50);
-        members.forget(4);
+        members.deleteData(4);
         members.start(4, release); // Apache ZooKeeper observes, starting with no data
         members.awaitLeader(leader);
         assertTrue(diffs >= 2, diffs + " DIFF syncs, too few");
         assertTrue(members.metric(leader, "zk_snap_count") > snapshots);
         load.awaitProgress(50);
-        load.end();
+        load.stop();
         load.check();
         assertEquals(0, load.expirations());
       }
-      allHaveTheSameTree(members, release);
+      assertSameTrees(members, release);
       if (release.isAtLeast(3, 6)) {
-        Waiting.until(
+        Await.until(
             "a digest at a zxid common to all servers",
-            LIMIT,
-            () -> Digests.agree(members.ports()));
+            TIMEOUT,
+            () -> TreeDigestComparer.agree(members.ports()));
       }
-      oneTakesBackWhatTheOthersDoNotHave(members, release);
-      allHaveTheSameTree(members, release);
+      assertTruncWorksInBothDirections(members, release);
+      assertSameTrees(members, release);
       for (int id : List.of(1, 3)) {
         assertFalse(
-            has(members, id, "Digest mismatch with the leader"),
+            hasLogLine(members, id, "Digest mismatch with the leader"),
             "Castellan's digests must match Apache ZooKeeper's");
       }
     }
   }
 
   private static void restart(
-      Members members, Workload load, int id, @Nullable StockRelease release, int missed) {
+      ZkEnsembleProcesses members,
+      ZkConsistencyWorkload load,
+      int id,
+      @Nullable ApacheRelease release,
+      int missed) {
     members.kill(id);
     load.awaitProgress(missed);
     members.start(id, release);
@@ -130,14 +137,15 @@ class MixedEnsembleTest {
    * An Apache follower forwards requests without parsing them. If the leader dropped it for a
    * malformed one, all its clients would be disconnected.
    */
-  private static void nonsenseIsItsClientsFault(int port) {
-    try (RawSession session = RawSession.open(port)) {
-      for (Op nonsense :
+  private static void assertMalformedRequestsFailOnlyTheirClient(int port) {
+    try (RawZkSession session = RawZkSession.open(port)) {
+      for (RawZkRequest malformed :
           List.of(
-              Ops.multi(Ops.setAcl("/", Ops.OPEN, -1)), Ops.create(1, null, null, Ops.OPEN, 0))) {
-        RawSession.Conversation said = session.ask(nonsense);
-        assertFalse(said.closed(), nonsense.label());
-        assertEquals(MARSHALLING_ERROR, said.answers().get(0).error(), nonsense.label());
+              RawZkRequests.multi(RawZkRequests.setAcl("/", RawZkRequests.OPEN, -1)),
+              RawZkRequests.create(1, null, null, RawZkRequests.OPEN, 0))) {
+        RawZkSession.ExchangeResult result = session.exchange(malformed);
+        assertFalse(result.closed(), malformed.label());
+        assertEquals(MARSHALLING_ERROR, result.responses().get(0).error(), malformed.label());
       }
     }
   }
@@ -146,43 +154,46 @@ class MixedEnsembleTest {
    * Has an isolated leader log a write and die, so that it gets a TRUNC when it rejoins. Repeats
    * until each implementation has truncated the other.
    */
-  private static void oneTakesBackWhatTheOthersDoNotHave(Members members, StockRelease release)
-      throws IOException {
-    boolean oursWasTold = false;
-    boolean stockWasTold = false;
-    for (int round = 0; !oursWasTold || !stockWasTold; round++) {
+  private static void assertTruncWorksInBothDirections(
+      ZkEnsembleProcesses members, ApacheRelease release) throws IOException {
+    boolean castellanTruncated = false;
+    boolean apacheTruncated = false;
+    for (int round = 0; !castellanTruncated || !apacheTruncated; round++) {
       int leader = members.awaitLeader();
-      logInVain(members, leader, "/in-vain-" + round);
+      logUncommittedWrite(members, leader, "/in-vain-" + round);
       int next = members.awaitLeader();
       members.start(leader, leader == 2 ? release : null);
       members.awaitLeader(next);
       assertFalse(members.tree(leader).contains("in-vain"));
-      oursWasTold |= next == 2 && has(members, leader, "Truncating the transaction log on TRUNC");
-      stockWasTold |= leader == 2 && has(members, next, "Sending TRUNC to ");
+      castellanTruncated |=
+          next == 2 && hasLogLine(members, leader, "Truncating the transaction log on TRUNC");
+      apacheTruncated |= leader == 2 && hasLogLine(members, next, "Sending TRUNC to ");
       assertTrue(
-          round < MOST_ROUNDS,
-          "TRUNC received by Castellan: " + oursWasTold + ", by Apache: " + stockWasTold);
+          round < MAX_ROUNDS,
+          "TRUNC received by Castellan: " + castellanTruncated + ", by Apache: " + apacheTruncated);
     }
   }
 
-  private static boolean has(Members members, int id, String said) {
-    return members.server(id).output().contains(said);
+  private static boolean hasLogLine(ZkEnsembleProcesses members, int id, String result) {
+    return members.server(id).output().contains(result);
   }
 
-  private static void logInVain(Members members, int leader, String path) throws IOException {
-    try (RovingSession session = new RovingSession((int) LIMIT.toMillis())) {
+  private static void logUncommittedWrite(ZkEnsembleProcesses members, int leader, String path)
+      throws IOException {
+    try (ReconnectingZkSession session = new ReconnectingZkSession((int) TIMEOUT.toMillis())) {
       session.connect(members.port(leader));
-      members.wire(leader).cut();
-      CompletableFuture<Boolean> answered =
-          CompletableFuture.supplyAsync(() -> isAnswered(session, Ops.create(path, "")));
-      Waiting.until(path + " to be logged", LIMIT, () -> members.hasLogged(leader, path));
+      members.quorumProxy(leader).dropAllTraffic();
+      CompletableFuture<Boolean> responded =
+          CompletableFuture.supplyAsync(
+              () -> getsResponse(session, RawZkRequests.create(path, "")));
+      Await.until(path + " to be logged", TIMEOUT, () -> members.hasLogged(leader, path));
       members.kill(leader);
-      assertFalse(answered.join());
+      assertFalse(responded.join());
     }
-    members.wire(leader).mend();
+    members.quorumProxy(leader).restore();
   }
 
-  private static boolean isAnswered(RovingSession session, Op op) {
+  private static boolean getsResponse(ReconnectingZkSession session, RawZkRequest op) {
     try {
       session.call(op);
       return true;
@@ -191,21 +202,21 @@ class MixedEnsembleTest {
     }
   }
 
-  private static Map<Integer, @Nullable StockRelease> of(int id, @Nullable StockRelease release) {
-    Map<Integer, @Nullable StockRelease> servers = new HashMap<>();
+  private static Map<Integer, @Nullable ApacheRelease> of(int id, @Nullable ApacheRelease release) {
+    Map<Integer, @Nullable ApacheRelease> servers = new HashMap<>();
     servers.put(id, release);
     return servers;
   }
 
-  private static Map<Integer, @Nullable StockRelease> of(
-      int id, @Nullable StockRelease release, int other, @Nullable StockRelease otherRelease) {
-    Map<Integer, @Nullable StockRelease> servers = of(id, release);
+  private static Map<Integer, @Nullable ApacheRelease> of(
+      int id, @Nullable ApacheRelease release, int other, @Nullable ApacheRelease otherRelease) {
+    Map<Integer, @Nullable ApacheRelease> servers = of(id, release);
     servers.put(other, otherRelease);
     return servers;
   }
 
   /** Compares the client-visible contents of all servers. */
-  private static void allHaveTheSameTree(Members members, StockRelease release) {
+  private static void assertSameTrees(ZkEnsembleProcesses members, ApacheRelease release) {
     Map<Integer, String> dumps = new TreeMap<>();
     for (int id = 1; id <= 4; id++) {
       int port = members.port(id);
@@ -223,7 +234,7 @@ class MixedEnsembleTest {
    * Removes the config znode, which each server creates at its own time. For 3.4, which lacks it,
    * also removes its parent.
    */
-  private static String common(String dump, StockRelease release) {
+  private static String common(String dump, ApacheRelease release) {
     return dump.lines()
         .filter(line -> !line.startsWith("/zookeeper/config "))
         .filter(line -> release.isAtLeast(3, 5) || !line.startsWith("/zookeeper "))

@@ -2,11 +2,11 @@ package io.castellan.compat.zk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.Certified;
-import io.castellan.compat.harness.Kdc;
-import io.castellan.compat.harness.LeakCheck;
-import io.castellan.compat.harness.Matrix;
-import io.castellan.compat.harness.StockRelease;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.EmbeddedKdc;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.SelfSignedKeyStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,16 +21,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests quorum TLS and SASL in ensembles that mix Castellan and Apache ZooKeeper. */
-@ExtendWith(LeakCheck.class)
+@ExtendWith(ProcessLeakCheck.class)
 class QuorumSecurityTest {
   private static final int WRITES = 10;
 
-  static boolean isAsked() {
-    return Matrix.isFull();
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
   }
 
   /** The stages of enabling quorum security with rolling restarts. */
-  private enum Step {
+  private enum UpgradeStep {
     /** Servers accept TLS and SASL but do not initiate them. */
     UNDERSTANDS,
     /** Servers use TLS and SASL but still accept peers without them. */
@@ -39,24 +39,24 @@ class QuorumSecurityTest {
     REQUIRES
   }
 
-  private static List<String> lines(Path directory, Step step) {
+  private static List<String> lines(Path directory, UpgradeStep step) {
     Path pem = directory.resolve("member.pem");
     return List.of(
-        "sslQuorum=" + (step != Step.UNDERSTANDS),
-        "portUnification=" + (step != Step.REQUIRES),
+        "sslQuorum=" + (step != UpgradeStep.UNDERSTANDS),
+        "portUnification=" + (step != UpgradeStep.REQUIRES),
         "ssl.quorum.keyStore.location=" + pem,
         "ssl.quorum.trustStore.location=" + pem,
         "quorum.auth.enableSasl=true",
-        "quorum.auth.learnerRequireSasl=" + (step != Step.UNDERSTANDS),
-        "quorum.auth.serverRequireSasl=" + (step == Step.REQUIRES),
+        "quorum.auth.learnerRequireSasl=" + (step != UpgradeStep.UNDERSTANDS),
+        "quorum.auth.serverRequireSasl=" + (step == UpgradeStep.REQUIRES),
         "fips-mode=false",
         "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory");
   }
 
-  private static Members members(Path directory) throws IOException {
-    Certified.make(directory, "member").pem();
-    Members members = new Members(directory);
-    members.logInBy(
+  private static ZkEnsembleProcesses members(Path directory) throws IOException {
+    SelfSignedKeyStore.generate(directory, "member").writePem();
+    ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory);
+    members.useJaasFile(
         Files.writeString(
             directory.resolve("jaas.conf"),
             """
@@ -73,15 +73,15 @@ class QuorumSecurityTest {
 
   @Test
   void mixedEnsembleFormsQuorumWithTlsAndSasl(@TempDir Path directory) throws IOException {
-    try (Members members = members(directory)) {
-      members.configure(lines(directory, Step.REQUIRES));
-      Map<Integer, @Nullable StockRelease> both = new HashMap<>();
+    try (ZkEnsembleProcesses members = members(directory)) {
+      members.configure(lines(directory, UpgradeStep.REQUIRES));
+      Map<Integer, @Nullable ApacheRelease> both = new HashMap<>();
       both.put(1, null);
-      both.put(2, StockRelease.ZOOKEEPER_3_9_6);
+      both.put(2, ApacheRelease.ZOOKEEPER_3_9_6);
       members.start(both);
       members.awaitLeader(2);
       members.write(1, "/stock-leads-", WRITES);
-      members.startOurs(3);
+      members.startCastellan(3);
       members.awaitLeader(2);
       members.kill(2);
       members.awaitLeader(3);
@@ -93,20 +93,20 @@ class QuorumSecurityTest {
   @Test
   @EnabledIf("isFullMatrix")
   void enablesTlsAndSaslWithRollingRestarts(@TempDir Path directory) throws IOException {
-    Map<Integer, @Nullable StockRelease> releases = new HashMap<>();
+    Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
     releases.put(1, null);
-    releases.put(2, StockRelease.ZOOKEEPER_3_5_7);
-    releases.put(3, StockRelease.ZOOKEEPER_3_9_6);
-    try (Members members = members(directory)) {
-      members.configure(lines(directory, Step.UNDERSTANDS));
+    releases.put(2, ApacheRelease.ZOOKEEPER_3_5_7);
+    releases.put(3, ApacheRelease.ZOOKEEPER_3_9_6);
+    try (ZkEnsembleProcesses members = members(directory)) {
+      members.configure(lines(directory, UpgradeStep.UNDERSTANDS));
       members.start(releases);
       members.awaitLeader();
       members.write(1, "/plain-", WRITES);
-      for (Step step : new Step[] {Step.USES, Step.REQUIRES}) {
+      for (UpgradeStep step : new UpgradeStep[] {UpgradeStep.USES, UpgradeStep.REQUIRES}) {
         members.configure(lines(directory, step));
-        for (int id = 1; id <= Members.COUNT; id++) {
+        for (int id = 1; id <= ZkEnsembleProcesses.COUNT; id++) {
           members.kill(id);
-          Map<Integer, @Nullable StockRelease> next = new HashMap<>();
+          Map<Integer, @Nullable ApacheRelease> next = new HashMap<>();
           next.put(id, releases.get(id));
           members.awaitLeader();
           members.start(next);
@@ -114,7 +114,7 @@ class QuorumSecurityTest {
           members.write(id, "/" + step + "-" + id + "-", WRITES);
         }
       }
-      for (int id = 2; id <= Members.COUNT; id++) {
+      for (int id = 2; id <= ZkEnsembleProcesses.COUNT; id++) {
         assertEquals(sorted(members.tree(1)), sorted(members.tree(id)));
       }
     }
@@ -123,17 +123,17 @@ class QuorumSecurityTest {
   @Test
   @EnabledIf("isFullMatrix")
   void peersAuthenticateWithKerberos(@TempDir Path directory) throws Exception {
-    Map<Integer, @Nullable StockRelease> both = new HashMap<>();
+    Map<Integer, @Nullable ApacheRelease> both = new HashMap<>();
     both.put(1, null);
-    both.put(2, StockRelease.ZOOKEEPER_3_9_6);
-    try (Kdc kdc = new Kdc(Files.createDirectory(directory.resolve("kdc")));
-        Members members = new Members(directory)) {
-      String login = kdc.login("zkquorum/127.0.0.1");
-      members.logInBy(
+    both.put(2, ApacheRelease.ZOOKEEPER_3_9_6);
+    try (EmbeddedKdc kdc = new EmbeddedKdc(Files.createDirectory(directory.resolve("kdc")));
+        ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory)) {
+      String login = kdc.createJaasLogin("zkquorum/127.0.0.1");
+      members.useJaasFile(
           Files.writeString(
               directory.resolve("jaas.conf"),
               "QuorumServer { %1$s };%nQuorumLearner { %1$s };%n".formatted(login)),
-          kdc.option());
+          kdc.jvmOption());
       members.configure(
           List.of(
               "quorum.auth.enableSasl=true",
@@ -143,7 +143,7 @@ class QuorumSecurityTest {
       members.start(both);
       members.awaitLeader(2);
       members.write(1, "/stock-leads-", WRITES);
-      members.startOurs(3);
+      members.startCastellan(3);
       members.awaitLeader(2);
       members.kill(2);
       members.awaitLeader(3);

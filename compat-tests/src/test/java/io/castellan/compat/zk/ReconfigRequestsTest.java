@@ -3,12 +3,12 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.LeakCheck;
-import io.castellan.compat.harness.Ports;
-import io.castellan.compat.raw.Answer;
-import io.castellan.compat.raw.Op;
-import io.castellan.compat.raw.Ops;
-import io.castellan.compat.raw.RawSession;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.raw.RawZkRequest;
+import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkResponse;
+import io.castellan.compat.raw.RawZkSession;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Compares the responses of a single-server ensemble to valid and invalid reconfig requests with
  * Apache ZooKeeper's.
  */
-@ExtendWith(LeakCheck.class)
+@ExtendWith(ProcessLeakCheck.class)
 class ReconfigRequestsTest {
   private static final int GET_DATA = 4;
   private static final long ANY = -1;
@@ -42,8 +42,8 @@ class ReconfigRequestsTest {
 
   @Test
   void reconfigResponsesAndConfigFilesMatchApache() {
-    try (Twins twins =
-        new Twins(
+    try (ZkServerPair servers =
+        new ZkServerPair(
             "reconfig",
             this::prepare,
             "reconfigEnabled=true",
@@ -52,7 +52,7 @@ class ReconfigRequestsTest {
             "syncLimit=5",
             "dynamicConfigFile=zoo.cfg.dynamic",
             "DigestAuthenticationProvider.superDigest=super:xQJmxLMiHGwaqBvst5y6rkB6HQs=")) {
-      twins.assertAlike(ReconfigRequestsTest::converse);
+      servers.assertSameResults(ReconfigRequestsTest::sendRequests);
       List<Map<String, String>> files = ownPorts.keySet().stream().map(this::files).toList();
       assertTrue(files.get(0).containsKey("zoo.cfg.dynamic.100000000"), () -> "" + files.get(0));
       assertEquals(files.get(0), files.get(1));
@@ -60,7 +60,7 @@ class ReconfigRequestsTest {
   }
 
   private void prepare(Path directory) {
-    String ports = Ports.free() + ":" + Ports.free();
+    String ports = PortAllocator.free() + ":" + PortAllocator.free();
     ownPorts.put(directory, ports);
     try {
       Files.createDirectories(directory.resolve("data"));
@@ -71,61 +71,63 @@ class ReconfigRequestsTest {
     }
   }
 
-  private static List<String> converse(int port) {
-    List<String> answers = new ArrayList<>();
-    try (RawSession session = RawSession.open(port)) {
+  private static List<String> sendRequests(int port) {
+    List<String> responses = new ArrayList<>();
+    try (RawZkSession session = RawZkSession.open(port)) {
       Stream.of(
-              Ops.read(GET_DATA, CONFIG, false),
-              Ops.reconfig(null, null, null, 77),
-              Ops.reconfig(null, null, null, ANY),
-              Ops.reconfig(OBSERVER, null, null, ANY),
-              Ops.auth("digest", "super:admin"),
-              Ops.reconfig("", "", null, ANY),
-              Ops.reconfig("nonsense", null, null, ANY),
-              Ops.reconfig("server.x=127.0.0.1:1:2;3", null, null, ANY),
-              Ops.reconfig("server.2=127.0.0.1:1:2", null, null, ANY),
-              Ops.reconfig("server.2=127.0.0.1:1;3", null, null, ANY),
-              Ops.reconfig("server.2=127.0.0.1:1:1;3", null, null, ANY),
-              Ops.reconfig("server.2=127.0.0.1:1:2:leader;3", null, null, ANY),
-              Ops.reconfig("server.2=127.0.0.1:1:2|127.0.0.1:4:5;3", null, null, ANY),
-              Ops.reconfig("server.2=127.0.0.1:one:2;3", null, null, ANY),
-              Ops.reconfig("server.2=127.0.0.1:1:2;3", null, null, ANY),
-              Ops.reconfig("server.2=10.0.0.1:1:2:observer;3", null, null, 77),
-              Ops.reconfig(null, "1", null, ANY),
-              Ops.reconfig(null, "one", null, ANY),
-              Ops.reconfig(null, "7", null, ANY),
-              Ops.reconfig(null, null, "", ANY),
-              Ops.reconfig(null, null, "dataDir=/a", ANY),
-              Ops.reconfig(null, null, "server.2=127.0.0.1:1:2:observer;3", ANY),
-              Ops.reconfig(null, null, "server.2=127.0.0.1:1:2;3", ANY),
-              Ops.reconfig(null, null, "server.2=nonsense", ANY),
-              Ops.reconfig(null, null, "server.x=127.0.0.1:1:2;3", ANY),
-              Ops.reconfig(null, null, TWO + "group.1=2", ANY),
-              Ops.reconfig(null, null, TWO + "weight.2=1", ANY),
-              Ops.reconfig(null, null, TWO + "group.1=2:3,weight.2=0,weight.3=0", ANY),
-              Ops.reconfig(OBSERVER, null, null, ANY),
-              Ops.reconfig("server.3=127.0.0.1:4:5:observer;6", "2", null, ANY),
-              Ops.read(GET_DATA, CONFIG, false))
-          .forEach(op -> answers.addAll(ask(session, op)));
+              RawZkRequests.read(GET_DATA, CONFIG, false),
+              RawZkRequests.reconfig(null, null, null, 77),
+              RawZkRequests.reconfig(null, null, null, ANY),
+              RawZkRequests.reconfig(OBSERVER, null, null, ANY),
+              RawZkRequests.auth("digest", "super:admin"),
+              RawZkRequests.reconfig("", "", null, ANY),
+              RawZkRequests.reconfig("nonsense", null, null, ANY),
+              RawZkRequests.reconfig("server.x=127.0.0.1:1:2;3", null, null, ANY),
+              RawZkRequests.reconfig("server.2=127.0.0.1:1:2", null, null, ANY),
+              RawZkRequests.reconfig("server.2=127.0.0.1:1;3", null, null, ANY),
+              RawZkRequests.reconfig("server.2=127.0.0.1:1:1;3", null, null, ANY),
+              RawZkRequests.reconfig("server.2=127.0.0.1:1:2:leader;3", null, null, ANY),
+              RawZkRequests.reconfig("server.2=127.0.0.1:1:2|127.0.0.1:4:5;3", null, null, ANY),
+              RawZkRequests.reconfig("server.2=127.0.0.1:one:2;3", null, null, ANY),
+              RawZkRequests.reconfig("server.2=127.0.0.1:1:2;3", null, null, ANY),
+              RawZkRequests.reconfig("server.2=10.0.0.1:1:2:observer;3", null, null, 77),
+              RawZkRequests.reconfig(null, "1", null, ANY),
+              RawZkRequests.reconfig(null, "one", null, ANY),
+              RawZkRequests.reconfig(null, "7", null, ANY),
+              RawZkRequests.reconfig(null, null, "", ANY),
+              RawZkRequests.reconfig(null, null, "dataDir=/a", ANY),
+              RawZkRequests.reconfig(null, null, "server.2=127.0.0.1:1:2:observer;3", ANY),
+              RawZkRequests.reconfig(null, null, "server.2=127.0.0.1:1:2;3", ANY),
+              RawZkRequests.reconfig(null, null, "server.2=nonsense", ANY),
+              RawZkRequests.reconfig(null, null, "server.x=127.0.0.1:1:2;3", ANY),
+              RawZkRequests.reconfig(null, null, TWO + "group.1=2", ANY),
+              RawZkRequests.reconfig(null, null, TWO + "weight.2=1", ANY),
+              RawZkRequests.reconfig(null, null, TWO + "group.1=2:3,weight.2=0,weight.3=0", ANY),
+              RawZkRequests.reconfig(OBSERVER, null, null, ANY),
+              RawZkRequests.reconfig("server.3=127.0.0.1:4:5:observer;6", "2", null, ANY),
+              RawZkRequests.read(GET_DATA, CONFIG, false))
+          .forEach(op -> responses.addAll(send(session, op)));
     }
-    return answers;
+    return responses;
   }
 
-  private static List<String> ask(RawSession session, Op op) {
-    return session.ask(op).answers().stream().map(answer -> op + ": " + readable(answer)).toList();
+  private static List<String> send(RawZkSession session, RawZkRequest op) {
+    return session.exchange(op).responses().stream()
+        .map(response -> op + ": " + readable(response))
+        .toList();
   }
 
   /**
    * Decodes a config, which arrives as Base64 because it has several lines, and masks the server's
    * own ports.
    */
-  private static String readable(Answer answer) {
-    String[] parts = answer.text().split(" ", 2);
+  private static String readable(RawZkResponse response) {
+    String[] parts = response.text().split(" ", 2);
     try {
       String config = new String(Base64.getDecoder().decode(parts[0]), StandardCharsets.UTF_8);
-      return answer.error() + " " + withoutOwnPorts(config) + " " + parts[parts.length - 1];
+      return response.error() + " " + withoutOwnPorts(config) + " " + parts[parts.length - 1];
     } catch (IllegalArgumentException e) {
-      return answer.error() + " " + answer.text();
+      return response.error() + " " + response.text();
     }
   }
 

@@ -1,10 +1,10 @@
 package io.castellan.compat.zk;
 
-import io.castellan.compat.harness.LeakCheck;
-import io.castellan.compat.harness.StockRelease;
-import io.castellan.compat.harness.StockTool;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.Transcripts;
+import io.castellan.compat.harness.TranscriptAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -15,34 +15,34 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks that every release of zkCli.sh prints the same output against Castellan as against Apache
  * ZooKeeper 3.9.6.
  */
-@ExtendWith(LeakCheck.class)
+@ExtendWith(ProcessLeakCheck.class)
 class ZkCliTest {
-  private static Twins twins;
+  private static ZkServerPair servers;
 
   @BeforeAll
   static void start() {
-    twins = new Twins("zkcli", "extendedTypesEnabled=true", "enforceQuota=true");
+    servers = new ZkServerPair("zkcli", "extendedTypesEnabled=true", "enforceQuota=true");
   }
 
   @AfterAll
   static void stop() {
-    twins.close();
+    servers.close();
   }
 
   @ParameterizedTest
-  @MethodSource("io.castellan.compat.harness.StockRelease#zooKeeperShells")
-  void zkCliOutputMatchesApache(StockRelease release) {
+  @MethodSource("io.castellan.compat.harness.ApacheRelease#zooKeeperShells")
+  void zkCliOutputMatchesApache(ApacheRelease release) {
     try (ToolRunner tools = new ToolRunner(release)) {
-      Twins.Both<String> both = twins.ask(port -> transcript(tools, port));
-      Transcripts.assertEqual("> ", both.stock(), both.ours());
+      ZkServerPair.ResultPair<String> both = servers.onBoth(port -> transcript(tools, port));
+      TranscriptAssertions.assertEqual("> ", both.apache(), both.castellan());
     }
   }
 
   private static String transcript(ToolRunner tools, int port) {
-    return Transcript.of(
-        tools.converse(
-            StockTool.ZK_CLI,
-            CliScript.of(tools.release(), "/" + tools.release().id(), "127.0.0.1:" + port),
+    return ZkCliTranscript.of(
+        tools.runInteractive(
+            ApacheTool.ZK_CLI,
+            ZkCliScript.of(tools.release(), "/" + tools.release().id(), "127.0.0.1:" + port),
             "-server",
             "127.0.0.1:" + port));
   }

@@ -36,7 +36,7 @@ public record RequestHeader(
    */
   public static RequestHeader read(ByteBuf in, @Nullable String lastClientId) {
     try {
-      need(in, 8);
+      requireReadable(in, 8);
       short id = in.readShort();
       ApiKey apiKey = ApiKey.forId(id);
       if (apiKey == null) {
@@ -51,7 +51,7 @@ public record RequestHeader(
       short headerVersion = apiKey.requestHeaderVersion(apiVersion);
       String clientId = headerVersion >= 1 ? readClientId(in, lastClientId) : null;
       if (headerVersion >= 2) {
-        TaggedSection.skip(in);
+        HeaderTaggedFields.skip(in);
       }
       return new RequestHeader(apiKey, apiVersion, correlationId, clientId);
     } catch (DecodeException e) {
@@ -67,18 +67,18 @@ public record RequestHeader(
       writeClientId(out);
     }
     if (headerVersion >= 2) {
-      TaggedSection.writeEmpty(out);
+      HeaderTaggedFields.writeEmpty(out);
     }
   }
 
   private static @Nullable String readClientId(ByteBuf in, @Nullable String last) {
-    need(in, 2);
+    requireReadable(in, 2);
     short length = in.readShort();
     if (length < 0) {
       return null;
     }
-    need(in, length);
-    if (last != null && isNext(last, in, length)) {
+    requireReadable(in, length);
+    if (last != null && nextBytesEqual(last, in, length)) {
       in.skipBytes(length);
       return last;
     }
@@ -92,7 +92,7 @@ public record RequestHeader(
   }
 
   /** Returns whether the next {@code length} bytes equal the text and are all ASCII. */
-  private static boolean isNext(String text, ByteBuf in, int length) {
+  private static boolean nextBytesEqual(String text, ByteBuf in, int length) {
     int start = in.readerIndex();
     if (text.length() != length) {
       return false;
@@ -120,7 +120,7 @@ public record RequestHeader(
     ByteBufUtil.reserveAndWriteUtf8(out, clientId, length);
   }
 
-  private static void need(ByteBuf in, int bytes) {
+  private static void requireReadable(ByteBuf in, int bytes) {
     if (bytes > in.readableBytes()) {
       throw DecodeException.length(bytes, in.readableBytes());
     }

@@ -22,7 +22,7 @@ public record ResponseHeader(int correlationId) {
       }
       ResponseHeader header = new ResponseHeader(in.readInt());
       if (headerVersion >= 1) {
-        TaggedSection.skip(in);
+        HeaderTaggedFields.skip(in);
       }
       return header;
     } catch (DecodeException e) {
@@ -38,7 +38,7 @@ public record ResponseHeader(int correlationId) {
   public void write(ByteBuf out, short headerVersion) {
     out.writeInt(correlationId);
     if (headerVersion >= 1) {
-      TaggedSection.writeEmpty(out);
+      HeaderTaggedFields.writeEmpty(out);
     }
   }
 }

@@ -14,23 +14,25 @@ class ApiKeyTest {
   @Test
   void namesAndHeaderVersionsMatchApacheKafka() {
     for (ApiKey key : ApiKey.values()) {
-      ApiMessageType stock = ApiMessageType.fromApiKey(key.id());
-      if (stock.highestSupportedVersion(false) < 0) {
+      ApiMessageType apache = ApiMessageType.fromApiKey(key.id());
+      if (apache.highestSupportedVersion(false) < 0) {
         continue; // removed in Kafka 4.0: the name remains but has no versions
       }
       assertEquals(
-          stock.name(),
+          apache.name(),
           key.displayName()
               .replaceAll("(?<=[a-z0-9])(?=[A-Z])", "_")
               .toUpperCase(java.util.Locale.ROOT));
-      assertEquals(stock.highestSupportedVersion(false), key.maxVersion(), key.displayName());
-      for (short version = stock.lowestSupportedVersion(); version <= key.maxVersion(); version++) {
+      assertEquals(apache.highestSupportedVersion(false), key.maxVersion(), key.displayName());
+      for (short version = apache.lowestSupportedVersion();
+          version <= key.maxVersion();
+          version++) {
         assertEquals(
-            stock.requestHeaderVersion(version),
+            apache.requestHeaderVersion(version),
             key.requestHeaderVersion(version),
             key + " v" + version);
         assertEquals(
-            stock.responseHeaderVersion(version),
+            apache.responseHeaderVersion(version),
             key.responseHeaderVersion(version),
             key + " v" + version);
       }
@@ -52,13 +54,13 @@ class ApiKeyTest {
   void errorCodesMatchApacheKafka() {
     assertEquals(Errors.values().length, ErrorCode.values().length);
     for (ErrorCode error : ErrorCode.values()) {
-      Errors stock = Errors.forCode(error.code());
-      assertEquals(stock.name(), error.name());
+      Errors apache = Errors.forCode(error.code());
+      assertEquals(apache.name(), error.name());
       assertEquals(error, ErrorCode.forCode(error.code()));
       assertEquals(
-          stock.exception() instanceof RetriableException, error.isRetriable(), error.name());
+          apache.exception() instanceof RetriableException, error.isRetriable(), error.name());
       assertEquals(
-          stock.exception() instanceof InvalidMetadataException,
+          apache.exception() instanceof InvalidMetadataException,
           error.retry() == ErrorCode.Retry.FRESH_METADATA,
           error.name());
     }

@@ -1,7 +1,7 @@
 package io.castellan.server.auth;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.config.TextFile;
+import io.castellan.server.config.ConfigTextFile;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -34,7 +34,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
    * Warnings already logged. The file is read once per listener and mechanism, but each warning is
    * logged once.
    */
-  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+  private static final Set<String> LOGGED_WARNINGS = ConcurrentHashMap.newKeySet();
 
   /**
    * One login module of a section.
@@ -76,7 +76,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
    * @throws IllegalArgumentException if the text is malformed; the message contains no secrets
    */
   public static JaasSection parse(String name, String text) {
-    JaasText parser = JaasText.ofSection(text);
+    JaasParser parser = JaasParser.ofSection(text);
     List<AppConfigurationEntry> entries = parser.modules();
     parser.duplicates().forEach(warning -> warnOnce("sasl.jaas.config: " + warning));
     if (!parser.extensions().isEmpty()) {
@@ -88,7 +88,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     return new JaasSection(
         name,
         entries.stream().map(JaasSection::module).toList(),
-        JaasText.configuration(any -> entries));
+        JaasParser.configuration(any -> entries));
   }
 
   private static @Nullable Configuration configuration(@Nullable String file) throws IOException {
@@ -103,7 +103,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     String text = file.startsWith("=") ? file.substring(1) : file;
     try {
       URI uri = Files.exists(Path.of(text)) ? Path.of(text).toUri() : uriOf(text);
-      Configuration extended = "file".equals(uri.getScheme()) ? extended(uri) : null;
+      Configuration extended = "file".equals(uri.getScheme()) ? parseIfExtended(uri) : null;
       if (extended != null) {
         return extended;
       }
@@ -130,12 +130,12 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
   }
 
   /** Parses a file that the JDK would misread or reject. Returns null if the JDK can read it. */
-  private static @Nullable Configuration extended(URI uri) {
+  private static @Nullable Configuration parseIfExtended(URI uri) {
     Path file = Path.of(uri.isOpaque() ? uri.getSchemeSpecificPart() : uri.getPath());
     if (!Files.isRegularFile(file)) {
       return null;
     }
-    JaasText parser = JaasText.ofFile(TextFile.read(file));
+    JaasParser parser = JaasParser.ofFile(ConfigTextFile.read(file));
     Map<String, List<AppConfigurationEntry>> sections;
     try {
       sections = parser.sections();
@@ -157,12 +157,13 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     if (parser.extensions().isEmpty()) {
       return null;
     }
-    warnOnce(TextFile.differenceWarning(file, "Apache Kafka or ZooKeeper", parser.extensions()));
-    return JaasText.configuration(sections::get);
+    warnOnce(
+        ConfigTextFile.differenceWarning(file, "Apache Kafka or ZooKeeper", parser.extensions()));
+    return JaasParser.configuration(sections::get);
   }
 
   private static void warnOnce(String warning) {
-    if (WARNED.add(warning)) {
+    if (LOGGED_WARNINGS.add(warning)) {
       log.warn("{}", warning);
     }
   }
@@ -201,7 +202,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
   }
 
   /** Returns whether the section has a login module of this class. */
-  public boolean has(String className) {
+  public boolean hasModule(String className) {
     return modules.stream().anyMatch(module -> module.className().equals(className));
   }
 

@@ -19,22 +19,22 @@ public final class KerberosLogin implements SaslLogin {
   private static final String NAME = "GSSAPI";
 
   /** A ticket that expires sooner than this is replaced. */
-  private static final Duration RESERVE = Duration.ofMinutes(5);
+  private static final Duration MIN_TICKET_LIFETIME = Duration.ofMinutes(5);
 
   private final JaasSection section;
-  private final Function<String, KerberosName> naming;
+  private final Function<String, KerberosName> serverPrincipalForHost;
   private KerberosSubject current; // guarded by this
 
   /**
    * Logs in immediately, so that a config error is reported at startup.
    *
-   * @param naming maps a host name or address to that server's principal
+   * @param serverPrincipalForHost maps a host name or address to that server's principal
    * @throws IOException if the login fails
    */
-  public KerberosLogin(JaasSection section, Function<String, KerberosName> naming)
+  public KerberosLogin(JaasSection section, Function<String, KerberosName> serverPrincipalForHost)
       throws IOException {
     this.section = section;
-    this.naming = naming;
+    this.serverPrincipalForHost = serverPrincipalForHost;
     this.current = KerberosSubject.login(section);
   }
 
@@ -44,7 +44,7 @@ public final class KerberosLogin implements SaslLogin {
   }
 
   private synchronized KerberosSubject subject() throws SaslException {
-    if (!current.hasTicketFor(RESERVE)) {
+    if (!current.hasTicketFor(MIN_TICKET_LIFETIME)) {
       try {
         current = KerberosSubject.login(section);
       } catch (IOException e) {
@@ -55,11 +55,11 @@ public final class KerberosLogin implements SaslLogin {
   }
 
   @Override
-  public Attempt begin(String host) throws SaslException {
+  public ClientExchange newExchange(String host) throws SaslException {
     KerberosSubject subject = subject();
-    KerberosName server = naming.apply(host);
+    KerberosName server = serverPrincipalForHost.apply(host);
     @Nullable SaslClient client =
-        subject.act(
+        subject.doAs(
             () ->
                 Sasl.createSaslClient(
                     new String[] {NAME},
@@ -71,7 +71,7 @@ public final class KerberosLogin implements SaslLogin {
     if (client == null) {
       throw new SaslException("This JVM does not support the SASL mechanism " + NAME);
     }
-    return new TicketAttempt(subject, new JdkLogin.JdkAttempt(client));
+    return new KerberosClientExchange(subject, new JdkPasswordLogin.JdkClientExchange(client));
   }
 
   @Override
@@ -80,15 +80,16 @@ public final class KerberosLogin implements SaslLogin {
   }
 
   /** Runs a client exchange as the Kerberos subject that holds the tickets. */
-  private record TicketAttempt(KerberosSubject subject, Attempt attempt) implements Attempt {
+  private record KerberosClientExchange(KerberosSubject subject, ClientExchange delegate)
+      implements ClientExchange {
     @Override
-    public byte[] answer(byte[] challenge) throws SaslException {
-      return subject.act(() -> attempt.answer(challenge));
+    public byte[] evaluateChallenge(byte[] challenge) throws SaslException {
+      return subject.doAs(() -> delegate.evaluateChallenge(challenge));
     }
 
     @Override
     public boolean isComplete() {
-      return attempt.isComplete();
+      return delegate.isComplete();
     }
   }
 }

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * @param realm the realm, or empty
  */
 public record KerberosName(String service, String host, String realm) {
-  private static final Pattern FORM = Pattern.compile("([^/@]*)(?:/([^/@]*))?@([^/@]*)");
+  private static final Pattern NAME_PATTERN = Pattern.compile("([^/@]*)(?:/([^/@]*))?@([^/@]*)");
 
   /**
    * Parses a principal name.
@@ -23,7 +23,7 @@ public record KerberosName(String service, String host, String realm) {
     if (principal.indexOf('@') < 0) {
       return new KerberosName(principal, "", "");
     }
-    Matcher parts = FORM.matcher(principal);
+    Matcher parts = NAME_PATTERN.matcher(principal);
     if (!parts.matches()) {
       throw new IllegalArgumentException(
           "Malformed Kerberos principal " + principal + ". The format is service/host@REALM");

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param principal the principal name
  */
 record KerberosSubject(Subject subject, String principal) {
-  private static final String TICKET_GRANTING = "krbtgt/";
+  private static final String TGT_PREFIX = "krbtgt/";
 
   /**
    * Logs in with the given JAAS section.
@@ -50,19 +50,19 @@ record KerberosSubject(Subject subject, String principal) {
    * Returns whether the subject has a ticket-granting ticket that stays valid for the given time.
    */
   boolean hasTicketFor(Duration time) {
-    Instant needed = Instant.now().plus(time);
+    Instant requiredUntil = Instant.now().plus(time);
     return subject.getPrivateCredentials(KerberosTicket.class).stream()
         .anyMatch(
             ticket ->
                 !ticket.isDestroyed()
-                    && ticket.getServer().getName().startsWith(TICKET_GRANTING)
-                    && ticket.getEndTime().toInstant().isAfter(needed));
+                    && ticket.getServer().getName().startsWith(TGT_PREFIX)
+                    && ticket.getEndTime().toInstant().isAfter(requiredUntil));
   }
 
   /** Runs an action that needs the subject's keys or tickets. */
   // Subject.doAs works on JDK 17 and later; its replacement, callAs, requires JDK 18.
   @SuppressWarnings("removal")
-  <T extends @Nullable Object> T act(PrivilegedExceptionAction<T> action) throws SaslException {
+  <T extends @Nullable Object> T doAs(PrivilegedExceptionAction<T> action) throws SaslException {
     try {
       return Subject.doAs(subject, action);
     } catch (PrivilegedActionException e) {

@@ -16,17 +16,17 @@ public interface SaslLogin {
    * @param host the server's host name or address
    * @throws SaslException if the client cannot be initialized
    */
-  Attempt begin(String host) throws SaslException;
+  ClientExchange newExchange(String host) throws SaslException;
 
   /** The client side of one SASL authentication. Owned by its connection. */
-  interface Attempt {
+  interface ClientExchange {
     /**
      * Returns the next token to send.
      *
      * @param challenge the server's challenge; empty on the first call
      * @throws SaslException if the challenge is invalid or the server fails to authenticate itself
      */
-    byte[] answer(byte[] challenge) throws SaslException;
+    byte[] evaluateChallenge(byte[] challenge) throws SaslException;
 
     /** Returns whether the client has no more tokens to send. */
     boolean isComplete();

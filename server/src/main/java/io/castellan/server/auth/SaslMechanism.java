@@ -12,5 +12,5 @@ public interface SaslMechanism {
    *
    * @throws SaslException if the server side cannot be initialized
    */
-  SaslExchange begin() throws SaslException;
+  SaslServerExchange newExchange() throws SaslException;
 }

@@ -21,13 +21,13 @@ public enum ScramHash {
 
   private final String mechanism;
   private final String digest;
-  private final String family;
+  private final String algorithmSuffix;
   private final byte code;
 
-  ScramHash(String mechanism, String digest, String family, int code) {
+  ScramHash(String mechanism, String digest, String algorithmSuffix, int code) {
     this.mechanism = mechanism;
     this.digest = digest;
-    this.family = family;
+    this.algorithmSuffix = algorithmSuffix;
     this.code = (byte) code;
   }
 
@@ -44,7 +44,7 @@ public enum ScramHash {
   }
 
   /** Returns the mechanism with this name, or null. */
-  public static @Nullable ScramHash named(String mechanism) {
+  public static @Nullable ScramHash forMechanismName(String mechanism) {
     for (ScramHash hash : values()) {
       if (hash.mechanism.equals(mechanism)) {
         return hash;
@@ -54,7 +54,7 @@ public enum ScramHash {
   }
 
   /** Returns the mechanism with this protocol code, or null. */
-  public static @Nullable ScramHash of(byte code) {
+  public static @Nullable ScramHash forCode(byte code) {
     for (ScramHash hash : values()) {
       if (hash.code == code) {
         return hash;
@@ -75,7 +75,7 @@ public enum ScramHash {
   /** Computes HMAC(key, text) as defined in RFC 5802. */
   public byte[] hmac(byte[] key, String text) {
     try {
-      String algorithm = "Hmac" + family;
+      String algorithm = "Hmac" + algorithmSuffix;
       Mac mac = Mac.getInstance(algorithm);
       mac.init(new SecretKeySpec(key, algorithm));
       return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
@@ -85,10 +85,10 @@ public enum ScramHash {
   }
 
   /** Computes the SaltedPassword with PBKDF2, which is deliberately slow. */
-  public byte[] salted(String password, byte[] salt, int iterations) {
+  public byte[] saltedPassword(String password, byte[] salt, int iterations) {
     try {
       int bits = hash(new byte[0]).length * Byte.SIZE;
-      return SecretKeyFactory.getInstance("PBKDF2WithHmac" + family)
+      return SecretKeyFactory.getInstance("PBKDF2WithHmac" + algorithmSuffix)
           .generateSecret(new PBEKeySpec(password.toCharArray(), salt, iterations, bits))
           .getEncoded();
     } catch (GeneralSecurityException e) {

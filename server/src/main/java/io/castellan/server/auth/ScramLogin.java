@@ -21,7 +21,7 @@ public record ScramLogin(ScramHash hash, String user, String password) implement
   /** Limits how long a server can make the event loop spend on hashing. */
   private static final int MAX_ITERATIONS = 1_000_000;
 
-  private static final String HEADER = "n,,";
+  private static final String GS2_HEADER = "n,,";
 
   @Override
   public String mechanism() {
@@ -29,7 +29,7 @@ public record ScramLogin(ScramHash hash, String user, String password) implement
   }
 
   @Override
-  public Attempt begin(String host) {
+  public ClientExchange newExchange(String host) {
     byte[] nonce = new byte[NONCE_BYTES];
     new SecureRandom().nextBytes(nonce);
     return new Exchange(Base64.getEncoder().encodeToString(nonce));
@@ -41,65 +41,67 @@ public record ScramLogin(ScramHash hash, String user, String password) implement
     return mechanism() + " as " + user;
   }
 
-  private enum Said {
-    NOTHING,
-    NAME,
-    PROOF,
-    ALL
+  private enum State {
+    INITIAL,
+    SENT_CLIENT_FIRST,
+    SENT_CLIENT_FINAL,
+    COMPLETE
   }
 
-  private final class Exchange implements Attempt {
+  private final class Exchange implements ClientExchange {
     private final String nonce;
-    private Said said = Said.NOTHING;
+    private State state = State.INITIAL;
     private byte[] serverSignature = {};
 
     Exchange(String nonce) {
       this.nonce = nonce;
     }
 
-    private String first() {
+    private String clientFirstBare() {
       return "n=" + user.replace("=", "=3D").replace(",", "=2C") + ",r=" + nonce;
     }
 
     @Override
-    public byte[] answer(byte[] challenge) throws SaslException {
+    public byte[] evaluateChallenge(byte[] challenge) throws SaslException {
       String message = new String(challenge, StandardCharsets.UTF_8);
-      String answer =
-          switch (said) {
-            case NOTHING -> say(Said.NAME, HEADER + first());
-            case NAME -> say(Said.PROOF, proof(message));
-            case PROOF -> say(Said.ALL, checked(message));
-            case ALL -> throw new SaslException("The SASL exchange is already complete");
+      String response =
+          switch (state) {
+            case INITIAL -> advanceTo(State.SENT_CLIENT_FIRST, GS2_HEADER + clientFirstBare());
+            case SENT_CLIENT_FIRST -> advanceTo(State.SENT_CLIENT_FINAL, clientFinal(message));
+            case SENT_CLIENT_FINAL -> advanceTo(State.COMPLETE, verifyServerFinal(message));
+            case COMPLETE -> throw new SaslException("The SASL exchange is already complete");
           };
-      return answer.getBytes(StandardCharsets.UTF_8);
+      return response.getBytes(StandardCharsets.UTF_8);
     }
 
-    private String say(Said next, String message) {
-      said = next;
+    private String advanceTo(State next, String message) {
+      state = next;
       return message;
     }
 
-    private String proof(String message) throws SaslException {
-      Map<String, String> fields = Scram.fields(message);
-      String both = Scram.required(fields, "r");
+    private String clientFinal(String message) throws SaslException {
+      Map<String, String> fields = ScramSaslMechanism.parseFields(message);
+      String combinedNonce = ScramSaslMechanism.requiredField(fields, "r");
       int iterations = iterations(fields);
-      if (!both.startsWith(nonce) || both.equals(nonce)) {
+      if (!combinedNonce.startsWith(nonce) || combinedNonce.equals(nonce)) {
         throw new SaslException("The server's SCRAM nonce does not extend the client's nonce");
       }
-      byte[] salted = hash.salted(password, Scram.decoded(fields, "s"), iterations);
-      String header = Base64.getEncoder().encodeToString(HEADER.getBytes(StandardCharsets.UTF_8));
-      String last = "c=" + header + ",r=" + both;
-      String all = first() + "," + message + "," + last;
+      byte[] salted =
+          hash.saltedPassword(password, ScramSaslMechanism.base64Field(fields, "s"), iterations);
+      String header =
+          Base64.getEncoder().encodeToString(GS2_HEADER.getBytes(StandardCharsets.UTF_8));
+      String finalWithoutProof = "c=" + header + ",r=" + combinedNonce;
+      String authMessage = clientFirstBare() + "," + message + "," + finalWithoutProof;
       byte[] clientKey = hash.clientKey(salted);
-      ScramCredential kept = hash.credential(new byte[0], salted, iterations);
-      serverSignature = hash.hmac(kept.serverKey(), all);
-      byte[] proof = ScramHash.xor(clientKey, hash.hmac(kept.storedKey(), all));
-      return last + ",p=" + Base64.getEncoder().encodeToString(proof);
+      ScramCredential credential = hash.credential(new byte[0], salted, iterations);
+      serverSignature = hash.hmac(credential.serverKey(), authMessage);
+      byte[] proof = ScramHash.xor(clientKey, hash.hmac(credential.storedKey(), authMessage));
+      return finalWithoutProof + ",p=" + Base64.getEncoder().encodeToString(proof);
     }
 
     private static int iterations(Map<String, String> fields) throws SaslException {
       try {
-        int iterations = Integer.parseInt(Scram.required(fields, "i"));
+        int iterations = Integer.parseInt(ScramSaslMechanism.requiredField(fields, "i"));
         if (iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS) {
           return iterations;
         }
@@ -115,8 +117,10 @@ public record ScramLogin(ScramHash hash, String user, String password) implement
     }
 
     /** Verifies the server's signature, which proves that the server has the user's credential. */
-    private String checked(String message) throws SaslException {
-      if (!MessageDigest.isEqual(Scram.decoded(Scram.fields(message), "v"), serverSignature)) {
+    private String verifyServerFinal(String message) throws SaslException {
+      if (!MessageDigest.isEqual(
+          ScramSaslMechanism.base64Field(ScramSaslMechanism.parseFields(message), "v"),
+          serverSignature)) {
         throw new SaslException("The server's SCRAM signature is invalid");
       }
       return "";
@@ -124,7 +128,7 @@ public record ScramLogin(ScramHash hash, String user, String password) implement
 
     @Override
     public boolean isComplete() {
-      return said == Said.ALL;
+      return state == State.COMPLETE;
     }
   }
 }

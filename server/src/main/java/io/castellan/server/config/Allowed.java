@@ -66,12 +66,12 @@ public sealed interface Allowed {
     @Override
     public @Nullable String objection(Object value) {
       List<?> given = value instanceof List<?> list ? list : List.of(value);
-      return given.stream().allMatch(v -> has(v.toString()))
+      return given.stream().allMatch(v -> contains(v.toString()))
           ? null
           : "String must be one of: " + String.join(", ", words);
     }
 
-    private boolean has(String word) {
+    private boolean contains(String word) {
       return words.contains(anyCase ? word.toUpperCase(Locale.ROOT) : word);
     }
   }
@@ -110,11 +110,11 @@ public sealed interface Allowed {
           new Shaped(
               Pattern.compile("|\\*|\\d+:\\d+(,\\d+:\\d+)*"),
               "Value must be empty, *, or [partitionId]:[brokerId],[partitionId]:[brokerId],...");
-      default -> notation.startsWith("[") ? range(notation) : words(notation);
+      default -> notation.startsWith("[") ? parseRange(notation) : parseOneOf(notation);
     };
   }
 
-  private static Allowed range(String notation) {
+  private static Allowed parseRange(String notation) {
     int end = notation.indexOf(']');
     String[] limits = notation.substring(1, end).split(",", -1);
     String besides = notation.substring(end + 1).replace("or", "").trim();
@@ -124,7 +124,7 @@ public sealed interface Allowed {
         besides.isEmpty() ? null : new BigDecimal(besides));
   }
 
-  private static Allowed words(String notation) {
+  private static Allowed parseOneOf(String notation) {
     int open = notation.indexOf('{');
     return new OneOf(
         List.of(notation.substring(open + 1, notation.length() - 1).split(", ", -1)),

@@ -16,16 +16,16 @@ public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRu
    * Keys that the authorizer reads itself and that are not in Apache Kafka's broker config
    * definition.
    */
-  static final Set<String> OWN_KEYS = ownKeys();
+  static final Set<String> AUTHORIZER_KEYS = authorizerKeys();
 
-  private static final String CLASS = "authorizer.class.name";
+  private static final String CLASS_KEY = "authorizer.class.name";
 
   /** Apache Kafka's ZooKeeper-based authorizer, and its name before 2.4. */
-  private static final Set<String> KNOWN =
+  private static final Set<String> SUPPORTED_CLASSES =
       Set.of("kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer");
 
-  private static Set<String> ownKeys() {
-    Set<String> keys = new HashSet<>(AuthorizerZooKeeper.KEYS.keySet());
+  private static Set<String> authorizerKeys() {
+    Set<String> keys = new HashSet<>(AuthorizerZkConfig.KEYS.keySet());
     keys.add("super.users");
     keys.add("allow.everyone.if.no.acl.found");
     return Set.copyOf(keys);
@@ -37,20 +37,20 @@ public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRu
    * @throws ConfigException for a custom authorizer class
    */
   static @Nullable AuthorizerSettings of(Settings settings) {
-    String name = settings.getText(CLASS);
+    String name = settings.getText(CLASS_KEY);
     if (name.isEmpty()) {
       return null;
     }
-    if (!KNOWN.contains(name)) {
+    if (!SUPPORTED_CLASSES.contains(name)) {
       throw new ConfigException(
-          CLASS
+          CLASS_KEY
               + ": "
               + name
               + " is not supported. Castellan cannot load custom authorizers, and ignoring this one"
               + " would allow all requests. Use kafka.security.authorizer.AclAuthorizer");
     }
     // Validate now, so that an invalid value is reported before the broker connects.
-    AuthorizerZooKeeper.of(settings, ZooKeeperConnect.of(settings));
+    AuthorizerZkConfig.of(settings, ZooKeeperConnect.of(settings));
     Set<String> superUsers = new TreeSet<>();
     for (String user : settings.originals().getOrDefault("super.users", "").split(";", -1)) {
       if (!user.isBlank()) {

@@ -55,12 +55,12 @@ public record BrokerConfig(
       source.override(override.substring(0, equals).trim(), override.substring(equals + 1));
     }
     try {
-      DataLocations.settleBroker(source);
+      ExistingDataResolver.resolveBroker(source);
       return ofResolved(
           ConfigProviders.resolve(source.values(), System.getenv()),
-          source.notes(PRODUCT, DataLocations.literalChroot(source)));
+          source.notes(PRODUCT, ExistingDataResolver.literalChroot(source)));
     } catch (ConfigException e) {
-      throw source.failure(String.valueOf(e.getMessage()), KeyReport::meant);
+      throw source.failure(String.valueOf(e.getMessage()), KeyReport::suggestion);
     } catch (InvalidPathException e) {
       throw new ConfigException(file + ": " + ConfigException.describe(e));
     }
@@ -72,10 +72,11 @@ public record BrokerConfig(
    * @throws ConfigException with a one-line message that names the key
    */
   public static BrokerConfig of(Map<String, String> entries) {
-    return ofResolved(ConfigProviders.resolve(entries, System.getenv()), FileNotes.NONE);
+    return ofResolved(
+        ConfigProviders.resolve(entries, System.getenv()), ConfigFileDiagnostics.NONE);
   }
 
-  private static BrokerConfig ofResolved(Map<String, String> entries, FileNotes notes) {
+  private static BrokerConfig ofResolved(Map<String, String> entries, ConfigFileDiagnostics notes) {
     Settings settings = Settings.ofFile(ConfigTable.broker(), withBothIds(entries), notes);
     if (settings.isSet("process.roles")) {
       throw new ConfigException(
@@ -84,7 +85,7 @@ public record BrokerConfig(
               + " selects KRaft mode, which Castellan does not support. Remove process.roles and"
               + " set zookeeper.connect");
     }
-    ForeignClasses.refuse(settings);
+    UnsupportedPlugins.reject(settings);
     return new BrokerConfig(
         settings,
         BrokerIdentity.of(settings),
@@ -132,7 +133,7 @@ public record BrokerConfig(
    * has.
    */
   public @Nullable BrokerConfig withLiteralChroot() {
-    FileNotes notes = settings.notes();
+    ConfigFileDiagnostics notes = settings.notes();
     if (notes.literalChroot() == null) {
       return null;
     }
@@ -140,8 +141,8 @@ public record BrokerConfig(
     String servers = settings.getText("zookeeper.connect").split("/", 2)[0];
     entries.put("zookeeper.connect", servers + notes.literalChroot());
     BrokerConfig literal =
-        ofResolved(entries, new FileNotes(notes.lines(), notes.warnings(), null));
-    boolean waits = zooKeeper.equals(zooKeeper.withoutLimit());
+        ofResolved(entries, new ConfigFileDiagnostics(notes.lines(), notes.warnings(), null));
+    boolean waits = zooKeeper.equals(zooKeeper.withoutConnectionTimeout());
     return waits ? literal.waitingForZooKeeper() : literal;
   }
 
@@ -149,7 +150,7 @@ public record BrokerConfig(
    * Returns the cluster id from meta.properties in the log directories, or null if they are new.
    */
   public @Nullable String storedClusterId() {
-    return DataLocations.stored(logs.dirs(), "cluster.id");
+    return ExistingDataResolver.readMetaProperty(logs.dirs(), "cluster.id");
   }
 
   /** Returns a copy of this config with no ZooKeeper connection timeout. */
@@ -160,7 +161,7 @@ public record BrokerConfig(
         listeners,
         authorizer,
         sockets,
-        zooKeeper.withoutLimit(),
+        zooKeeper.withoutConnectionTimeout(),
         logs,
         cleaner,
         topicDefaults,

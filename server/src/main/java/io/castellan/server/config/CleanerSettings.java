@@ -19,7 +19,7 @@ public record CleanerSettings(
     double loadFactor,
     int ioBufferBytes,
     double bytesPerSecond) {
-  private static final long LEAST_PER_THREAD = 1 << 20;
+  private static final long MIN_DEDUPE_BYTES_PER_THREAD = 1 << 20;
 
   /**
    * Validates a dynamic update. As in Apache Kafka, the thread count may at most halve or double.
@@ -28,21 +28,21 @@ public record CleanerSettings(
    */
   public static void checkChange(Settings before, Settings after) {
     int threads = of(after).threads;
-    int present = of(before).threads;
-    if (threads == present) {
+    int current = of(before).threads;
+    if (threads == current) {
       return;
     }
     if (threads < 1) {
       throw new ConfigException("Log cleaner threads should be at least 1");
     }
-    if (threads < present / 2) {
+    if (threads < current / 2) {
       throw new ConfigException(
-          "Log cleaner threads cannot be reduced to less than half the current value " + present);
+          "Log cleaner threads cannot be reduced to less than half the current value " + current);
     }
-    if (threads > present * 2L) {
+    if (threads > current * 2L) {
       throw new ConfigException(
           "Log cleaner threads cannot be increased to more than double the current value "
-              + present);
+              + current);
     }
   }
 
@@ -50,12 +50,12 @@ public record CleanerSettings(
   public static CleanerSettings of(Settings settings) {
     int threads = settings.getInt("log.cleaner.threads");
     long dedupe = settings.getLong("log.cleaner.dedupe.buffer.size");
-    if (threads > 0 && dedupe / threads <= LEAST_PER_THREAD) {
+    if (threads > 0 && dedupe / threads <= MIN_DEDUPE_BYTES_PER_THREAD) {
       throw new ConfigException(
           "log.cleaner.dedupe.buffer.size: "
               + dedupe
               + " is too small. It must be more than "
-              + LEAST_PER_THREAD
+              + MIN_DEDUPE_BYTES_PER_THREAD
               + " bytes per thread; raise it or lower log.cleaner.threads");
     }
     return new CleanerSettings(

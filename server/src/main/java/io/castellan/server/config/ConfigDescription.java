@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param sensitive whether the value is redacted
  * @param readOnly whether the key can only be changed in the file
  * @param synonyms the value from every source that sets it, in order of precedence
- * @param meaning a one-sentence description; empty for an unknown key
+ * @param documentation a one-sentence description; empty for an unknown key
  */
 public record ConfigDescription(
     String name,
@@ -28,13 +28,13 @@ public record ConfigDescription(
     boolean sensitive,
     boolean readOnly,
     List<Synonym> synonyms,
-    String meaning) {
+    String documentation) {
 
   /** A value and the source that sets it. */
   public record Synonym(String name, @Nullable String value, ConfigSource source) {}
 
   // Keys that configure the same thing in different units or scopes, in order of precedence.
-  private static final List<List<String>> GROUPS =
+  private static final List<List<String>> SYNONYM_GROUPS =
       List.of(
           List.of("log.roll.ms", "log.roll.hours"),
           List.of("log.roll.jitter.ms", "log.roll.jitter.hours"),
@@ -43,7 +43,7 @@ public record ConfigDescription(
 
   /** Describes a topic's config. */
   public static List<ConfigDescription> ofTopic(
-      Map<String, String> overrides, BrokerLayers layers) {
+      Map<String, String> overrides, BrokerConfigLayers layers) {
     Settings topic = TopicConfig.settings(overrides, layers.effective());
     List<ConfigKey> keys = new ArrayList<>(ConfigTable.topic().keys());
     keys.removeIf(key -> !key.line().equals("3.9") && !topic.isSet(key.name()));
@@ -55,7 +55,7 @@ public record ConfigDescription(
    * set.
    */
   public static List<ConfigDescription> ofGroup(
-      Map<String, String> overrides, BrokerLayers layers) {
+      Map<String, String> overrides, BrokerConfigLayers layers) {
     Settings group = GroupConfig.settings(overrides, layers.effective());
     List<ConfigKey> keys = new ArrayList<>(ConfigTable.group().keys());
     keys.removeIf(key -> key.line().equals("internal") && !group.isSet(key.name()));
@@ -64,29 +64,29 @@ public record ConfigDescription(
 
   /** Describes the config of a client metrics subscription. */
   public static List<ConfigDescription> ofClientMetrics(
-      Map<String, String> overrides, BrokerLayers layers) {
+      Map<String, String> overrides, BrokerConfigLayers layers) {
     ConfigTable table = ConfigTable.clientMetrics();
     return ofEntity(
         Settings.of(table, overrides), table.keys(), ConfigSource.CLIENT_METRICS, layers);
   }
 
   private static List<ConfigDescription> ofEntity(
-      Settings entity, List<ConfigKey> keys, ConfigSource own, BrokerLayers layers) {
+      Settings entity, List<ConfigKey> keys, ConfigSource entitySource, BrokerConfigLayers layers) {
     List<ConfigDescription> all = new ArrayList<>();
     for (ConfigKey key : keys) {
-      String value = shown(key, entity.text(key.name()));
+      String value = displayValue(key, entity.text(key.name()));
       List<Synonym> synonyms = new ArrayList<>();
       if (entity.isSet(key.name())) {
-        synonyms.add(new Synonym(key.name(), value, own));
+        synonyms.add(new Synonym(key.name(), value, entitySource));
       }
       if (!key.inherits().isEmpty()) {
         synonyms.addAll(synonyms(key.inherits().get(0), layers));
       }
-      if (own == ConfigSource.GROUP && key.defaultText() != null) {
+      if (entitySource == ConfigSource.GROUP && key.defaultText() != null) {
         // Group keys have their own defaults, even for inherited values.
         String name = key.inherits().isEmpty() ? key.name() : key.inherits().get(0);
         synonyms.removeIf(synonym -> synonym.source() == ConfigSource.DEFAULT);
-        synonyms.add(new Synonym(name, shown(key, key.defaultText()), ConfigSource.DEFAULT));
+        synonyms.add(new Synonym(name, displayValue(key, key.defaultText()), ConfigSource.DEFAULT));
       }
       all.add(describe(key, value, synonyms, false));
     }
@@ -105,7 +105,7 @@ public record ConfigDescription(
   }
 
   /** Describes all broker keys and any other key that is set, sorted by name. */
-  public static List<ConfigDescription> ofBroker(BrokerLayers layers) {
+  public static List<ConfigDescription> ofBroker(BrokerConfigLayers layers) {
     Settings effective = layers.effective();
     Set<String> names = new TreeSet<>(effective.originals().keySet());
     names.addAll(layers.dynamicDefault().keySet());
@@ -120,22 +120,22 @@ public record ConfigDescription(
       ConfigKey key = effective.table().find(Settings.withoutListener(name));
       List<Synonym> synonyms = synonyms(name, layers);
       if (key == null) {
-        all.add(beyondTheTable(name, synonyms));
+        all.add(describeUnlisted(name, synonyms));
       } else {
         String text =
             name.equals(key.name()) ? effective.text(name) : effective.originals().get(name);
         boolean isDynamic =
             layers.dynamicBroker().containsKey(name) || layers.dynamicDefault().containsKey(name);
-        String value = isDynamic ? synonyms.get(0).value() : shown(key, text);
+        String value = isDynamic ? synonyms.get(0).value() : displayValue(key, text);
         ConfigDescription described = describe(key, value, synonyms, key.isReadOnly());
-        all.add(described.named(name));
+        all.add(described.withName(name));
       }
     }
     return all;
   }
 
   /** Describes only the cluster-wide dynamic defaults. */
-  public static List<ConfigDescription> ofBrokerDefaults(BrokerLayers layers) {
+  public static List<ConfigDescription> ofBrokerDefaults(BrokerConfigLayers layers) {
     List<ConfigDescription> all = new ArrayList<>();
     for (Map.Entry<String, String> entry : layers.dynamicDefault().entrySet()) {
       String name = entry.getKey();
@@ -146,16 +146,16 @@ public record ConfigDescription(
               .toList();
       all.add(
           key == null
-              ? beyondTheTable(name, synonyms)
-              : describe(key, shown(key, entry.getValue()), synonyms, key.isReadOnly())
-                  .named(name));
+              ? describeUnlisted(name, synonyms)
+              : describe(key, displayValue(key, entry.getValue()), synonyms, key.isReadOnly())
+                  .withName(name));
     }
     return all;
   }
 
-  private ConfigDescription named(String other) {
+  private ConfigDescription withName(String other) {
     return new ConfigDescription(
-        other, type, value, source, sensitive, readOnly, synonyms, meaning);
+        other, type, value, source, sensitive, readOnly, synonyms, documentation);
   }
 
   private static ConfigDescription describe(
@@ -172,8 +172,8 @@ public record ConfigDescription(
   }
 
   /** Describes a key that is set but is not in the broker's key table. */
-  private static ConfigDescription beyondTheTable(String name, List<Synonym> synonyms) {
-    ConfigKey rate = ReplicationRates.find(name);
+  private static ConfigDescription describeUnlisted(String name, List<Synonym> synonyms) {
+    ConfigKey rate = ReplicationThrottleKeys.find(name);
     return rate == null
         ? unknown(name, synonyms)
         : describe(rate, synonyms.get(0).value(), synonyms, rate.isReadOnly());
@@ -181,9 +181,9 @@ public record ConfigDescription(
 
   // Apache Kafka redacts the value of an unknown key, because it might be a plugin's password.
   private static ConfigDescription unknown(String name, List<Synonym> synonyms) {
-    List<Synonym> withheld =
+    List<Synonym> redacted =
         synonyms.stream().map(s -> new Synonym(s.name(), null, s.source())).toList();
-    return new ConfigDescription(name, null, null, source(synonyms), true, true, withheld, "");
+    return new ConfigDescription(name, null, null, source(synonyms), true, true, redacted, "");
   }
 
   private static ConfigSource source(List<Synonym> synonyms) {
@@ -195,27 +195,27 @@ public record ConfigDescription(
    * entries before the key's own first value are omitted: {@code retention.ms} has no synonyms
    * while only {@code log.retention.hours} is set.
    */
-  private static List<Synonym> synonyms(String name, BrokerLayers layers) {
-    List<String> group = group(name);
+  private static List<Synonym> synonyms(String name, BrokerConfigLayers layers) {
+    List<String> group = synonymGroup(name);
     List<Synonym> found = new ArrayList<>();
     for (ConfigSource source : ConfigSource.values()) {
       for (String member : group) {
         String text = text(member, source, layers);
         if (text != null && (!found.isEmpty() || member.equals(name))) {
           ConfigKey key = layers.file().table().find(Settings.withoutListener(member));
-          found.add(new Synonym(member, key == null ? text : shown(key, text), source));
+          found.add(new Synonym(member, key == null ? text : displayValue(key, text), source));
         }
       }
     }
     return found;
   }
 
-  private static List<String> group(String name) {
+  private static List<String> synonymGroup(String name) {
     String plain = Settings.withoutListener(name);
     if (!plain.equals(name)) {
       return List.of(name, plain);
     }
-    for (List<String> group : GROUPS) {
+    for (List<String> group : SYNONYM_GROUPS) {
       if (group.contains(name)) {
         return group;
       }
@@ -223,7 +223,8 @@ public record ConfigDescription(
     return List.of(name);
   }
 
-  private static @Nullable String text(String name, ConfigSource source, BrokerLayers layers) {
+  private static @Nullable String text(
+      String name, ConfigSource source, BrokerConfigLayers layers) {
     ConfigKey key = layers.file().table().find(name);
     return switch (source) {
       case TOPIC, GROUP, CLIENT_METRICS, BROKER_LOGGER -> null;
@@ -238,7 +239,7 @@ public record ConfigDescription(
    * Formats a value as Apache Kafka does: trimmed, with lists joined by commas, and null if
    * sensitive. An invalid value is returned unchanged.
    */
-  private static @Nullable String shown(ConfigKey key, @Nullable String text) {
+  private static @Nullable String displayValue(ConfigKey key, @Nullable String text) {
     if (text == null || key.isSensitive()) {
       return null;
     }

@@ -18,15 +18,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A zoo.cfg, dynamic config, server.properties or client properties file, parsed in two ways: the
  * intended reading from {@link ConfigParser}, and the literal reading that Apache's servers use.
- * Also collects warnings for the operator. {@link DataLocations} decides where the literal reading
- * must be kept.
+ * Also collects warnings for the operator. {@link ExistingDataResolver} decides where the literal
+ * reading must be kept.
  */
 final class ConfigFile {
   private static final int MAX_HINTS = 3;
 
   private final Path path;
-  private final TextFile text;
-  private final List<Entry> all;
+  private final ConfigTextFile text;
+  private final List<Entry> entries;
   private final Map<String, Entry> byKey = new LinkedHashMap<>();
   private final Map<String, String> values = new TreeMap<>();
   private final Map<String, String> literal;
@@ -35,18 +35,18 @@ final class ConfigFile {
   private final Map<String, String> valueWarnings = new LinkedHashMap<>();
 
   private final List<String> otherWarnings = new ArrayList<>();
-  private boolean literalInForce;
+  private boolean usesLiteralValue;
 
-  private ConfigFile(Path path, Function<String, ValueSyntax> syntaxOfKey) {
+  private ConfigFile(Path path, Function<String, ConfigValueSyntax> syntaxOfKey) {
     this.path = path;
-    this.text = TextFile.read(path);
+    this.text = ConfigTextFile.read(path);
     try {
-      this.all = ConfigParser.parse(text, syntaxOfKey);
+      this.entries = ConfigParser.parse(text, syntaxOfKey);
     } catch (ConfigException e) {
       throw new ConfigException(path + ": " + e.getMessage());
     }
     this.literal = PropertiesFile.parseOrEmpty(text.bytes());
-    for (Entry entry : all) {
+    for (Entry entry : entries) {
       values.put(entry.key(), entry.value());
       Entry earlier = byKey.put(entry.key(), entry);
       if (earlier != null) {
@@ -58,7 +58,7 @@ final class ConfigFile {
     for (Entry entry : byKey.values()) {
       if (entry.syntax().isPath()) {
         checkPath(entry);
-      } else if (entry.syntax() == ValueSyntax.FREE_TEXT && entry.value().contains(" # ")) {
+      } else if (entry.syntax() == ConfigValueSyntax.FREE_TEXT && entry.value().contains(" # ")) {
         warn(
             entry.key(),
             "is free text, so \" # \" and what follows are part of the value. If that is a comment,"
@@ -73,7 +73,7 @@ final class ConfigFile {
    * @throws ConfigException naming the file
    */
   static ConfigFile ofZooKeeper(Path file) {
-    return new ConfigFile(file, ValueSyntax::ofZooKeeper);
+    return new ConfigFile(file, ConfigValueSyntax::ofZooKeeper);
   }
 
   /**
@@ -82,7 +82,7 @@ final class ConfigFile {
    * @throws ConfigException naming the file
    */
   static ConfigFile ofKafka(Path file) {
-    return new ConfigFile(file, ValueSyntax::ofKafka);
+    return new ConfigFile(file, ConfigValueSyntax::ofKafka);
   }
 
   /** Returns the effective values by key. For a duplicate key, the last value wins. */
@@ -107,7 +107,7 @@ final class ConfigFile {
 
   /** Makes the literal reading of a key effective, which may unset the key. */
   void useLiteral(String key) {
-    literalInForce = true;
+    usesLiteralValue = true;
     values.compute(key, (name, intended) -> literal.get(key));
   }
 
@@ -115,7 +115,7 @@ final class ConfigFile {
    * Sets the warning about a key's value. The given text follows the key's name in the sentence.
    */
   void warn(String key, String sentence) {
-    valueWarnings.put(key, path + ": " + where(key) + " " + sentence);
+    valueWarnings.put(key, path + ": " + describeLocation(key) + " " + sentence);
   }
 
   /** Adds a complete warning about another file that this one refers to. */
@@ -127,16 +127,17 @@ final class ConfigFile {
    * Returns a location such as {@code line 4: log.dirs}, or only the key if the file does not set
    * it.
    */
-  String where(String key) {
+  String describeLocation(String key) {
     Entry entry = byKey.get(key);
     return entry == null ? key : entry.toString();
   }
 
   /** Returns the line numbers and warnings that later stages of config loading need. */
-  FileNotes notes(String product, @Nullable String literalChroot) {
+  ConfigFileDiagnostics notes(String product, @Nullable String literalChroot) {
     Map<String, Integer> lines = new LinkedHashMap<>();
     byKey.forEach((key, entry) -> lines.put(key, entry.line()));
-    return new FileNotes(lines, warnings(product, literalChroot != null), literalChroot);
+    return new ConfigFileDiagnostics(
+        lines, warnings(product, literalChroot != null), literalChroot);
   }
 
   /** Returns one line per warning, each starting with its file name. */
@@ -149,9 +150,9 @@ final class ConfigFile {
     List<String> differences = differences();
     if (!differences.isEmpty()) {
       // Correcting a line whose literal reading is in effect would hide existing data.
-      boolean caution = literalInForce || chrootUndecided;
+      boolean caution = usesLiteralValue || chrootUndecided;
       warnings.add(
-          TextFile.differenceWarning(path, product, differences)
+          ConfigTextFile.differenceWarning(path, product, differences)
               + (caution ? ", but first read any further warning about these lines" : ""));
     }
     warnings.addAll(otherWarnings);
@@ -176,14 +177,14 @@ final class ConfigFile {
   /**
    * Builds the startup error, which names the file and any misspelled keys that may be the cause.
    *
-   * @param meant returns the known key that an unknown key resembles, or null
+   * @param suggestKey returns the known key that an unknown key resembles, or null
    */
-  ConfigException failure(String message, Function<String, @Nullable String> meant) {
-    FileNotes notes = notes("", null);
+  ConfigException failure(String message, Function<String, @Nullable String> suggestKey) {
+    ConfigFileDiagnostics notes = notes("", null);
     List<String> related = new ArrayList<>();
     List<String> others = new ArrayList<>();
     for (String key : byKey.keySet()) {
-      String nearest = meant.apply(key);
+      String nearest = suggestKey.apply(key);
       if (nearest != null) {
         (message.contains(nearest) ? related : others).add(notes.unknownKey(key, nearest));
       }
@@ -198,8 +199,9 @@ final class ConfigFile {
   String textWithoutSecrets() {
     List<@Nullable String> lines = new ArrayList<>();
     text.lines().forEach(line -> lines.add(line.text()));
-    for (Entry entry : all) {
-      if (entry.syntax() == ValueSyntax.SECRET && Patterns.SECRET.matcher(entry.key()).find()) {
+    for (Entry entry : entries) {
+      if (entry.syntax() == ConfigValueSyntax.SECRET
+          && Patterns.SECRET.matcher(entry.key()).find()) {
         for (int line = entry.line(); line <= entry.lastLine(); line++) {
           lines.set(line - 1, line == entry.line() ? entry.key() + "=[hidden]" : null);
         }
@@ -221,7 +223,7 @@ final class ConfigFile {
   private void checkPath(Entry entry) {
     String key = entry.key();
     String literalValue = literal.get(key);
-    if (DataLocations.isDataDirectory(key) || exists(entry.value())) {
+    if (ExistingDataResolver.isDataDirectory(key) || exists(entry.value())) {
       return;
     }
     String ambiguity = ambiguity(key);

@@ -41,9 +41,9 @@ public record ConfigKey(
    */
   public Object parse(String text) {
     Object value = type.parse(name, text);
-    String objection = allowed.objection(value);
-    if (objection != null) {
-      throw ConfigException.invalid(name, isSensitive() ? "[hidden]" : text.trim(), objection);
+    String violation = allowed.objection(value);
+    if (violation != null) {
+      throw ConfigException.invalid(name, isSensitive() ? "[hidden]" : text.trim(), violation);
     }
     return value;
   }

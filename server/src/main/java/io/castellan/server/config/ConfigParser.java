@@ -1,10 +1,10 @@
 package io.castellan.server.config;
 
-import static io.castellan.server.config.TextFile.halfWidth;
-import static io.castellan.server.config.TextFile.isBlank;
+import static io.castellan.server.config.ConfigTextFile.isBlank;
+import static io.castellan.server.config.ConfigTextFile.toHalfWidth;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.castellan.server.config.TextFile.Line;
+import io.castellan.server.config.ConfigTextFile.Line;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * A lenient parser for Java properties syntax. An ASCII file in standard syntax gives the same
  * result as {@link java.util.Properties}. In addition, a key may follow {@code export}, whitespace
  * may include no-break spaces, the separator may be full-width, and a value may have quotes and a
- * trailing comment if its {@link ValueSyntax} allows.
+ * trailing comment if its {@link ConfigValueSyntax} allows.
  */
 final class ConfigParser {
   private static final String EXPORT = "export";
@@ -36,7 +36,7 @@ final class ConfigParser {
   record Entry(
       String key,
       String value,
-      ValueSyntax syntax,
+      ConfigValueSyntax syntax,
       int line,
       int lastLine,
       String escaped,
@@ -49,7 +49,7 @@ final class ConfigParser {
   }
 
   private final List<Line> lines;
-  private final int first;
+  private final int firstLine;
   private final Set<String> extensions = new LinkedHashSet<>();
 
   /** The first line joined with its continuation lines. */
@@ -60,15 +60,15 @@ final class ConfigParser {
 
   private int position;
 
-  private ConfigParser(List<Line> lines, int first) {
+  private ConfigParser(List<Line> lines, int firstLine) {
     this.lines = lines;
-    this.first = first;
+    this.firstLine = firstLine;
     StringBuilder joined = new StringBuilder();
     boolean more = true;
-    for (int i = first; more && i < lines.size(); i++) {
+    for (int i = firstLine; more && i < lines.size(); i++) {
       String line = lines.get(i).text();
       int start = 0;
-      while (i > first && start < line.length() && isAsciiBlank(line.charAt(start))) {
+      while (i > firstLine && start < line.length() && isAsciiBlank(line.charAt(start))) {
         start++;
       }
       more = isEscaped(line, line.length());
@@ -83,12 +83,12 @@ final class ConfigParser {
    *
    * @throws ConfigException naming the line of a malformed Unicode escape
    */
-  static List<Entry> parse(TextFile file, Function<String, ValueSyntax> syntaxOfKey) {
+  static List<Entry> parse(ConfigTextFile file, Function<String, ConfigValueSyntax> syntaxOfKey) {
     List<Entry> entries = new ArrayList<>();
     List<Line> lines = file.lines();
     int next = 0;
     while (next < lines.size()) {
-      if (holdsEntry(lines.get(next).text())) {
+      if (startsEntry(lines.get(next).text())) {
         Entry entry = new ConfigParser(lines, next).entry(syntaxOfKey);
         entries.add(entry);
         next = entry.lastLine();
@@ -112,16 +112,16 @@ final class ConfigParser {
     return !text.isEmpty() && OPENING_QUOTES.indexOf(text.charAt(0)) >= 0;
   }
 
-  private static boolean holdsEntry(String line) {
+  private static boolean startsEntry(String line) {
     int at = skipBlanks(line, 0);
     if (at == line.length()) {
       return false;
     }
-    char c = halfWidth(line.charAt(at));
+    char c = toHalfWidth(line.charAt(at));
     return c != '#' && c != '!' && !(c == '\\' && at + 1 == line.length());
   }
 
-  private Entry entry(Function<String, ValueSyntax> syntaxOfKey) {
+  private Entry entry(Function<String, ConfigValueSyntax> syntaxOfKey) {
     skipBlanks();
     skipExport();
     int keyStart = position;
@@ -129,12 +129,13 @@ final class ConfigParser {
       position++;
     }
     String key = unescape(text.substring(keyStart, position), "a key");
-    ValueSyntax ofKey = syntaxOfKey.apply(key);
-    skipSeparator(ofKey);
-    ValueSyntax syntax = ofKey.of(text.substring(position));
+    ConfigValueSyntax keySyntax = syntaxOfKey.apply(key);
+    skipSeparator(keySyntax);
+    ConfigValueSyntax syntax = keySyntax.of(text.substring(position));
     String escaped = syntax.isVerbatim() ? asApacheReads(text.substring(position)) : value(syntax);
-    int lastLine = first + (syntax.isVerbatim() ? lineEnds.size() : linesUpTo(position));
-    return new Entry(key, unescape(escaped, key), syntax, first + 1, lastLine, escaped, extensions);
+    int lastLine = firstLine + (syntax.isVerbatim() ? lineEnds.size() : linesUpTo(position));
+    return new Entry(
+        key, unescape(escaped, key), syntax, firstLine + 1, lastLine, escaped, extensions);
   }
 
   private void skipExport() {
@@ -153,16 +154,16 @@ final class ConfigParser {
     return (isBlank(c) || isSeparator(c)) && !isEscaped(text, at);
   }
 
-  private void skipSeparator(ValueSyntax syntax) {
+  private void skipSeparator(ConfigValueSyntax syntax) {
     int keyEnd = position;
     int separator = skipBlanks(text, position);
     if (separator < text.length() && isSeparator(text.charAt(separator))) {
       skipBlanks();
-      halfWidthNoted(text.charAt(position++));
+      toHalfWidthAndRecord(text.charAt(position++));
     }
     // A password may start with a no-break space, unless one also follows the key.
-    boolean keySetOff = keyEnd < text.length() && text.charAt(keyEnd) >= 0x80;
-    if (!syntax.isVerbatim() || (keySetOff && isBlank(text.charAt(keyEnd)))) {
+    boolean nonAsciiAfterKey = keyEnd < text.length() && text.charAt(keyEnd) >= 0x80;
+    if (!syntax.isVerbatim() || (nonAsciiAfterKey && isBlank(text.charAt(keyEnd)))) {
       skipBlanks();
     }
     while (position < text.length() && isAsciiBlank(text.charAt(position))) {
@@ -171,8 +172,8 @@ final class ConfigParser {
   }
 
   /** Reads a value up to the end of the text or a comment, and leaves {@link #position} there. */
-  private String value(ValueSyntax syntax) {
-    boolean list = syntax != ValueSyntax.PATH;
+  private String value(ConfigValueSyntax syntax) {
+    boolean list = syntax != ConfigValueSyntax.PATH;
     StringBuilder value = new StringBuilder();
     boolean elementStart = true;
     while (position < text.length() && !startsComment(position, syntax)) {
@@ -186,14 +187,14 @@ final class ConfigParser {
       } else {
         value.append(c);
         position++;
-        elementStart = (list && halfWidth(c) == ',') || (elementStart && isBlank(c));
+        elementStart = (list && toHalfWidth(c) == ',') || (elementStart && isBlank(c));
       }
     }
     if (position < text.length()) {
       extensions.add("comment after the value");
     }
     trimEnd(value, position < text.length());
-    if (syntax == ValueSyntax.PRINCIPALS) {
+    if (syntax == ConfigValueSyntax.PRINCIPALS) {
       normalizePrincipals(value);
     }
     if (syntax.isName()) {
@@ -201,13 +202,13 @@ final class ConfigParser {
     }
     String result = list ? normalized(value, syntax) : value.toString();
     if (!result.equals(asApacheReads(result))) {
-      extensions.add("non-ASCII text in " + lines.get(first).charset());
+      extensions.add("non-ASCII text in " + lines.get(firstLine).charset());
     }
     return result;
   }
 
-  private boolean startsComment(int at, ValueSyntax syntax) {
-    if (halfWidth(text.charAt(at)) != '#' || at == 0 || !isBlank(text.charAt(at - 1))) {
+  private boolean startsComment(int at, ConfigValueSyntax syntax) {
+    if (toHalfWidth(text.charAt(at)) != '#' || at == 0 || !isBlank(text.charAt(at - 1))) {
       return false;
     }
     boolean numbered = at + 1 < text.length() && Character.isDigit(text.charAt(at + 1));
@@ -227,8 +228,8 @@ final class ConfigParser {
     int next = skipBlanks(text, closing + 1);
     boolean whole =
         next == text.length()
-            || (list && halfWidth(text.charAt(next)) == ',')
-            || (next > closing + 1 && halfWidth(text.charAt(next)) == '#');
+            || (list && toHalfWidth(text.charAt(next)) == ',')
+            || (next > closing + 1 && toHalfWidth(text.charAt(next)) == '#');
     return whole ? closing : -1;
   }
 
@@ -241,7 +242,7 @@ final class ConfigParser {
     boolean ascii = true;
     while (end > 0 && isBlank(value.charAt(end - 1)) && !isEscaped(value, end - 1)) {
       end--;
-      ascii &= noteBlank(value.charAt(end));
+      ascii &= recordIfNonAscii(value.charAt(end));
     }
     if (beforeComment || !ascii) {
       value.setLength(end);
@@ -252,24 +253,24 @@ final class ConfigParser {
    * Replaces full-width punctuation and no-break spaces. In paths, it does so only between list
    * elements.
    */
-  private String normalized(StringBuilder value, ValueSyntax syntax) {
-    boolean plain = syntax == ValueSyntax.PLAIN;
+  private String normalized(StringBuilder value, ConfigValueSyntax syntax) {
+    boolean plain = syntax == ConfigValueSyntax.PLAIN;
     int at = 0;
     while (at < value.length()) {
       char c = value.charAt(at);
       int end = skipBlanks(value, at);
       if (end == at) {
-        if (plain || halfWidth(c) == ',') {
-          value.setCharAt(at, halfWidthNoted(c));
+        if (plain || toHalfWidth(c) == ',') {
+          value.setCharAt(at, toHalfWidthAndRecord(c));
         }
         at++;
         continue;
       }
-      boolean besideComma =
+      boolean nextToComma =
           (at > 0 && value.charAt(at - 1) == ',')
-              || (end < value.length() && halfWidth(value.charAt(end)) == ',');
+              || (end < value.length() && toHalfWidth(value.charAt(end)) == ',');
       for (; at < end; at++) {
-        if ((plain || besideComma) && !noteBlank(value.charAt(at))) {
+        if ((plain || nextToComma) && !recordIfNonAscii(value.charAt(at))) {
           value.setCharAt(at, ' ');
         }
       }
@@ -284,14 +285,14 @@ final class ConfigParser {
     Matcher type = Pattern.compile("(?:^|[;；])\\s*User[:：]").matcher(value.toString());
     while (type.find()) {
       for (int at = type.start(); at < type.end(); at++) {
-        value.setCharAt(at, halfWidthNoted(value.charAt(at)));
+        value.setCharAt(at, toHalfWidthAndRecord(value.charAt(at)));
       }
     }
   }
 
   private String asApacheReads(String part) {
     // The charset matters only for lines that are not ASCII.
-    for (int i = first; i < first + lineEnds.size(); i++) {
+    for (int i = firstLine; i < firstLine + lineEnds.size(); i++) {
       Line line = lines.get(i);
       if (!isAscii(line.text())) {
         return line.readAs(ISO_8859_1, part);
@@ -309,7 +310,7 @@ final class ConfigParser {
     return count;
   }
 
-  private String unescape(String escaped, String what) {
+  private String unescape(String escaped, String subject) {
     if (escaped.indexOf('\\') < 0) {
       return escaped;
     }
@@ -323,7 +324,7 @@ final class ConfigParser {
         char code = escaped.charAt(at++);
         int control = "tnrf".indexOf(code);
         if (code == 'u') {
-          plain.append(unicodeEscape(escaped, at, what));
+          plain.append(unicodeEscape(escaped, at, subject));
           at += 4;
         } else {
           plain.append(control < 0 ? code : "\t\n\r\f".charAt(control));
@@ -333,15 +334,15 @@ final class ConfigParser {
     return plain.toString();
   }
 
-  private char unicodeEscape(String escaped, int at, String what) {
+  private char unicodeEscape(String escaped, int at, String subject) {
     try {
       return (char) HexFormat.fromHexDigits(escaped, at, at + 4);
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
       throw new ConfigException(
           "line "
-              + (first + 1)
+              + (firstLine + 1)
               + ": "
-              + what
+              + subject
               + " has a backslash before \"u\", which starts a Unicode escape. Write / in a path"
               + " and \\\\ for a backslash");
     }
@@ -349,7 +350,7 @@ final class ConfigParser {
 
   private void skipBlanks() {
     while (position < text.length() && isBlank(text.charAt(position))) {
-      noteBlank(text.charAt(position++));
+      recordIfNonAscii(text.charAt(position++));
     }
   }
 
@@ -357,18 +358,18 @@ final class ConfigParser {
    * Records non-ASCII whitespace as an extension, and returns whether the character is ASCII
    * whitespace.
    */
-  private boolean noteBlank(char blank) {
+  private boolean recordIfNonAscii(char blank) {
     if (!isAsciiBlank(blank)) {
       extensions.add("no-break or other non-ASCII space");
     }
     return isAsciiBlank(blank);
   }
 
-  private char halfWidthNoted(char c) {
-    if (halfWidth(c) != c) {
-      extensions.add("full-width \"" + halfWidth(c) + "\"");
+  private char toHalfWidthAndRecord(char c) {
+    if (toHalfWidth(c) != c) {
+      extensions.add("full-width \"" + toHalfWidth(c) + "\"");
     }
-    return halfWidth(c);
+    return toHalfWidth(c);
   }
 
   private static int skipBlanks(CharSequence text, int from) {
@@ -393,6 +394,6 @@ final class ConfigParser {
   }
 
   private static boolean isSeparator(char c) {
-    return halfWidth(c) == '=' || halfWidth(c) == ':';
+    return toHalfWidth(c) == '=' || toHalfWidth(c) == ':';
   }
 }

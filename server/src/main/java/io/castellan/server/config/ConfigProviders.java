@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * become a password. Castellan refuses to start instead.
  */
 final class ConfigProviders {
-  private static final String LIST = "config.providers";
-  private static final String CLASSES = "org.apache.kafka.common.config.provider.";
+  private static final String PROVIDERS_KEY = "config.providers";
+  private static final String PROVIDER_PACKAGE = "org.apache.kafka.common.config.provider.";
 
   /**
    * System property that lists the allowed provider classes. If unset, all are allowed, as in
@@ -42,14 +42,14 @@ final class ConfigProviders {
   private static final String ALLOWED_CLASSES = "org.apache.kafka.automatic.config.providers";
 
   private static final int MAX_FILE_BYTES = 1 << 20;
-  private static final String PATHS = ".param.allowed.paths";
-  private static final String PATTERN = ".param.allowlist.pattern";
+  private static final String ALLOWED_PATHS_SUFFIX = ".param.allowed.paths";
+  private static final String ALLOWLIST_SUFFIX = ".param.allowlist.pattern";
 
   private static final Pattern REFERENCE =
       Pattern.compile("\\$\\{(?<name>[^}:]*):(?:(?<path>[^}:]*):)?(?<key>[^}]*)}");
 
   /** One configured provider. */
-  private interface Source {
+  private interface Provider {
     /** Returns the value of a key, or null. */
     @Nullable String find(String path, String key) throws IOException;
   }
@@ -59,13 +59,13 @@ final class ConfigProviders {
 
   private final Map<String, String> environment;
   private final List<String> names;
-  private final Map<String, Source> sources = new LinkedHashMap<>();
+  private final Map<String, Provider> providers = new LinkedHashMap<>();
 
   private ConfigProviders(
       Function<String, @Nullable String> entries, Map<String, String> environment) {
     this.entries = entries;
     this.environment = environment;
-    this.names = list(entries.apply(LIST));
+    this.names = list(entries.apply(PROVIDERS_KEY));
   }
 
   /**
@@ -91,34 +91,35 @@ final class ConfigProviders {
    *
    * @param stored all entries of one dynamic layer
    */
-  static ConfigProviders above(Settings file, Map<String, String> stored) {
-    Map<String, String> own = file.originals();
-    boolean limited = own.keySet().stream().anyMatch(ConfigProviders::isLimit);
+  static ConfigProviders forDynamicConfig(Settings file, Map<String, String> stored) {
+    Map<String, String> staticConfig = file.originals();
+    boolean restricted = staticConfig.keySet().stream().anyMatch(ConfigProviders::isRestrictionKey);
     return new ConfigProviders(
         name ->
-            limited && isOfProviders(name)
-                ? ofFile(own, name)
-                : stored.getOrDefault(name, own.get(name)),
+            restricted && isProviderDefinitionKey(name)
+                ? staticValue(staticConfig, name)
+                : stored.getOrDefault(name, staticConfig.get(name)),
         System.getenv());
   }
 
-  private static boolean isLimit(String key) {
-    return isOfProviders(key) && (key.endsWith(PATHS) || key.endsWith(PATTERN));
+  private static boolean isRestrictionKey(String key) {
+    return isProviderDefinitionKey(key)
+        && (key.endsWith(ALLOWED_PATHS_SUFFIX) || key.endsWith(ALLOWLIST_SUFFIX));
   }
 
-  private static @Nullable String ofFile(Map<String, String> own, String name) {
-    if (name.endsWith(".class") && !own.containsKey(name)) {
+  private static @Nullable String staticValue(Map<String, String> staticConfig, String name) {
+    if (name.endsWith(".class") && !staticConfig.containsKey(name)) {
       throw new ConfigException(
           name
               + ": the provider must be defined in server.properties, because that file restricts"
               + " what providers may read");
     }
-    return own.get(name);
+    return staticConfig.get(name);
   }
 
   /** Returns whether a value contains a reference to a listed provider. */
-  boolean fetches(String key, String text) {
-    return !isOfProviders(key)
+  boolean hasReference(String key, String text) {
+    return !isProviderDefinitionKey(key)
         && REFERENCE.matcher(text).results().anyMatch(found -> names.contains(found.group(1)));
   }
 
@@ -129,7 +130,7 @@ final class ConfigProviders {
    * @throws ConfigException if the value cannot be resolved or is invalid; the message omits the
    *     resolved value
    */
-  String value(Settings file, String key, String text) {
+  String resolveAndValidate(Settings file, String key, String text) {
     String value = resolve(key, text);
     try {
       file.check(key, value);
@@ -143,16 +144,16 @@ final class ConfigProviders {
   }
 
   /** Returns whether a key is {@code config.providers} or defines a provider. */
-  static boolean isOfAny(String key) {
-    return key.equals(LIST) || isOfProviders(key);
+  static boolean isProviderKey(String key) {
+    return key.equals(PROVIDERS_KEY) || isProviderDefinitionKey(key);
   }
 
   /**
    * Returns whether a key defines a provider. Such keys contain the provider's name, so no key
    * table lists them.
    */
-  static boolean isOfProviders(String key) {
-    return key.startsWith(LIST + ".");
+  static boolean isProviderDefinitionKey(String key) {
+    return key.startsWith(PROVIDERS_KEY + ".");
   }
 
   private static List<String> list(@Nullable String text) {
@@ -162,7 +163,7 @@ final class ConfigProviders {
   }
 
   private String resolve(String key, String text) {
-    if (names.isEmpty() || isOfProviders(key)) {
+    if (names.isEmpty() || isProviderDefinitionKey(key)) {
       return text;
     }
     Matcher reference = REFERENCE.matcher(text);
@@ -177,23 +178,23 @@ final class ConfigProviders {
 
   private String fetch(String key, String name, Matcher reference) {
     String path = reference.group("path");
-    String why = "the value does not exist, or the provider is not allowed to read it";
+    String reason = "the value does not exist, or the provider is not allowed to read it";
     try {
       String value =
-          sources
-              .computeIfAbsent(name, this::source)
+          providers
+              .computeIfAbsent(name, this::createProvider)
               .find(path == null ? "" : path, reference.group("key"));
       if (value != null) {
         return value;
       }
     } catch (IOException | InvalidPathException e) {
-      why = "cannot be read: " + e;
+      reason = "cannot be read: " + e;
     }
-    throw new ConfigException(key + ": " + reference.group() + ": " + why);
+    throw new ConfigException(key + ": " + reference.group() + ": " + reason);
   }
 
-  private Source source(String name) {
-    String classKey = LIST + "." + name + ".class";
+  private Provider createProvider(String name) {
+    String classKey = PROVIDERS_KEY + "." + name + ".class";
     String type = entry(classKey);
     String allowed = System.getProperty(ALLOWED_CLASSES);
     if (allowed != null && !list(allowed).contains(type)) {
@@ -207,9 +208,9 @@ final class ConfigProviders {
               + allowed);
     }
     return switch (type) {
-      case CLASSES + "FileConfigProvider" -> inFile(allowedPaths(name));
-      case CLASSES + "DirectoryConfigProvider" -> inDirectory(allowedPaths(name));
-      case CLASSES + "EnvVarConfigProvider" -> inEnvironment(name);
+      case PROVIDER_PACKAGE + "FileConfigProvider" -> fileProvider(allowedPaths(name));
+      case PROVIDER_PACKAGE + "DirectoryConfigProvider" -> directoryProvider(allowedPaths(name));
+      case PROVIDER_PACKAGE + "EnvVarConfigProvider" -> envVarProvider(name);
       default ->
           throw new ConfigException(
               classKey
@@ -217,14 +218,14 @@ final class ConfigProviders {
                   + (type.isEmpty() ? "not set" : type + " is not supported")
                   + ". Castellan cannot load custom config providers; use FileConfigProvider,"
                   + " DirectoryConfigProvider or EnvVarConfigProvider from "
-                  + CLASSES
+                  + PROVIDER_PACKAGE
                   + "*");
     };
   }
 
-  private static Source inFile(List<Path> allowed) {
+  private static Provider fileProvider(List<Path> allowed) {
     return (path, key) -> {
-      Path file = allowed(path, allowed);
+      Path file = resolveIfAllowed(path, allowed);
       if (file == null) {
         return null;
       }
@@ -239,9 +240,9 @@ final class ConfigProviders {
   }
 
   /** As in Apache Kafka, the value is the whole file, including any trailing line break. */
-  private static Source inDirectory(List<Path> allowed) {
+  private static Provider directoryProvider(List<Path> allowed) {
     return (path, key) -> {
-      Path directory = allowed(path, allowed);
+      Path directory = resolveIfAllowed(path, allowed);
       if (directory == null) {
         return null;
       }
@@ -267,34 +268,50 @@ final class ConfigProviders {
     throw new IOException("not a regular file of at most " + MAX_FILE_BYTES + " bytes");
   }
 
-  private Source inEnvironment(String name) {
-    String pattern = entry(LIST + "." + name + PATTERN);
+  private Provider envVarProvider(String name) {
+    String pattern = entry(PROVIDERS_KEY + "." + name + ALLOWLIST_SUFFIX);
     try {
       Pattern allowed = Pattern.compile(pattern.isEmpty() ? ".*" : pattern);
       return (path, key) ->
           path.isEmpty() && allowed.matcher(key).matches() ? environment.get(key) : null;
     } catch (PatternSyntaxException e) {
       throw new ConfigException(
-          LIST + "." + name + PATTERN + ": " + pattern + " (" + e.getDescription() + ")");
+          PROVIDERS_KEY
+              + "."
+              + name
+              + ALLOWLIST_SUFFIX
+              + ": "
+              + pattern
+              + " ("
+              + e.getDescription()
+              + ")");
     }
   }
 
   /** Returns the paths that a provider is restricted to (KIP-993). */
   private List<Path> allowedPaths(String name) {
-    String paths = entry(LIST + "." + name + PATHS);
+    String paths = entry(PROVIDERS_KEY + "." + name + ALLOWED_PATHS_SUFFIX);
     try {
       return Arrays.stream(paths.isEmpty() ? new String[0] : paths.split(",", -1))
           .map(String::trim)
           .map(Path::of)
-          .map(ConfigProviders::real)
+          .map(ConfigProviders::realPath)
           .toList();
     } catch (InvalidPathException e) {
       throw new ConfigException(
-          LIST + "." + name + PATHS + ": " + paths + " (" + e.getReason() + ")");
+          PROVIDERS_KEY
+              + "."
+              + name
+              + ALLOWED_PATHS_SUFFIX
+              + ": "
+              + paths
+              + " ("
+              + e.getReason()
+              + ")");
     }
   }
 
-  private static Path real(Path path) {
+  private static Path realPath(Path path) {
     try {
       if (path.isAbsolute()) {
         return path.toRealPath();
@@ -306,7 +323,8 @@ final class ConfigProviders {
   }
 
   /** Resolves a path, or returns null if it is empty or outside the allowed paths. */
-  private static @Nullable Path allowed(String path, List<Path> allowed) throws IOException {
+  private static @Nullable Path resolveIfAllowed(String path, List<Path> allowed)
+      throws IOException {
     if (path.isEmpty()) {
       return null;
     }

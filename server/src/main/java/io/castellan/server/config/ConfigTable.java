@@ -21,44 +21,44 @@ import org.jspecify.annotations.Nullable;
  * the interpreter.
  */
 public final class ConfigTable {
-  private final Row row;
+  private final RowParser rowParser;
   private final Map<String, String> lines;
   private final Map<String, ConfigKey> parsed = new ConcurrentHashMap<>();
 
-  private ConfigTable(Row row, Map<String, String> lines) {
-    this.row = row;
+  private ConfigTable(RowParser rowParser, Map<String, String> lines) {
+    this.rowParser = rowParser;
     this.lines = lines;
   }
 
   /** Returns the keys of server.properties. */
   public static ConfigTable broker() {
-    return Broker.TABLE;
+    return BrokerHolder.TABLE;
   }
 
   /** Returns the topic config keys. */
   public static ConfigTable topic() {
-    return Topic.TABLE;
+    return TopicHolder.TABLE;
   }
 
   /** Returns the group config keys. */
   public static ConfigTable group() {
-    return Group.TABLE;
+    return GroupHolder.TABLE;
   }
 
   /** Returns the keys of a client metrics subscription. */
   public static ConfigTable clientMetrics() {
-    return ClientMetrics.TABLE;
+    return ClientMetricsHolder.TABLE;
   }
 
   /** Returns the keys of zoo.cfg, and ZooKeeper's system properties under their full names. */
   public static ConfigTable zoo() {
-    return Zoo.TABLE;
+    return ZooHolder.TABLE;
   }
 
   /** Returns the key with this name, or null. */
   public @Nullable ConfigKey find(String name) {
     String line = lines.get(name);
-    return line == null ? null : parsed.computeIfAbsent(name, n -> row.read(fields(line)));
+    return line == null ? null : parsed.computeIfAbsent(name, n -> rowParser.read(fields(line)));
   }
 
   /** Returns the key with this name, which must exist. */
@@ -86,30 +86,30 @@ public final class ConfigTable {
   }
 
   // Each table is loaded on first use, so a ZooKeeper-only server never loads the broker's.
-  private static final class Broker {
+  private static final class BrokerHolder {
     static final ConfigTable TABLE =
         load(
             "broker.keys",
             f -> key(f[0], f[1], f[2], f[3], f[4], "-", f[5], f[6], f.length > 7 ? f[7] : ""));
   }
 
-  private static final class Topic {
-    static final ConfigTable TABLE = loadOfEntity("topic.keys");
+  private static final class TopicHolder {
+    static final ConfigTable TABLE = loadEntityTable("topic.keys");
   }
 
-  private static final class Group {
-    static final ConfigTable TABLE = loadOfEntity("group.keys");
+  private static final class GroupHolder {
+    static final ConfigTable TABLE = loadEntityTable("group.keys");
   }
 
-  private static final class ClientMetrics {
-    static final ConfigTable TABLE = loadOfEntity("client-metrics.keys");
+  private static final class ClientMetricsHolder {
+    static final ConfigTable TABLE = loadEntityTable("client-metrics.keys");
   }
 
-  private static ConfigTable loadOfEntity(String resource) {
+  private static ConfigTable loadEntityTable(String resource) {
     return load(resource, f -> key(f[0], f[1], f[2], "CLUSTER_WIDE", f[3], f[4], f[5], f[6], f[7]));
   }
 
-  private static final class Zoo {
+  private static final class ZooHolder {
     static final ConfigTable TABLE =
         load(
             "zoo.keys",
@@ -126,13 +126,13 @@ public final class ConfigTable {
                     f.length > 5 ? f[5] : ""));
   }
 
-  private interface Row {
+  private interface RowParser {
     ConfigKey read(String[] fields);
   }
 
-  private static ConfigTable load(String resource, Row row) {
+  private static ConfigTable load(String resource, RowParser rowParser) {
     Map<String, String> lines = new LinkedHashMap<>(1024);
-    String text = text(resource);
+    String text = readResource(resource);
     int end;
     for (int from = 0; from < text.length(); from = end + 1) {
       end = text.indexOf('\n', from);
@@ -143,10 +143,10 @@ public final class ConfigTable {
         }
       }
     }
-    return new ConfigTable(row, lines);
+    return new ConfigTable(rowParser, lines);
   }
 
-  private static String text(String resource) {
+  private static String readResource(String resource) {
     try (InputStream in = ConfigTable.class.getResourceAsStream(resource)) {
       if (in == null) {
         throw new IllegalStateException("Resource is missing from the class path: " + resource);

@@ -23,10 +23,11 @@ public record ConsumerGroupSettings(
   private static final String PROTOCOLS = "group.coordinator.rebalance.protocols";
   private static final String MIGRATION = "group.consumer.migration.policy";
   private static final String ASSIGNORS = "group.consumer.assignors";
-  private static final String STOCK_PACKAGE = "org.apache.kafka.coordinator.group.assignor.";
+  private static final String APACHE_ASSIGNOR_PACKAGE =
+      "org.apache.kafka.coordinator.group.assignor.";
 
   static ConsumerGroupSettings of(Settings settings) {
-    GroupBounds.checkInherited("consumer.", settings);
+    GroupConfigBounds.checkInherited("consumer.", settings);
     return new ConsumerGroupSettings(
         // Apache Kafka 3.9 disables the protocol by default. Castellan enables it, as 4.x does.
         !settings.isSet(PROTOCOLS) || settings.getList(PROTOCOLS).contains("consumer"),
@@ -42,8 +43,8 @@ public record ConsumerGroupSettings(
     List<String> known = new ArrayList<>();
     for (String name : names) {
       switch (name) {
-        case "uniform", STOCK_PACKAGE + "UniformAssignor" -> known.add("uniform");
-        case "range", STOCK_PACKAGE + "RangeAssignor" -> known.add("range");
+        case "uniform", APACHE_ASSIGNOR_PACKAGE + "UniformAssignor" -> known.add("uniform");
+        case "range", APACHE_ASSIGNOR_PACKAGE + "RangeAssignor" -> known.add("range");
         default ->
             throw new ConfigException(
                 ASSIGNORS

@@ -4,9 +4,9 @@ package io.castellan.server.config;
  * Broker config for the dead-letter topics of share groups (KIP-1191).
  *
  * @param prefix the required prefix of a dead-letter topic's name
- * @param creates whether missing dead-letter topics are created automatically
+ * @param autoCreateTopics whether missing dead-letter topics are created automatically
  */
-public record DeadLetterSettings(String prefix, boolean creates) {
+public record DeadLetterSettings(String prefix, boolean autoCreateTopics) {
   /** Reads the current values. Both keys can be updated dynamically. */
   public static DeadLetterSettings of(Settings settings) {
     return new DeadLetterSettings(

@@ -14,13 +14,13 @@ import java.util.regex.Pattern;
  * @param port 0 to pick a free port
  */
 public record Endpoint(String name, String host, int port) {
-  private static final Pattern SHAPE =
+  private static final Pattern URI_PATTERN =
       Pattern.compile("(.+)://\\[?([0-9a-zA-Z\\-%._:]*)\\]?:(-?\\d{1,9})");
 
   static List<Endpoint> parseList(String key, List<String> texts) {
     List<Endpoint> endpoints = new ArrayList<>();
     for (String text : texts) {
-      Matcher matcher = SHAPE.matcher(text);
+      Matcher matcher = URI_PATTERN.matcher(text);
       if (!matcher.matches()) {
         throw new ConfigException(key + ": " + text + " is not in the format NAME://host:port");
       }

@@ -11,24 +11,25 @@ import org.jspecify.annotations.Nullable;
  *     to lagging consumers while other consumers on that loop read recent data
  */
 public record FetchLimits(int maxBytes, int sessionSlots, int backfillPercent) {
-  private static final String BACKFILL = "castellan.backfill.percent";
-  private static final int USUAL_BACKFILL_PERCENT = 25;
+  private static final String BACKFILL_PROPERTY = "castellan.backfill.percent";
+  private static final int DEFAULT_BACKFILL_PERCENT = 25;
 
   static FetchLimits of(Settings settings) {
     return new FetchLimits(
         settings.getInt("fetch.max.bytes"),
         settings.getInt("max.incremental.fetch.session.cache.slots"),
-        backfillPercent(System.getProperty(BACKFILL)));
+        backfillPercent(System.getProperty(BACKFILL_PROPERTY)));
   }
 
   /** Parses the system property's value, which is null if it is not set. */
-  static int backfillPercent(@Nullable String asked) {
-    if (asked == null) {
-      return USUAL_BACKFILL_PERCENT;
+  static int backfillPercent(@Nullable String configured) {
+    if (configured == null) {
+      return DEFAULT_BACKFILL_PERCENT;
     }
-    if (!asked.matches("100|[1-9][0-9]?")) {
-      throw new ConfigException("-D" + BACKFILL + ": " + asked + " is not a number from 1 to 100");
+    if (!configured.matches("100|[1-9][0-9]?")) {
+      throw new ConfigException(
+          "-D" + BACKFILL_PROPERTY + ": " + configured + " is not a number from 1 to 100");
     }
-    return Integer.parseInt(asked);
+    return Integer.parseInt(configured);
   }
 }

@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
 /** Resolves and validates per-group config overrides against the bounds that the broker sets. */
 public final class GroupConfig {
   /** The key prefix of each group type. */
-  private static final List<String> KINDS = List.of("consumer.", "share.", "streams.");
+  private static final List<String> GROUP_TYPE_PREFIXES =
+      List.of("consumer.", "share.", "streams.");
 
   private static final String BY_DURATION = "by_duration:";
-  private static final String DEAD_LETTERS = "errors.deadletterqueue.topic.name";
+  private static final String DLQ_TOPIC_KEY = "errors.deadletterqueue.topic.name";
 
   private GroupConfig() {}
 
@@ -52,23 +53,23 @@ public final class GroupConfig {
     Settings group = settings(overrides, broker);
     for (String name : overrides.keySet()) {
       ConfigKey key = ConfigTable.group().get(name);
-      if (GroupBounds.hold(key)) {
+      if (GroupConfigBounds.appliesTo(key)) {
         checkBounds(name, group.getInt(name), broker);
       }
     }
-    for (String kind : KINDS) {
+    for (String kind : GROUP_TYPE_PREFIXES) {
       checkSession(kind, group);
     }
     checkReset(group);
-    if (group.getText(DEAD_LETTERS).startsWith("__")) {
-      throw new ConfigException(DEAD_LETTERS + ": DLQ topic name must not start with '__'");
+    if (group.getText(DLQ_TOPIC_KEY).startsWith("__")) {
+      throw new ConfigException(DLQ_TOPIC_KEY + ": DLQ topic name must not start with '__'");
     }
     checkStreams(group, broker);
   }
 
   private static void checkBounds(String name, int value, Settings broker) {
-    GroupBounds bounds = GroupBounds.of(name, broker);
-    if (bounds.contain(value)) {
+    GroupConfigBounds bounds = GroupConfigBounds.of(name, broker);
+    if (bounds.contains(value)) {
       return;
     }
     if (bounds.max() == Integer.MAX_VALUE) {
@@ -100,7 +101,7 @@ public final class GroupConfig {
     if (!known && reset.startsWith(BY_DURATION)) {
       try {
         known = !Duration.parse(reset.substring(BY_DURATION.length())).isNegative();
-      } catch (DateTimeParseException noDuration) {
+      } catch (DateTimeParseException invalidDuration) {
         known = false;
       }
     }

@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param release major * 1000 + minor, so 2007 for 2.7 and 10 for 0.10
  * @param patch the third number for releases before 1.0, otherwise 0
- * @param step the number after {@code IV}; a version without one sorts after all internal versions
- *     of its release
+ * @param internalVersion the number after {@code IV}; a version without one sorts after all
+ *     internal versions of its release
  */
-public record InterBrokerVersion(int release, int patch, int step)
+public record InterBrokerVersion(int release, int patch, int internalVersion)
     implements Comparable<InterBrokerVersion> {
-  private static final Pattern FORM =
+  private static final Pattern VERSION_PATTERN =
       Pattern.compile("(\\d{1,3})\\.(\\d{1,3})(?:\\.(\\d{1,3}))?(?:\\.\\d+)?(?:-IV(\\d))?");
   private static final int PER_MAJOR = 1000;
 
@@ -26,7 +26,7 @@ public record InterBrokerVersion(int release, int patch, int step)
    * @throws IllegalArgumentException if the text is not a valid version
    */
   public static InterBrokerVersion of(String text) {
-    Matcher parts = FORM.matcher(text);
+    Matcher parts = VERSION_PATTERN.matcher(text);
     if (!parts.matches()) {
       throw new IllegalArgumentException(
           "inter.broker.protocol.version: "
@@ -40,8 +40,8 @@ public record InterBrokerVersion(int release, int patch, int step)
         number(parts.group(4), Integer.MAX_VALUE));
   }
 
-  private static int number(@Nullable String digits, int otherwise) {
-    return digits == null ? otherwise : Integer.parseInt(digits);
+  private static int number(@Nullable String digits, int defaultValue) {
+    return digits == null ? defaultValue : Integer.parseInt(digits);
   }
 
   /** Returns whether this version is {@code since} or later. */
@@ -56,6 +56,6 @@ public record InterBrokerVersion(int release, int patch, int step)
     }
     return patch != other.patch
         ? Integer.compare(patch, other.patch)
-        : Integer.compare(step, other.step);
+        : Integer.compare(internalVersion, other.internalVersion);
   }
 }

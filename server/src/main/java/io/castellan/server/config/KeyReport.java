@@ -32,25 +32,25 @@ public record KeyReport(
         continue; // read by the authorizer or a config provider
       }
       if (key == null) {
-        unknown.add(settings.notes().unknownKey(name, meant(name)));
+        unknown.add(settings.notes().unknownKey(name, suggestion(name)));
       } else if (listener != null && !listener.equals(listener.toLowerCase(Locale.ROOT))) {
-        String meant =
+        String suggestion =
             Settings.LISTENER_PREFIX
                 + listener.toLowerCase(Locale.ROOT)
                 + name.substring(Settings.LISTENER_PREFIX.length() + listener.length());
-        unknown.add(settings.notes().unknownKey(name, meant));
+        unknown.add(settings.notes().unknownKey(name, suggestion));
       } else if (listener != null
           && listeners.listeners().stream()
-              .noneMatch(one -> one.name().equalsIgnoreCase(listener))) {
+              .noneMatch(endpoint -> endpoint.name().equalsIgnoreCase(listener))) {
         unknown.add(
             settings.notes().unknownKey(name, null) + ": there is no listener named " + listener);
-      } else if (ListenerKeys.isLoginOfNone(name)) {
+      } else if (ListenerConfigView.isJaasWithoutMechanism(name)) {
         add(withoutEffect, KeyEffect.OF_NO_MECHANISM, name);
       } else if (key.effect() != KeyEffect.OBEYED) {
         add(withoutEffect, key.effect(), name);
       } else if (!name.equals(key.name())
-          && !DynamicKeys.acts(name)
-          && !ListenerKeys.isOfListeners(plain)) {
+          && !DynamicBrokerKeys.takesEffect(name)
+          && !ListenerConfigView.isPerListenerKey(plain)) {
         add(withoutEffect, KeyEffect.NOT_BY_LISTENER, name);
       }
     }
@@ -60,7 +60,8 @@ public record KeyReport(
             (name, security) -> {
               TlsSettings tls = security.tls();
               if (tls != null
-                  && KafkaTls.passesOverClientAuth(new ListenerKeys(settings, name), tls)) {
+                  && KafkaTlsConfigReader.ignoresClientAuth(
+                      new ListenerConfigView(settings, name), tls)) {
                 add(withoutEffect, KeyEffect.NOT_WITH_SASL, "ssl.client.auth for " + name);
               }
             });
@@ -75,20 +76,21 @@ public record KeyReport(
    * Returns the broker key that an unknown key resembles, or null if the key is known or resembles
    * none.
    */
-  static @Nullable String meant(String name) {
+  static @Nullable String suggestion(String name) {
     ConfigTable table = ConfigTable.broker();
     String plain = Settings.withoutListener(name);
     if (isOutsideTable(name) || table.find(plain) != null) {
       return null;
     }
     List<String> names = new ArrayList<>(table.names());
-    names.addAll(AuthorizerSettings.OWN_KEYS);
+    names.addAll(AuthorizerSettings.AUTHORIZER_KEYS);
     String nearest = Spelling.nearest(plain, names);
     return nearest == null ? null : name.substring(0, name.length() - plain.length()) + nearest;
   }
 
   private static boolean isOutsideTable(String name) {
-    return AuthorizerSettings.OWN_KEYS.contains(name) || ConfigProviders.isOfProviders(name);
+    return AuthorizerSettings.AUTHORIZER_KEYS.contains(name)
+        || ConfigProviders.isProviderDefinitionKey(name);
   }
 
   /**

@@ -51,8 +51,8 @@ public record ListenerSecurity(
    * @throws ConfigException with a one-line message that names the key
    */
   static ListenerSecurity of(Settings settings, String listener, String protocol) {
-    ListenerKeys keys = new ListenerKeys(settings, listener);
-    TlsSettings tls = protocol.endsWith("SSL") ? KafkaTls.of(keys, protocol) : null;
+    ListenerConfigView keys = new ListenerConfigView(settings, listener);
+    TlsSettings tls = protocol.endsWith("SSL") ? KafkaTlsConfigReader.of(keys, protocol) : null;
     if (tls != null && !tls.keys().isGiven()) {
       throw new ConfigException(
           "listeners: " + listener + " uses TLS but has no key store. Set ssl.keystore.location");
@@ -63,17 +63,17 @@ public record ListenerSecurity(
         protocol.startsWith("SASL") ? sasl(keys) : null);
   }
 
-  private static Sasl sasl(ListenerKeys keys) {
+  private static Sasl sasl(ListenerConfigView keys) {
     List<String> mechanisms = keys.list("sasl.enabled.mechanisms");
     Map<String, String> jaas = new TreeMap<>();
     Map<String, Long> maxSessionMs = new TreeMap<>();
     for (String mechanism : mechanisms) {
-      String own = keys.ofMechanism(mechanism, "sasl.jaas.config");
-      if (own != null) {
-        jaas.put(mechanism, own);
+      String mechanismJaas = keys.mechanismOverride(mechanism, "sasl.jaas.config");
+      if (mechanismJaas != null) {
+        jaas.put(mechanism, mechanismJaas);
       }
       maxSessionMs.put(mechanism, Math.max(0, keys.number(mechanism, "connections.max.reauth.ms")));
-      SaslValidators.refuseUnsupported(keys, mechanism);
+      UnsupportedSaslValidators.reject(keys, mechanism);
     }
     return new Sasl(
         mechanisms,

@@ -63,7 +63,7 @@ public record ListenerSettings(
 
   private static List<String> listenersText(Settings settings) {
     if (!settings.isSet("listeners") && (settings.isSet("host.name") || settings.isSet("port"))) {
-      return List.of(oldForm(settings.getText("host.name"), settings.getInt("port")));
+      return List.of(legacyListener(settings.getText("host.name"), settings.getInt("port")));
     }
     return split(settings.getText("listeners"));
   }
@@ -71,7 +71,7 @@ public record ListenerSettings(
   private static List<Endpoint> advertised(Settings settings, List<Endpoint> listeners) {
     String text = settings.getString("advertised.listeners");
     if (text == null) {
-      return oldAdvertised(settings, listeners);
+      return legacyAdvertised(settings, listeners);
     }
     List<Endpoint> advertised = Endpoint.parseList("advertised.listeners", split(text));
     checkNames("advertised.listeners", advertised);
@@ -95,7 +95,7 @@ public record ListenerSettings(
     return advertised;
   }
 
-  private static List<Endpoint> oldAdvertised(Settings settings, List<Endpoint> listeners) {
+  private static List<Endpoint> legacyAdvertised(Settings settings, List<Endpoint> listeners) {
     if (!settings.isSet("advertised.host.name") && !settings.isSet("advertised.port")) {
       // A wildcard address is advertised as this machine's host name.
       return listeners.stream()
@@ -188,10 +188,10 @@ public record ListenerSettings(
    * Returns whether a listener exists with the same protocol before and after an update, in which
    * case its connections can stay open.
    */
-  public boolean keeps(String listener, ListenerSettings then) {
+  public boolean keeps(String listener, ListenerSettings updated) {
     return security.containsKey(listener)
-        && then.security.containsKey(listener)
-        && Objects.equals(protocols.get(listener), then.protocols.get(listener));
+        && updated.security.containsKey(listener)
+        && Objects.equals(protocols.get(listener), updated.protocols.get(listener));
   }
 
   private static String protocol(Endpoint endpoint, Map<String, String> protocols) {
@@ -219,7 +219,7 @@ public record ListenerSettings(
   private static void checkPorts(List<Endpoint> listeners) {
     for (int i = 0; i < listeners.size(); i++) {
       for (Endpoint other : listeners.subList(0, i)) {
-        if (clash(listeners.get(i), other)) {
+        if (portsConflict(listeners.get(i), other)) {
           throw new ConfigException(
               "listeners: "
                   + listeners
@@ -233,7 +233,7 @@ public record ListenerSettings(
    * An IPv4 and an IPv6 address may share a port (KIP-797), and any number of listeners may use
    * port 0.
    */
-  private static boolean clash(Endpoint a, Endpoint b) {
+  private static boolean portsConflict(Endpoint a, Endpoint b) {
     boolean sameFamily = a.isIpv6() == b.isIpv6() || a.host().isEmpty() || b.host().isEmpty();
     return a.port() != 0 && a.port() == b.port() && sameFamily;
   }
@@ -244,7 +244,7 @@ public record ListenerSettings(
     return names;
   }
 
-  private static String oldForm(String host, int port) {
+  private static String legacyListener(String host, int port) {
     return "PLAINTEXT://" + host + ":" + port;
   }
 

@@ -26,7 +26,7 @@ public record LogSettings(
     long retentionCheckMs,
     long initialTaskDelayMs,
     int recoveryThreadsPerDir) {
-  private static final int MOST_RECOVERY_THREADS = 8;
+  private static final int MAX_DEFAULT_RECOVERY_THREADS = 8;
 
   /**
    * Reads the log config from the static or the effective broker config.
@@ -34,9 +34,9 @@ public record LogSettings(
    * @throws ConfigException with a one-line message that names the key
    */
   public static LogSettings of(Settings settings) {
-    atLeast(settings, "log.roll.ms", 1);
-    atLeast(settings, "log.roll.jitter.ms", 0);
-    atLeast(settings, "log.retention.ms", -1);
+    requireAtLeast(settings, "log.roll.ms", 1);
+    requireAtLeast(settings, "log.roll.jitter.ms", 0);
+    requireAtLeast(settings, "log.retention.ms", -1);
     for (String key : List.of("log.retention.ms", "log.retention.minutes", "log.retention.hours")) {
       if (settings.text(key) != null && settings.getLong(key) == 0) {
         throw new ConfigException(
@@ -59,13 +59,14 @@ public record LogSettings(
     String key = "num.recovery.threads.per.data.dir";
     return settings.isSet(key)
         ? settings.getInt(key)
-        : Math.max(2, Math.min(MOST_RECOVERY_THREADS, Runtime.getRuntime().availableProcessors()));
+        : Math.max(
+            2, Math.min(MAX_DEFAULT_RECOVERY_THREADS, Runtime.getRuntime().availableProcessors()));
   }
 
-  private static void atLeast(Settings settings, String key, long least) {
-    if (settings.text(key) != null && settings.getLong(key) < least) {
+  private static void requireAtLeast(Settings settings, String key, long min) {
+    if (settings.text(key) != null && settings.getLong(key) < min) {
       throw new ConfigException(
-          key + ": " + settings.getLong(key) + " is too small. It must be at least " + least);
+          key + ": " + settings.getLong(key) + " is too small. It must be at least " + min);
     }
   }
 

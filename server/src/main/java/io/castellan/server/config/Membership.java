@@ -58,25 +58,25 @@ public record Membership(
    */
   public static Membership parse(String text) {
     Map<String, String> entries = PropertiesFile.parse(text);
-    onlyLinesOfEnsembles(entries.keySet());
+    requireMembershipKeys(entries.keySet());
     return of(entries).at(version(entries.getOrDefault(VERSION, "0").trim()));
   }
 
   /** Rejects keys that are not allowed in a dynamic config file or message. */
-  static void onlyLinesOfEnsembles(Set<String> keys) {
+  static void requireMembershipKeys(Set<String> keys) {
     for (String key : keys) {
-      if (!isKeyOfEnsemble(key) && !key.equals(VERSION)) {
+      if (!isMembershipKey(key) && !key.equals(VERSION)) {
         throw new ConfigException("Unrecognised parameter: " + key);
       }
     }
   }
 
   /** Returns whether a zoo.cfg key belongs in a dynamic config file. */
-  static boolean isKeyOfEnsemble(String key) {
-    return key.startsWith(SERVER) || isAboutGroups(key);
+  static boolean isMembershipKey(String key) {
+    return key.startsWith(SERVER) || isGroupOrWeightKey(key);
   }
 
-  private static boolean isAboutGroups(String key) {
+  private static boolean isGroupOrWeightKey(String key) {
     return key.startsWith(GROUP) || key.startsWith(WEIGHT);
   }
 
@@ -110,7 +110,7 @@ public record Membership(
         missing.add(server.id());
       }
     }
-    boolean grouped = entries.keySet().stream().anyMatch(Membership::isAboutGroups);
+    boolean grouped = entries.keySet().stream().anyMatch(Membership::isGroupOrWeightKey);
     if (grouped && !missing.isEmpty()) { // weights alone also imply hierarchical quorums
       throw new ConfigException(
           "Servers "

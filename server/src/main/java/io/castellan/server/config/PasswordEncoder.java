@@ -61,12 +61,12 @@ record PasswordEncoder(
     try {
       Cipher.getInstance(cipher);
     } catch (GeneralSecurityException e) {
-      throw unknown("cipher", cipher);
+      throw unsupportedAlgorithm("cipher", cipher);
     }
     try {
       SecretKeyFactory.getInstance(keyFactory == null ? KEY_FACTORY : keyFactory);
     } catch (NoSuchAlgorithmException e) {
-      throw unknown("keyfactory", keyFactory);
+      throw unsupportedAlgorithm("keyfactory", keyFactory);
     }
     return new PasswordEncoder(
         secret,
@@ -76,10 +76,10 @@ record PasswordEncoder(
         settings.getInt("password.encoder.iterations"));
   }
 
-  private static ConfigException unknown(String what, @Nullable String name) {
+  private static ConfigException unsupportedAlgorithm(String kind, @Nullable String name) {
     return new ConfigException(
         "password.encoder."
-            + what
+            + kind
             + ".algorithm: "
             + name
             + " is not supported by this JVM. Use another algorithm, or remove the key to use the"

@@ -21,7 +21,7 @@ final class PropertiesFile {
    * @throws ConfigException naming the file, if it cannot be read
    */
   static Map<String, String> read(Path file) {
-    return parseOrEmpty(TextFile.read(file).bytes());
+    return parseOrEmpty(ConfigTextFile.read(file).bytes());
   }
 
   /**

@@ -52,15 +52,15 @@ public record ReplicationSettings(
         readsNearby(settings.getString("replica.selector.class")));
   }
 
-  private static void checkWait(Settings settings, String limit) {
+  private static void checkWait(Settings settings, String limitKey) {
     int waitMs = settings.getInt("replica.fetch.wait.max.ms");
-    long limitMs = settings.getLong(limit);
+    long limitMs = settings.getLong(limitKey);
     if (waitMs > limitMs) {
       throw new ConfigException(
           "replica.fetch.wait.max.ms: "
               + waitMs
               + " is too large. It must be at most "
-              + limit
+              + limitKey
               + " ("
               + limitMs
               + ")");

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public record ServerLine(
     long id, List<Address> addresses, boolean observer, @Nullable Client client) {
   private static final String ALL_INTERFACES = "0.0.0.0";
-  private static final String SHAPE = "host:port:port[:participant|observer][;[host:]port]";
+  private static final String FORMAT = "host:port:port[:participant|observer][;[host:]port]";
 
   /** One of a server's addresses for quorum and election traffic. */
   public record Address(String host, int quorumPort, int electionPort) {}
@@ -42,7 +42,7 @@ public record ServerLine(
       for (String peer : peers.split("\\|", -1)) {
         List<String> parts = split(peer.trim());
         if (parts.size() < 3 || parts.size() > 4) {
-          throw new ConfigException(key + ": " + text + " is not in the format " + SHAPE);
+          throw new ConfigException(key + ": " + text + " is not in the format " + FORMAT);
         }
         Address address = new Address(parts.get(0), port(parts.get(1)), port(parts.get(2)));
         if (address.quorumPort() == address.electionPort()) {
@@ -70,7 +70,7 @@ public record ServerLine(
               + ": "
               + text
               + " is not in the format "
-              + SHAPE
+              + FORMAT
               + ", with a numeric server id and ports from 0 to 65535");
     }
   }
@@ -95,15 +95,15 @@ public record ServerLine(
 
   /** Returns whether both lines have the same quorum addresses, which learners connect to. */
   public boolean leadsWhere(ServerLine other) {
-    return placesToLead().equals(other.placesToLead());
+    return quorumAddresses().equals(other.quorumAddresses());
   }
 
-  private Set<HostPort> placesToLead() {
-    Set<HostPort> places = new HashSet<>();
+  private Set<HostPort> quorumAddresses() {
+    Set<HostPort> result = new HashSet<>();
     for (Address address : addresses) {
-      places.add(new HostPort(address.host(), address.quorumPort()));
+      result.add(new HostPort(address.host(), address.quorumPort()));
     }
-    return places;
+    return result;
   }
 
   private static String bracketed(String host) {

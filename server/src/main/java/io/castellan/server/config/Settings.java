@@ -19,13 +19,13 @@ public final class Settings {
   private final ConfigTable table;
   private final Map<String, String> originals;
   private final Function<ConfigKey, @Nullable String> defaults;
-  private final FileNotes notes;
+  private final ConfigFileDiagnostics notes;
 
   private Settings(
       ConfigTable table,
       Map<String, String> originals,
       Function<ConfigKey, @Nullable String> defaults,
-      FileNotes notes) {
+      ConfigFileDiagnostics notes) {
     this.notes = notes;
     this.table = table;
     this.originals = Collections.unmodifiableMap(new TreeMap<>(originals));
@@ -40,11 +40,12 @@ public final class Settings {
    * @throws ConfigException naming the first key with an invalid value
    */
   public static Settings of(ConfigTable table, Map<String, String> originals) {
-    return new Settings(table, originals, ConfigKey::defaultText, FileNotes.NONE);
+    return new Settings(table, originals, ConfigKey::defaultText, ConfigFileDiagnostics.NONE);
   }
 
   /** Creates a config for values read from a file. */
-  static Settings ofFile(ConfigTable table, Map<String, String> originals, FileNotes notes) {
+  static Settings ofFile(
+      ConfigTable table, Map<String, String> originals, ConfigFileDiagnostics notes) {
     return new Settings(table, originals, ConfigKey::defaultText, notes);
   }
 
@@ -53,7 +54,7 @@ public final class Settings {
       ConfigTable table,
       Map<String, String> originals,
       Function<ConfigKey, @Nullable String> defaults) {
-    return new Settings(table, originals, defaults, FileNotes.NONE);
+    return new Settings(table, originals, defaults, ConfigFileDiagnostics.NONE);
   }
 
   /**
@@ -74,7 +75,7 @@ public final class Settings {
    */
   static String withoutListener(String name) {
     int dot = name.startsWith(LISTENER_PREFIX) ? name.indexOf('.', LISTENER_PREFIX.length()) : -1;
-    return dot < 0 ? name : ListenerKeys.withoutMechanism(name.substring(dot + 1));
+    return dot < 0 ? name : ListenerConfigView.withoutMechanism(name.substring(dot + 1));
   }
 
   /** Returns the listener in {@code listener.name.<listener>.<key>}, or null for other names. */
@@ -93,7 +94,7 @@ public final class Settings {
     return originals;
   }
 
-  FileNotes notes() {
+  ConfigFileDiagnostics notes() {
     return notes;
   }
 

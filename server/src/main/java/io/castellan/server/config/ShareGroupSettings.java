@@ -14,7 +14,7 @@ public record ShareGroupSettings(boolean served, int maxSize, int maxSessions) {
   private static final String PROTOCOLS = "group.coordinator.rebalance.protocols";
 
   static ShareGroupSettings of(Settings settings) {
-    GroupBounds.checkInherited("share.", settings);
+    GroupConfigBounds.checkInherited("share.", settings);
     return new ShareGroupSettings(
         // Apache Kafka 4.x enables share groups regardless of this key, and its default omits them.
         !settings.isSet(PROTOCOLS) || !settings.getList(PROTOCOLS).equals(List.of("classic")),

@@ -39,7 +39,7 @@ public record SocketLimits(
     Map<String, Integer> connectionRateByListener,
     int queuedMaxRequests,
     long queuedMaxBytes) {
-  private static final String LOOPS = "castellan.network.threads";
+  private static final String EVENT_LOOPS_PROPERTY = "castellan.network.threads";
 
   /**
    * Reads the limits from the static or the effective broker config.
@@ -65,11 +65,12 @@ public record SocketLimits(
               + ")");
     }
     return new SocketLimits(
-        givenOrSystems(settings, "socket.send.buffer.bytes"),
-        givenOrSystems(settings, "socket.receive.buffer.bytes"),
+        configuredOrOsDefault(settings, "socket.send.buffer.bytes"),
+        configuredOrOsDefault(settings, "socket.receive.buffer.bytes"),
         requestMaxBytes,
-        givenOrSystems(settings, "socket.listen.backlog.size"),
-        eventLoops(System.getProperty(LOOPS), Runtime.getRuntime().availableProcessors()),
+        configuredOrOsDefault(settings, "socket.listen.backlog.size"),
+        eventLoops(
+            System.getProperty(EVENT_LOOPS_PROPERTY), Runtime.getRuntime().availableProcessors()),
         settings.getLong("connections.max.idle.ms"),
         settings.getInt("max.connections"),
         perIp,
@@ -87,7 +88,7 @@ public record SocketLimits(
    * when many clients connect at once, as after a restart, and the dropped clients retry only after
    * a second.
    */
-  private static int givenOrSystems(Settings settings, String key) {
+  private static int configuredOrOsDefault(Settings settings, String key) {
     return settings.isSet(key) ? settings.getInt(key) : -1;
   }
 
@@ -97,16 +98,17 @@ public record SocketLimits(
    * num.network.threads} is ignored, since an event loop also does the work of Apache Kafka's
    * {@code num.io.threads}, and most files still have the sample value of 3.
    *
-   * @param asked the system property's value, or null
+   * @param configured the system property's value, or null
    */
-  static int eventLoops(@Nullable String asked, int cores) {
-    if (asked == null) {
+  static int eventLoops(@Nullable String configured, int cores) {
+    if (configured == null) {
       return Math.max(1, cores - 1);
     }
-    if (!asked.matches("[1-9][0-9]{0,2}")) {
-      throw new ConfigException("-D" + LOOPS + ": " + asked + " is not a number from 1 to 999");
+    if (!configured.matches("[1-9][0-9]{0,2}")) {
+      throw new ConfigException(
+          "-D" + EVENT_LOOPS_PROPERTY + ": " + configured + " is not a number from 1 to 999");
     }
-    return Integer.parseInt(asked);
+    return Integer.parseInt(configured);
   }
 
   /** Returns the values of {@code listener.name.<listener>.<key>} by upper-case listener name. */

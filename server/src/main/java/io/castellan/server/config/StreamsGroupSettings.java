@@ -14,7 +14,7 @@ public record StreamsGroupSettings(boolean served, int maxSize) {
   private static final String ASSIGNORS = "group.streams.assignors";
 
   static StreamsGroupSettings of(Settings settings) {
-    GroupBounds.checkInherited("streams.", settings);
+    GroupConfigBounds.checkInherited("streams.", settings);
     List<String> assignors = settings.getList(ASSIGNORS);
     if (!assignors.equals(List.of("sticky"))) {
       throw new ConfigException(

@@ -49,9 +49,9 @@ public record TlsSettings(
   }
 
   /** Returns a copy with another client authentication mode. */
-  public TlsSettings withClientCertificates(ClientCertificates asked) {
+  public TlsSettings withClientCertificates(ClientCertificates clientAuth) {
     return new TlsSettings(
-        keys, trust, protocols, cipherSuites, asked, names, revocation, reloads, algorithms);
+        keys, trust, protocols, cipherSuites, clientAuth, names, revocation, reloads, algorithms);
   }
 
   /** The client authentication mode of a port. */

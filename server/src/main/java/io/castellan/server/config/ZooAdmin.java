@@ -49,20 +49,20 @@ public record ZooAdmin(
                   settings.getBoolean(PREFIX + "needClientAuth")
                       ? ClientCertificates.NEEDED
                       : ClientCertificates.NONE);
-      ZooTls.needKeys(only ? "admin.forceHttps" : "admin.portUnification", tls);
+      ZooTls.requireKeyStore(only ? "admin.forceHttps" : "admin.portUnification", tls);
       return new Https(tls, only);
     }
   }
 
   static ZooAdmin of(Settings settings) {
-    boolean mentioned =
+    boolean adminKeySet =
         settings.originals().keySet().stream()
             .anyMatch(
                 name ->
                     name.startsWith(PREFIX)
                         && settings.table().get(name).effect() == KeyEffect.OBEYED);
     return new ZooAdmin(
-        mentioned && settings.getBoolean("zookeeper.admin.enableServer"),
+        adminKeySet && settings.getBoolean("zookeeper.admin.enableServer"),
         settings.getText("zookeeper.admin.serverAddress"),
         settings.getInt("zookeeper.admin.serverPort"),
         settings.getText("zookeeper.admin.commandURL"),

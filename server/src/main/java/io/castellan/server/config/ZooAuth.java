@@ -75,17 +75,18 @@ public record ZooAuth(
   public record Required(boolean enabled, List<String> schemes) {}
 
   static ZooAuth of(Settings settings) {
-    AuthProviders providers = AuthProviders.of(settings);
+    ZkAuthProviders providers = ZkAuthProviders.of(settings);
     String superDigest = settings.getString(DIGEST + "superDigest");
     return new ZooAuth(
         settings.getText("zookeeper.skipACL").equals("yes"),
-        new Digest(providers.has(AuthProviders.DIGEST), algorithm(settings), orEmpty(superDigest)),
-        ZooSasl.of(settings, providers.has(AuthProviders.SASL)),
+        new Digest(
+            providers.isEnabled(ZkAuthProviders.DIGEST), algorithm(settings), orEmpty(superDigest)),
+        ZooSasl.of(settings, providers.isEnabled(ZkAuthProviders.SASL)),
         new Certificates(
-            providers.has(AuthProviders.X509),
+            providers.isEnabled(ZkAuthProviders.X509),
             orEmpty(settings.getString("zookeeper.X509AuthenticationProvider.superUser"))),
         new Ensemble(
-            providers.has(AuthProviders.ENSEMBLE),
+            providers.isEnabled(ZkAuthProviders.ENSEMBLE),
             Set.copyOf(settings.getList("zookeeper.ensembleAuthName"))),
         providers.superUsers(),
         required(settings, providers),
@@ -97,13 +98,14 @@ public record ZooAuth(
   }
 
   private static String algorithm(Settings settings) {
-    return Hashes.checked(DIGEST + "digestAlg", settings.getText(DIGEST + "digestAlg"));
+    return DigestAlgorithms.requireAvailable(
+        DIGEST + "digestAlg", settings.getText(DIGEST + "digestAlg"));
   }
 
-  private static Required required(Settings settings, AuthProviders providers) {
+  private static Required required(Settings settings, ZkAuthProviders providers) {
     if (settings.getBoolean("zookeeper.sessionRequireClientSASLAuth")) {
-      return checked(
-          "zookeeper.sessionRequireClientSASLAuth", List.of(AuthProviders.SASL), providers);
+      return requireSchemes(
+          "zookeeper.sessionRequireClientSASLAuth", List.of(ZkAuthProviders.SASL), providers);
     }
     List<String> schemes = settings.getList("zookeeper.enforce.auth.schemes");
     if (!settings.getBoolean("zookeeper.enforce.auth.enabled")) {
@@ -114,21 +116,22 @@ public record ZooAuth(
           "zookeeper.enforce.auth.enabled is true, but no scheme is listed. Set"
               + " zookeeper.enforce.auth.schemes");
     }
-    return checked("zookeeper.enforce.auth.schemes", schemes, providers);
+    return requireSchemes("zookeeper.enforce.auth.schemes", schemes, providers);
   }
 
   /** Rejects a required scheme that is not enabled, because it would lock out every client. */
-  private static Required checked(String key, List<String> schemes, AuthProviders providers) {
+  private static Required requireSchemes(
+      String key, List<String> schemes, ZkAuthProviders providers) {
     for (String scheme : schemes) {
-      if (!providers.has(scheme)) {
+      if (!providers.isEnabled(scheme)) {
         throw new ConfigException(
             key
                 + ": scheme "
                 + scheme
                 + " is not available. Use one of "
                 + String.join(", ", providers.schemes())
-                + (scheme.equals(AuthProviders.SASL)
-                    ? ", or enable it with authProvider.sasl=" + AuthProviders.SASL_CLASS
+                + (scheme.equals(ZkAuthProviders.SASL)
+                    ? ", or enable it with authProvider.sasl=" + ZkAuthProviders.SASL_CLASS
                     : ""));
       }
     }

@@ -35,11 +35,11 @@ public record ZooEnsemble(
     int bindRetries,
     int commitLogCount,
     boolean forceSnapshot) {
-  private static final int ONLY_ELECTION = 3;
-  private static final int USUAL_RETRIES = 3;
+  private static final int FAST_LEADER_ELECTION = 3;
+  private static final int DEFAULT_BIND_RETRIES = 3;
 
   /** Apache ZooKeeper keeps at least this many, whatever is configured. */
-  private static final int LEAST_COMMIT_LOG = 500;
+  private static final int MIN_COMMIT_LOG_COUNT = 500;
 
   /** Returns the ensemble config, or null for a standalone server. */
   static @Nullable ZooEnsemble of(
@@ -49,13 +49,13 @@ public record ZooEnsemble(
       Path dataDir,
       Consumer<String> warnings) {
     List<ServerLine> servers = membership.servers();
-    boolean alone =
+    boolean standalone =
         servers.isEmpty() || (servers.size() == 1 && settings.getBoolean("standaloneEnabled"));
-    if (alone) {
+    if (standalone) {
       return null;
     }
     int algorithm = settings.getInt("electionAlg");
-    if (algorithm != ONLY_ELECTION) {
+    if (algorithm != FAST_LEADER_ELECTION) {
       throw new ConfigException(
           "electionAlg: "
               + algorithm
@@ -74,19 +74,19 @@ public record ZooEnsemble(
         own(membership, dataDir, warnings),
         membership,
         proposed != null && proposed.version() > membership.version() ? proposed : null,
-        limit(settings, "initLimit"),
-        limit(settings, "syncLimit"),
+        requiredTicks(settings, "initLimit"),
+        requiredTicks(settings, "syncLimit"),
         settings.getBoolean("quorumListenOnAllIPs"),
         settings.getInt("zookeeper.cnxTimeout"),
         severalAddresses(settings, servers),
-        settings.getInt(inFileOrProperty(settings, "multiAddress.reachabilityCheckTimeoutMs")),
+        settings.getInt(fileOrPropertyKey(settings, "multiAddress.reachabilityCheckTimeoutMs")),
         retries(settings.getInt("zookeeper.electionPortBindRetry")),
-        Math.max(LEAST_COMMIT_LOG, settings.getInt("zookeeper.commitLogCount")),
+        Math.max(MIN_COMMIT_LOG_COUNT, settings.getInt("zookeeper.commitLogCount")),
         settings.getBoolean("zookeeper.forceSnapshotSync"));
   }
 
   private static boolean severalAddresses(Settings settings, List<ServerLine> servers) {
-    if (settings.getBoolean(inFileOrProperty(settings, "multiAddress.enabled"))) {
+    if (settings.getBoolean(fileOrPropertyKey(settings, "multiAddress.enabled"))) {
       return true;
     }
     for (ServerLine server : servers) {
@@ -101,15 +101,15 @@ public record ZooEnsemble(
   }
 
   /** A negative value means the default, as in Apache ZooKeeper. */
-  private static int retries(int told) {
-    return told < 0 ? USUAL_RETRIES : told;
+  private static int retries(int configured) {
+    return configured < 0 ? DEFAULT_BIND_RETRIES : configured;
   }
 
-  private static String inFileOrProperty(Settings settings, String key) {
+  private static String fileOrPropertyKey(Settings settings, String key) {
     return settings.text(key) == null ? "zookeeper." + key : key;
   }
 
-  private static int limit(Settings settings, String key) {
+  private static int requiredTicks(Settings settings, String key) {
     int ticks = settings.getInt(key);
     if (ticks <= 0) {
       throw new ConfigException(
@@ -123,6 +123,6 @@ public record ZooEnsemble(
 
   private static ServerLine own(Membership membership, Path dataDir, Consumer<String> warnings) {
     List<Long> ids = membership.servers().stream().map(ServerLine::id).toList();
-    return Objects.requireNonNull(membership.find(MyId.read(dataDir, ids, warnings)));
+    return Objects.requireNonNull(membership.find(MyIdFile.read(dataDir, ids, warnings)));
   }
 }

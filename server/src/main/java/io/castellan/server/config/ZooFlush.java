@@ -13,7 +13,7 @@ public record ZooFlush(long delayMs, long pollMs, int maxCount) {
   /** Apache ZooKeeper's defaults. */
   public static final ZooFlush STOCK = new ZooFlush(0, 0, 1000);
 
-  private static final int POLLS = 3;
+  private static final int POLLS_PER_DELAY = 3;
 
   static ZooFlush of(Settings settings) {
     long delayMs = settings.getLong("zookeeper.flushDelay");
@@ -21,7 +21,9 @@ public record ZooFlush(long delayMs, long pollMs, int maxCount) {
     int maxCount = settings.getInt("zookeeper.maxBatchSize");
     return new ZooFlush(
         delayMs,
-        pollTime == null ? delayMs / POLLS : settings.getLong("zookeeper.maxWriteQueuePollTime"),
+        pollTime == null
+            ? delayMs / POLLS_PER_DELAY
+            : settings.getLong("zookeeper.maxWriteQueuePollTime"),
         maxCount <= 0 ? Integer.MAX_VALUE : maxCount);
   }
 }

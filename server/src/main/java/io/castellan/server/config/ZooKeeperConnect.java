@@ -29,7 +29,7 @@ public record ZooKeeperConnect(
    * Apache Kafka's default of 10 makes a new controller spend most of its time waiting while it
    * loads a large cluster. ZooKeeper itself starts throttling at 1,000 outstanding requests.
    */
-  private static final int MAX_IN_FLIGHT = 250;
+  private static final int DEFAULT_MAX_IN_FLIGHT = 250;
 
   static ZooKeeperConnect of(Settings settings) {
     String connect = settings.getString("zookeeper.connect");
@@ -61,12 +61,12 @@ public record ZooKeeperConnect(
             : settings.getInt("zookeeper.connection.timeout.ms"),
         settings.isSet("zookeeper.max.in.flight.requests")
             ? settings.getInt("zookeeper.max.in.flight.requests")
-            : MAX_IN_FLIGHT,
-        ZooKeeperTls.of(settings),
+            : DEFAULT_MAX_IN_FLIGHT,
+        ZkClientTlsConfigReader.of(settings),
         settings.getBoolean("zookeeper.set.acl"));
   }
 
-  ZooKeeperConnect withoutLimit() {
+  ZooKeeperConnect withoutConnectionTimeout() {
     return new ZooKeeperConnect(
         servers, chroot, sessionTimeoutMs, Integer.MAX_VALUE, maxInFlight, tls, setsAcls);
   }

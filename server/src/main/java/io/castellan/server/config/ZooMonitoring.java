@@ -27,7 +27,7 @@ public record ZooMonitoring(
   private static final String PROVIDER = "metricsProvider.className";
   private static final String PROMETHEUS =
       "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
-  private static final Set<String> WITHOUT_REPORTER =
+  private static final Set<String> NON_EXPORTING_PROVIDERS =
       Set.of(
           "org.apache.zookeeper.metrics.impl.DefaultMetricsProvider",
           "org.apache.zookeeper.metrics.impl.NullMetricsProvider");
@@ -35,7 +35,7 @@ public record ZooMonitoring(
   static ZooMonitoring of(Settings settings) {
     String provider = settings.getText(PROVIDER);
     boolean prometheus = provider.equals(PROMETHEUS);
-    if (!prometheus && !WITHOUT_REPORTER.contains(provider)) {
+    if (!prometheus && !NON_EXPORTING_PROVIDERS.contains(provider)) {
       throw new ConfigException(
           PROVIDER
               + ": "

@@ -49,7 +49,7 @@ public record ZooTls(
               settings.getBoolean("portUnification"),
               settings(settings, QUORUM, true, settings.getBoolean("sslQuorumReloadCertFiles")));
       if (quorum.speaksTls || quorum.acceptsPlain) {
-        needKeys(quorum.speaksTls ? "sslQuorum" : "portUnification", quorum.tls);
+        requireKeyStore(quorum.speaksTls ? "sslQuorum" : "portUnification", quorum.tls);
       }
       return quorum;
     }
@@ -86,7 +86,7 @@ public record ZooTls(
             settings(settings, CLIENTS, false, settings.getBoolean("zookeeper.client.certReload")),
             Quorum.of(settings));
     if (tls.isServed()) {
-      needKeys(tls.port >= 0 ? "secureClientPort" : "client.portUnification", tls.clients);
+      requireKeyStore(tls.port >= 0 ? "secureClientPort" : "client.portUnification", tls.clients);
       String provider = settings.getText("zookeeper.ssl.authProvider");
       if (!provider.equals(X509)) {
         throw new ConfigException(
@@ -102,7 +102,7 @@ public record ZooTls(
    * Rejects a TLS port without a key store, which would accept connections and fail every
    * handshake.
    */
-  static void needKeys(String port, TlsSettings tls) {
+  static void requireKeyStore(String port, TlsSettings tls) {
     if (!tls.keys().isGiven()) {
       throw new ConfigException(
           port
@@ -115,10 +115,10 @@ public record ZooTls(
   /**
    * Reads the TLS keys that have the given prefix.
    *
-   * @param namesOfClients the default for verifying the host names of clients
+   * @param verifyClientHostsByDefault the default for verifying the host names of clients
    */
   static TlsSettings settings(
-      Settings settings, String prefix, boolean namesOfClients, boolean reloads) {
+      Settings settings, String prefix, boolean verifyClientHostsByDefault, boolean reloads) {
     if (settings.getString(prefix + "context.supplier.class") != null) {
       throw new ConfigException(
           prefix
@@ -139,7 +139,9 @@ public record ZooTls(
         clientCertificates(settings.getString(prefix + "clientAuth")),
         new TlsSettings.Names(
             names,
-            names && flag(settings, prefix + "clientHostnameVerification", namesOfClients),
+            names
+                && flag(
+                    settings, prefix + "clientHostnameVerification", verifyClientHostsByDefault),
             reverseLookup,
             nameRules(settings.originals().get(FIPS_MODE), reverseLookup)),
         new TlsSettings.Revocation(
@@ -188,7 +190,7 @@ public record ZooTls(
     return value == null ? "" : value;
   }
 
-  private static boolean flag(Settings settings, String key, boolean unset) {
-    return settings.isSet(key) ? settings.getBoolean(key) : unset;
+  private static boolean flag(Settings settings, String key, boolean defaultValue) {
+    return settings.isSet(key) ? settings.getBoolean(key) : defaultValue;
   }
 }

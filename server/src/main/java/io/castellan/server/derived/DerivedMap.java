@@ -16,7 +16,7 @@ public interface DerivedMap {
   void remove(byte[] key);
 
   /** Visits all entries in no particular order. */
-  void forEach(BiConsumer<byte[], byte[]> each);
+  void forEach(BiConsumer<byte[], byte[]> action);
 
   /** Removes all entries. */
   void clear();

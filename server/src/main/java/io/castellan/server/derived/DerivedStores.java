@@ -54,8 +54,8 @@ public final class DerivedStores {
     Path directory = file.toAbsolutePath().getParent();
     try (DirectoryStream<Path> files =
         Files.newDirectoryStream(directory, file.getFileName() + "*")) {
-      for (Path each : files) {
-        Files.delete(each);
+      for (Path storeFile : files) {
+        Files.delete(storeFile);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -1,6 +1,6 @@
 package io.castellan.server.derived;
 
-import io.castellan.server.storage.Directories;
+import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,10 +24,10 @@ import org.mapdb.Serializer;
  */
 final class MapDbStore implements DerivedStore {
   /** The file name suffix of the marker which records that the last commit completed. */
-  static final String WHOLE = ".whole";
+  static final String COMMIT_MARKER_SUFFIX = ".whole";
 
   private final DB db;
-  private final Path whole;
+  private final Path commitMarker;
 
   /** Thrown if the file is corrupt, unreadable or not a MapDB file. */
   static final class UnreadableException extends Exception {
@@ -42,23 +42,23 @@ final class MapDbStore implements DerivedStore {
     }
   }
 
-  private MapDbStore(DB db, Path whole) {
+  private MapDbStore(DB db, Path commitMarker) {
     this.db = db;
-    this.whole = whole;
+    this.commitMarker = commitMarker;
   }
 
   static MapDbStore open(Path file) throws UnreadableException {
-    Path whole = file.resolveSibling(file.getFileName() + WHOLE);
+    Path commitMarker = file.resolveSibling(file.getFileName() + COMMIT_MARKER_SUFFIX);
     boolean isNew = !Files.exists(file);
-    if (!isNew && !Files.exists(whole)) {
+    if (!isNew && !Files.exists(commitMarker)) {
       throw new UnreadableException("the last commit did not complete");
     }
     if (isNew) {
-      Directories.delete(whole); // left over from a deleted store
+      DurableFileOps.delete(commitMarker); // left over from a deleted store
     }
     try {
       DB db = DBMaker.fileDB(file.toFile()).fileChannelEnable().transactionEnable().make();
-      MapDbStore store = new MapDbStore(db, whole);
+      MapDbStore store = new MapDbStore(db, commitMarker);
       if (isNew) {
         store.commit();
       }
@@ -76,12 +76,12 @@ final class MapDbStore implements DerivedStore {
 
   @Override
   public void commit() {
-    Directories.delete(whole);
+    DurableFileOps.delete(commitMarker);
     db.commit();
     try {
-      Files.createFile(whole);
+      Files.createFile(commitMarker);
     } catch (IOException e) {
-      throw StorageException.failed("create", whole, e);
+      throw StorageException.failed("create", commitMarker, e);
     }
   }
 

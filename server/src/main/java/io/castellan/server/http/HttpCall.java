@@ -95,24 +95,24 @@ public final class HttpCall {
   }
 
   /** Streams the request body to a consumer. The caller responds after the body has ended. */
-  public void receive(HttpBody body) {
+  public void receive(HttpBodyConsumer body) {
     connection.receive(this, body);
   }
 
   /** Sends a text response. */
-  public void answer(int status, @Nullable String contentType, String text) {
-    answer(status, contentType, Map.of(), text);
+  public void respond(int status, @Nullable String contentType, String text) {
+    respond(status, contentType, Map.of(), text);
   }
 
   /** Sends a text response with additional headers. */
-  public void answer(
+  public void respond(
       int status, @Nullable String contentType, Map<String, String> headers, String text) {
     ByteBuf body = Unpooled.copiedBuffer(text, StandardCharsets.UTF_8);
-    connection.answer(this, status, contentType, headers, body);
+    connection.respond(this, status, contentType, headers, body);
   }
 
   /** Sends a file's current contents as the response. */
-  public void answerFile(String contentType, Map<String, String> headers, Path file) {
-    connection.answerFile(this, contentType, headers, file);
+  public void respondWithFile(String contentType, Map<String, String> headers, Path file) {
+    connection.respondWithFile(this, contentType, headers, file);
   }
 }

@@ -1,6 +1,6 @@
 package io.castellan.server.http;
 
-import io.castellan.server.net.InputEvent;
+import io.castellan.server.net.InputShutdownEvent;
 import io.castellan.server.net.RequestGate;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -62,16 +62,16 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private final RequestGate gate;
   private final HttpService service;
   private @Nullable HttpCall current;
-  private @Nullable HttpBody body;
+  private @Nullable HttpBodyConsumer body;
   private boolean bodyEnded;
   private boolean storing;
   private boolean inputDrained;
   private boolean closing;
 
   /** True while a response is being written, which can stall if the client does not read. */
-  private boolean answering;
+  private boolean writingResponse;
 
-  private final Deque<Object> held = new ArrayDeque<>();
+  private final Deque<Object> pendingMessages = new ArrayDeque<>();
 
   HttpConnection(Channel channel, HttpService service) {
     this.channel = channel;
@@ -95,7 +95,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
               && tls.engine().getSession().getPeerPrincipal() instanceof X500Principal subject
           ? subject
           : null;
-    } catch (SSLPeerUnverifiedException noneShown) {
+    } catch (SSLPeerUnverifiedException noCertificate) {
       return null;
     }
   }
@@ -112,14 +112,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    held.add(message);
-    pump();
+    pendingMessages.add(message);
+    processPending();
   }
 
   /** Handles queued messages until the connection is busy, then pauses or resumes reading. */
-  private void pump() {
-    while (!held.isEmpty() && !isBusy()) {
-      Object message = held.remove();
+  private void processPending() {
+    while (!pendingMessages.isEmpty() && !isBusy()) {
+      Object message = pendingMessages.remove();
       if (message instanceof HttpRequest request) {
         onRequest(request);
       } else if (message instanceof HttpContent content) {
@@ -145,14 +145,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private void onRequest(HttpRequest request) {
     if (request.decoderResult().isFailure()) {
-      refuse(HttpResponseStatus.BAD_REQUEST);
+      reject(HttpResponseStatus.BAD_REQUEST);
       return;
     }
     HttpCall call;
     try {
       call = new HttpCall(this, request);
-    } catch (IllegalArgumentException notAnAddress) {
-      refuse(HttpResponseStatus.BAD_REQUEST);
+    } catch (IllegalArgumentException malformedUri) {
+      reject(HttpResponseStatus.BAD_REQUEST);
       return;
     }
     current = call;
@@ -160,7 +160,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     service.handle(call);
   }
 
-  private void refuse(HttpResponseStatus status) {
+  private void reject(HttpResponseStatus status) {
     var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status);
     HttpUtil.setContentLength(response, 0);
     HttpUtil.setKeepAlive(response, false);
@@ -169,8 +169,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void onContent(HttpContent content) {
-    HttpBody taker = body;
-    if (taker == null) {
+    HttpBodyConsumer consumer = body;
+    if (consumer == null) {
       content.release(); // the empty last chunk of a request without a body
       return;
     }
@@ -180,66 +180,66 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       channel.close();
     } else if (!content.content().isReadable()) {
       content.release();
-      afterPiece(taker, last);
+      afterChunk(consumer, last);
     } else {
       storing = true;
-      taker.onPiece(
-          content.content(), () -> channel.eventLoop().execute(() -> afterPiece(taker, last)));
+      consumer.onChunk(
+          content.content(), () -> channel.eventLoop().execute(() -> afterChunk(consumer, last)));
     }
   }
 
-  private void afterPiece(HttpBody taker, boolean last) {
+  private void afterChunk(HttpBodyConsumer consumer, boolean last) {
     storing = false;
-    if (body != taker) {
+    if (body != consumer) {
       return; // the connection closed, or the response was sent before the body ended
     }
     if (last) {
       body = null;
       bodyEnded = true;
-      taker.onEnd();
+      consumer.onEnd();
     }
-    pump();
+    processPending();
   }
 
-  void receive(HttpCall call, HttpBody taker) {
-    onLoop(
+  void receive(HttpCall call, HttpBodyConsumer consumer) {
+    runOnEventLoop(
         call,
         () -> {
           if (bodyEnded) {
-            taker.onEnd();
+            consumer.onEnd();
             return;
           }
-          body = taker;
+          body = consumer;
           if (call.expectsContinue()) {
             channel.writeAndFlush(
                 new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
           }
-          pump();
+          processPending();
         },
-        taker::onAborted);
+        consumer::onAborted);
   }
 
-  void answer(
+  void respond(
       HttpCall call,
       int status,
       @Nullable String contentType,
       Map<String, String> headers,
       ByteBuf content) {
-    onLoop(
+    runOnEventLoop(
         call,
         () -> {
           var response =
               new DefaultFullHttpResponse(
                   HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status), content);
           boolean keepAlive =
-              complete(call, response, contentType, headers, content.readableBytes());
-          after(call, channel.writeAndFlush(response), keepAlive);
+              setHeaders(call, response, contentType, headers, content.readableBytes());
+          afterWrite(call, channel.writeAndFlush(response), keepAlive);
         },
         content::release);
   }
 
-  void answerFile(HttpCall call, String contentType, Map<String, String> headers, Path file) {
-    onLoop(
+  void respondWithFile(HttpCall call, String contentType, Map<String, String> headers, Path file) {
+    runOnEventLoop(
         call,
         () -> {
           try {
@@ -247,7 +247,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             long size = open.size();
             HttpResponse response =
                 new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
-            boolean keepAlive = complete(call, response, contentType, headers, size);
+            boolean keepAlive = setHeaders(call, response, contentType, headers, size);
             channel.write(response);
             if (call.method().equals(HttpMethod.HEAD.name())) {
               open.close();
@@ -258,7 +258,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                       ? new DefaultFileRegion(open, 0, size)
                       : new ChunkedNioFile(open, 0, size, FILE_CHUNK_BYTES));
             }
-            after(call, channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT), keepAlive);
+            afterWrite(call, channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT), keepAlive);
           } catch (IOException e) {
             log.error("Failed to send a file over HTTP file={}", file, e);
             channel.close();
@@ -268,7 +268,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   /** Sets the response headers and returns whether the connection stays open. */
-  private boolean complete(
+  private boolean setHeaders(
       HttpCall call,
       HttpResponse response,
       @Nullable String contentType,
@@ -287,11 +287,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     return keepAlive;
   }
 
-  private void after(HttpCall call, ChannelFuture written, boolean keepAlive) {
-    answering = true;
+  private void afterWrite(HttpCall call, ChannelFuture written, boolean keepAlive) {
+    writingResponse = true;
     written.addListener(
         done -> {
-          answering = false;
+          writingResponse = false;
           call.end();
           if (!done.isSuccess()) {
             channel.close();
@@ -299,7 +299,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             close();
           } else if (current == call) {
             current = null;
-            pump();
+            processPending();
           }
         });
   }
@@ -308,19 +308,19 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
    * Runs a step of the current call on the event loop, or the fallback if the call has already
    * ended.
    */
-  private void onLoop(HttpCall call, Runnable step, Runnable tooLate) {
+  private void runOnEventLoop(HttpCall call, Runnable step, Runnable ifCallEnded) {
     Runnable checked =
         () -> {
           if (current == call && channel.isActive()) {
             step.run();
           } else {
-            tooLate.run();
+            ifCallEnded.run();
           }
         };
     if (channel.eventLoop().inEventLoop()) {
       checked.run();
     } else if (channel.eventLoop().isShuttingDown()) {
-      tooLate.run();
+      ifCallEnded.run();
     } else {
       channel.eventLoop().execute(checked);
     }
@@ -328,12 +328,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    boolean waitsForClient = current == null || body != null || answering;
+    boolean waitsForClient = current == null || body != null || writingResponse;
     if (event instanceof IdleStateEvent && waitsForClient) {
       channel.close();
-    } else if (event == InputEvent.DRAINED) {
+    } else if (event == InputShutdownEvent.DRAINED) {
       inputDrained = true;
-      pump();
+      processPending();
     }
   }
 
@@ -344,12 +344,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     if (abandoned != null) {
       abandoned.end();
     }
-    held.forEach(ReferenceCountUtil::release);
-    held.clear();
-    HttpBody taker = body;
-    if (taker != null) {
+    pendingMessages.forEach(ReferenceCountUtil::release);
+    pendingMessages.clear();
+    HttpBodyConsumer consumer = body;
+    if (consumer != null) {
       body = null;
-      taker.onAborted();
+      consumer.onAborted();
     }
   }
 

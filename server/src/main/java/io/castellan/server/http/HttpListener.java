@@ -1,8 +1,8 @@
 package io.castellan.server.http;
 
 import io.castellan.server.net.Listener;
-import io.castellan.server.net.Transport;
-import io.castellan.server.tls.Handshake;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.tls.TlsHandshakeListener;
 import io.castellan.server.tls.TlsPort;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -30,7 +30,7 @@ public final class HttpListener implements AutoCloseable {
    * @throws IOException naming the address, if the port cannot be bound
    */
   public static HttpListener bind(
-      Transport transport, InetSocketAddress address, long idleMs, HttpService service)
+      NetworkTransport transport, InetSocketAddress address, long idleMs, HttpService service)
       throws IOException {
     return bind(transport, address, idleMs, null, service);
   }
@@ -44,7 +44,7 @@ public final class HttpListener implements AutoCloseable {
    * @throws IOException naming the address, if the port cannot be bound
    */
   public static HttpListener bind(
-      Transport transport,
+      NetworkTransport transport,
       InetSocketAddress address,
       long idleMs,
       @Nullable TlsPort tls,
@@ -54,12 +54,12 @@ public final class HttpListener implements AutoCloseable {
         Listener.bind(
             transport,
             address,
-            Listener.Settings.DEFAULT,
+            Listener.SocketOptions.DEFAULT,
             new ChannelInitializer<Channel>() {
               @Override
               protected void initChannel(Channel channel) {
                 if (tls != null) {
-                  tls.prepare(channel, Handshake.IGNORED);
+                  tls.prepare(channel, TlsHandshakeListener.NO_OP);
                 }
                 HttpConnection connection = new HttpConnection(channel, service);
                 channel

@@ -16,12 +16,12 @@ public final class ApiRoute<Q extends Record, R extends Record> {
 
   private final ApiKey api;
   private final Class<Q> requestType;
-  private final Handler<Q, R> handler;
+  private final ApiHandler<Q, R> handler;
 
   /** Loaded on first use, to keep the start short. Threads that race store the same class. */
   private @Nullable Class<R> responseType;
 
-  ApiRoute(Class<Q> requestType, Handler<Q, R> handler) {
+  ApiRoute(Class<Q> requestType, ApiHandler<Q, R> handler) {
     this.api = apiOf(requestType);
     this.requestType = requestType;
     this.handler = handler;
@@ -45,7 +45,7 @@ public final class ApiRoute<Q extends Record, R extends Record> {
     return api;
   }
 
-  public Handler<Q, R> handler() {
+  public ApiHandler<Q, R> handler() {
     return handler;
   }
 

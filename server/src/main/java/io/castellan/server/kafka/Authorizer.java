@@ -1,7 +1,7 @@
 package io.castellan.server.kafka;
 
 import io.castellan.kafka.protocol.ApiKey;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
 
 /**
@@ -9,7 +9,7 @@ import io.castellan.server.kafka.acl.ResourceType;
  */
 public interface Authorizer {
   /** Allows everything. Used when no authorizer is configured. */
-  Authorizer OPEN =
+  Authorizer ALLOW_ALL =
       new Authorizer() {
         @Override
         public boolean isConfigured() {
@@ -17,23 +17,27 @@ public interface Authorizer {
         }
 
         @Override
-        public boolean allows(
-            ConnectionIdentity who,
+        public boolean authorize(
+            ConnectionIdentity identity,
             ApiKey api,
-            Operation operation,
+            KafkaAclOperation operation,
             ResourceType type,
             String name) {
           return true;
         }
 
         @Override
-        public boolean grants(
-            ConnectionIdentity who, Operation operation, ResourceType type, String name) {
+        public boolean authorizeWithoutLogging(
+            ConnectionIdentity identity,
+            KafkaAclOperation operation,
+            ResourceType type,
+            String name) {
           return true;
         }
 
         @Override
-        public boolean allowsAny(ConnectionIdentity who, Operation operation, ResourceType type) {
+        public boolean authorizeByResourceType(
+            ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type) {
           return true;
         }
       };
@@ -45,15 +49,21 @@ public interface Authorizer {
    * Returns whether the client may perform the operation. A denial is logged with the request's
    * API.
    */
-  boolean allows(
-      ConnectionIdentity who, ApiKey api, Operation operation, ResourceType type, String name);
+  boolean authorize(
+      ConnectionIdentity identity,
+      ApiKey api,
+      KafkaAclOperation operation,
+      ResourceType type,
+      String name);
 
   /**
    * Returns whether the client may perform the operation, without logging a denial. Used to filter
    * listings.
    */
-  boolean grants(ConnectionIdentity who, Operation operation, ResourceType type, String name);
+  boolean authorizeWithoutLogging(
+      ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type, String name);
 
   /** Returns whether the client may perform the operation on at least one resource of the type. */
-  boolean allowsAny(ConnectionIdentity who, Operation operation, ResourceType type);
+  boolean authorizeByResourceType(
+      ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type);
 }

@@ -16,17 +16,17 @@ import java.util.regex.Pattern;
  */
 public record ClientSoftware(String name, String version) {
   /** Matches a valid software name or version. */
-  public static final Pattern PLAIN =
+  public static final Pattern VALID_NAME_PATTERN =
       Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9\\-.]*[a-zA-Z0-9])?");
 
   private static final String JAVA = "apache-kafka-java";
-  private static final String NO_NAME = "unknown";
+  private static final String UNKNOWN_NAME = "unknown";
 
   /** Used until the connection's first request has been read. */
-  public static final ClientSoftware UNKNOWN = new ClientSoftware(NO_NAME, "");
+  public static final ClientSoftware UNKNOWN = new ClientSoftware(UNKNOWN_NAME, "");
 
   private static final int MAX_LENGTH = 64;
-  private static final int FIRST_WITH_NAMES = 3;
+  private static final int FIRST_VERSION_WITH_SOFTWARE_NAME = 3;
 
   /** Matches the default client ID of kafka-python. */
   private static final Pattern KAFKA_PYTHON = Pattern.compile("kafka-python-(\\d[\\d.]{0,31}+).*");
@@ -37,17 +37,17 @@ public record ClientSoftware(String name, String version) {
    * @param request the request body, which is inspected only for ApiVersions
    */
   public static ClientSoftware of(RequestHeader header, Record request) {
-    if (header.apiVersion() >= FIRST_WITH_NAMES
+    if (header.apiVersion() >= FIRST_VERSION_WITH_SOFTWARE_NAME
         && request instanceof ApiVersions.Request named
-        && isPlain(named.clientSoftwareName())
-        && isPlain(named.clientSoftwareVersion())) {
+        && isValid(named.clientSoftwareName())
+        && isValid(named.clientSoftwareVersion())) {
       return new ClientSoftware(named.clientSoftwareName(), named.clientSoftwareVersion());
     }
     return guess(header);
   }
 
-  private static boolean isPlain(String text) {
-    return text.length() <= MAX_LENGTH && PLAIN.matcher(text).matches();
+  private static boolean isValid(String text) {
+    return text.length() <= MAX_LENGTH && VALID_NAME_PATTERN.matcher(text).matches();
   }
 
   private static ClientSoftware guess(RequestHeader header) {
@@ -64,13 +64,13 @@ public record ClientSoftware(String name, String version) {
     }
     if (header.apiKey() != ApiKey.API_VERSIONS) {
       // Newer clients always start with ApiVersions.
-      return new ClientSoftware(NO_NAME, "~before-0.10");
+      return new ClientSoftware(UNKNOWN_NAME, "~before-0.10");
     }
     return switch (header.apiVersion()) {
       case 1 -> new ClientSoftware(JAVA, "~0.11-1.1");
       case 2 -> new ClientSoftware(JAVA, "~2.0-2.3");
       // Many libraries only ever send version 0.
-      default -> new ClientSoftware(NO_NAME, "~0.10");
+      default -> new ClientSoftware(UNKNOWN_NAME, "~0.10");
     };
   }
 }

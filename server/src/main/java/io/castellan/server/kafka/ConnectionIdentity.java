@@ -16,12 +16,12 @@ public record ConnectionIdentity(
   /** Derives {@code clientHost} from the remote address. */
   public ConnectionIdentity(
       String listenerName, InetSocketAddress remoteAddress, Principal principal) {
-    this(listenerName, remoteAddress, "/" + text(remoteAddress), principal);
+    this(listenerName, remoteAddress, "/" + hostAddress(remoteAddress), principal);
   }
 
   /** Returns a copy with the authenticated principal. */
-  public ConnectionIdentity with(Principal proved) {
-    return new ConnectionIdentity(listenerName, remoteAddress, clientHost, proved);
+  public ConnectionIdentity withPrincipal(Principal authenticated) {
+    return new ConnectionIdentity(listenerName, remoteAddress, clientHost, authenticated);
   }
 
   /** Returns the remote address for log lines, such as {@code 10.1.2.3:51234}. */
@@ -34,7 +34,7 @@ public record ConnectionIdentity(
     return clientHost.substring(1);
   }
 
-  private static String text(InetSocketAddress address) {
+  private static String hostAddress(InetSocketAddress address) {
     return address.isUnresolved() ? address.getHostString() : address.getAddress().getHostAddress();
   }
 }

@@ -8,15 +8,16 @@ package io.castellan.server.kafka;
  *     order.
  * @param endOffset the offset after the last readable record, or -1 if no leader reported it
  */
-public record GroupLag(String group, TopicPartition partition, long committed, long end) {
+public record GroupLag(
+    String group, TopicPartition partition, long committedOffset, long endOffset) {
 
   /** Returns whether the end offset is known. */
   public boolean isKnown() {
-    return end >= 0;
+    return endOffset >= 0;
   }
 
   /** Returns the number of unread records, or 0 if the end offset is unknown. */
   public long records() {
-    return isKnown() ? Math.max(0, end - committed) : 0;
+    return isKnown() ? Math.max(0, endOffset - committedOffset) : 0;
   }
 }

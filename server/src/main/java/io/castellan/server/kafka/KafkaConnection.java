@@ -8,11 +8,11 @@ import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.schema.Codec;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
-import io.castellan.server.kafka.quota.QuotaKey;
-import io.castellan.server.net.InputEvent;
-import io.castellan.server.net.Reply;
-import io.castellan.server.net.ReplyQueue;
+import io.castellan.server.kafka.quota.ClientQuotaType;
+import io.castellan.server.net.InputShutdownEvent;
 import io.castellan.server.net.RequestGate;
+import io.castellan.server.net.ResponseQueue;
+import io.castellan.server.net.ResponseSlot;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
@@ -54,7 +54,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private static final int MAX_OUTSTANDING_PRODUCE = 256;
 
   /** The weight of a non-Produce request, where a Produce request weighs 1. */
-  private static final int WEIGHT = MAX_OUTSTANDING_PRODUCE / MAX_OUTSTANDING;
+  private static final int NON_PRODUCE_WEIGHT = MAX_OUTSTANDING_PRODUCE / MAX_OUTSTANDING;
 
   /**
    * Total size of outstanding requests at which reading pauses. A single request may be as large as
@@ -68,58 +68,58 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
    * acknowledgement. Each one slightly delays the Produce response, so with more pending tasks that
    * response is sent first.
    */
-  private static final int MAX_AHEAD = 2;
+  private static final int MAX_TASKS_BEFORE_RESPONSE = 2;
 
   private static final Logger log = LoggerFactory.getLogger(KafkaConnection.class);
 
-  private final ApiTable table;
+  private final ApiHandlerRegistry handlers;
   private final Codecs codecs;
-  private final Authentication authentication;
-  private final ReplyQueue replies;
-  private final Reception reception;
-  private final RequestBudget budget;
-  private final CloseHooks closeHooks = new CloseHooks();
-  private final ReadBurst burst = new ReadBurst();
-  private final Opening opening;
-  private final RebalanceWaits rebalances;
+  private final ConnectionAuthenticator authenticator;
+  private final ResponseQueue replies;
+  private final ListenerContext listenerContext;
+  private final ProduceRequestBudget budget;
+  private final ConnectionCloseHooks closeHooks = new ConnectionCloseHooks();
+  private final LaneTaskBatcher taskBatcher = new LaneTaskBatcher();
+  private final StartupGate startupGate;
+  private final HalfClosedRebalanceTimeouts rebalanceTimeouts;
   private boolean inputDrained;
 
   /** Null once the broker serves clients. */
-  private @Nullable EarlyRequests early;
+  private @Nullable StartupRequestQueue startupQueue;
 
   private @Nullable String lastClientId;
-  private boolean refused;
-  private final ClientWork work;
-  private final ReadingPauses pauses;
-  private boolean waitsForRoom;
+  private boolean closing;
+  private final RequestTimeMeter requestTimeMeter;
+  private final ReadPauseCounter pauses;
+  private boolean waitingForBudget;
   private boolean sentOtherRequest;
-  private ClientCensus.@Nullable Kind kind;
+  private ClientConnectionCounts.@Nullable CountKey countKey;
 
   KafkaConnection(
-      ApiTable table,
+      ApiHandlerRegistry handlers,
       Codecs codecs,
-      Authentication authentication,
+      ConnectionAuthenticator authenticator,
       RequestGate gate,
       Executor eventLoop,
-      Reception reception) {
-    this.table = table;
+      ListenerContext listenerContext) {
+    this.handlers = handlers;
     this.codecs = codecs;
-    this.authentication = authentication;
+    this.authenticator = authenticator;
     this.replies =
-        new ReplyQueue(
+        new ResponseQueue(
             gate,
             MAX_OUTSTANDING_PRODUCE,
             MAX_OUTSTANDING_BYTES,
             KafkaConnection::memoryBytes,
             frame -> ((OutboundFrame) frame).release(),
             eventLoop);
-    this.rebalances = new RebalanceWaits(codecs);
-    this.reception = reception;
-    this.budget = reception.budget();
-    this.opening = reception.opening();
-    this.work = new ClientWork(reception.quotas());
-    this.pauses = new ReadingPauses(replies);
-    this.early = opening.isOpen() ? null : new EarlyRequests();
+    this.rebalanceTimeouts = new HalfClosedRebalanceTimeouts(codecs);
+    this.listenerContext = listenerContext;
+    this.budget = listenerContext.budget();
+    this.startupGate = listenerContext.startupGate();
+    this.requestTimeMeter = new RequestTimeMeter(listenerContext.quotas());
+    this.pauses = new ReadPauseCounter(replies);
+    this.startupQueue = startupGate.isOpen() ? null : new StartupRequestQueue();
   }
 
   /**
@@ -134,59 +134,61 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     ByteBuf frame = (ByteBuf) message;
-    if (refused) {
+    if (closing) {
       frame.release(); // Ignore frames after a request that closed the connection.
       return;
     }
-    if (authentication.takesRawTokens()) {
+    if (authenticator.expectsRawTokens()) {
       onRawToken(ctx, frame);
       return;
     }
-    EarlyRequests before = early;
-    if (before != null && !before.passes(frame)) {
-      if (before.keep(frame)) {
-        pauses.begin();
-        opening.whenOpen(() -> ctx.executor().execute(() -> answerEarly(ctx, before)));
+    StartupRequestQueue queue = startupQueue;
+    if (queue != null && !queue.canBypass(frame)) {
+      if (queue.enqueue(frame)) {
+        pauses.pause();
+        startupGate.whenOpen(() -> ctx.executor().execute(() -> processStartupQueue(ctx, queue)));
       }
       return;
     }
-    burst.begin();
-    work.begin();
+    taskBatcher.begin();
+    requestTimeMeter.begin();
     RequestHeader header;
-    int begin = frame.readerIndex();
+    int frameStart = frame.readerIndex();
     try {
       header = RequestHeader.read(frame, lastClientId);
-    } catch (DecodeException bad) {
-      if (authentication.mayBeginRaw()) {
-        authentication.choose("GSSAPI", true);
-        onRawToken(ctx, frame.readerIndex(begin));
+    } catch (DecodeException malformed) {
+      if (authenticator.allowsRawGssapiStart()) {
+        authenticator.selectMechanism("GSSAPI", true);
+        onRawToken(ctx, frame.readerIndex(frameStart));
         return;
       }
       frame.release();
-      refuse(String.valueOf(bad.getMessage()));
+      closeWithReason(String.valueOf(malformed.getMessage()));
       return;
     }
     lastClientId = header.clientId();
-    String objection = authentication.objection(header.apiKey());
-    if (objection == null) {
-      objection = ApiAccess.objection(reception.authorizer(), identity(), header.apiKey());
+    String rejectionReason = authenticator.rejectionReason(header.apiKey());
+    if (rejectionReason == null) {
+      rejectionReason =
+          InterBrokerApiAuthorization.denialReason(
+              listenerContext.authorizer(), identity(), header.apiKey());
     }
-    if (objection != null) {
+    if (rejectionReason != null) {
       frame.release();
-      refuse(objection);
+      closeWithReason(rejectionReason);
       return;
     }
-    ApiTable.Served served = table.find(header.apiKey());
+    ApiHandlerRegistry.ServedApi served = handlers.find(header.apiKey());
     if (served != null && served.serves(header.apiVersion())) {
       served.counts().increment(header.apiVersion());
-      dispatch(ctx, served.route(), served.times(), header, frame);
+      dispatch(ctx, served.route(), served.latencies(), header, frame);
       return;
     }
     frame.release();
     if (served != null && header.apiKey() == ApiKey.API_VERSIONS) {
-      answerUnsupportedApiVersions(ctx, header, served);
+      sendUnsupportedApiVersions(ctx, header, served);
     } else if (served != null) {
-      refuse(
+      closeWithReason(
           "unsupported %s version %d (supported: %d-%d) client=%s"
               .formatted(
                   header.apiKey(),
@@ -195,15 +197,15 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                   served.maxVersion(),
                   header.clientId()));
     } else {
-      refuse("unsupported API %s".formatted(header.apiKey()));
+      closeWithReason("unsupported API %s".formatted(header.apiKey()));
     }
   }
 
-  private void answerEarly(ChannelHandlerContext ctx, EarlyRequests waiting) {
-    early = null;
-    pauses.end();
+  private void processStartupQueue(ChannelHandlerContext ctx, StartupRequestQueue queue) {
+    startupQueue = null;
+    pauses.resume();
     ByteBuf frame;
-    while ((frame = waiting.next()) != null) {
+    while ((frame = queue.poll()) != null) {
       channelRead(ctx, frame);
     }
     channelReadComplete(ctx);
@@ -215,63 +217,64 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private <Q extends Record, R extends Record> void dispatch(
       ChannelHandlerContext ctx,
       ApiRoute<Q, R> route,
-      AnswerTimes times,
+      RequestLatencies latencies,
       RequestHeader header,
       ByteBuf frame) {
     int requestBytes = frame.readableBytes();
-    boolean counted = header.apiKey() == ApiKey.PRODUCE;
+    boolean isProduce = header.apiKey() == ApiKey.PRODUCE;
     RequestContext context =
         new RequestContext(
             header,
-            authentication,
-            reception,
+            authenticator,
+            listenerContext,
             ctx.channel().eventLoop(),
             closeHooks,
-            burst,
+            taskBatcher,
             frame,
-            counted ? budget : null);
-    work.onRequest(context);
-    if (counted && budget.hold(requestBytes)) {
-      waitForRoom(ctx);
+            isProduce ? budget : null);
+    requestTimeMeter.onRequest(context);
+    if (isProduce && budget.acquire(requestBytes)) {
+      pauseUntilBudgetAvailable(ctx);
     }
     Q request;
     try {
       request = context.decode(codecs.of(route.requestType(), header.apiVersion()));
     } catch (RequestRejectedException e) {
       context.releaseFrame();
-      refused |=
-          Rejections.reject(
+      closing |=
+          RequestRejector.reject(
               context,
               e,
               codecs.of(route.responseType(), header.apiVersion()),
               ctx.alloc(),
               replies.next());
       return;
-    } catch (DecodeException bad) {
+    } catch (DecodeException malformed) {
       context.releaseFrame();
-      refuse("%s v%d: %s".formatted(header.apiKey(), header.apiVersion(), bad.getMessage()));
+      closeWithReason(
+          "%s v%d: %s".formatted(header.apiKey(), header.apiVersion(), malformed.getMessage()));
       return;
     }
-    look(ctx, header, request);
-    if (kind != null) {
-      context.runsOn(kind.software());
+    trackClient(ctx, header, request);
+    if (countKey != null) {
+      context.setSoftware(countKey.software());
     }
     Codec<R> codec = codecs.of(route.responseType(), header.apiVersion());
-    Reply reply = replies.next(context.weightBytes(), counted ? 1 : WEIGHT);
-    rebalances.onRequest(ctx.channel(), header, request, reply);
-    PendingAnswer<R> answer =
-        new PendingAnswer<>(
+    ResponseSlot reply = replies.next(context.weightBytes(), isProduce ? 1 : NON_PRODUCE_WEIGHT);
+    rebalanceTimeouts.onRequest(ctx.channel(), header, request, reply);
+    ConnectionResponder<R> responder =
+        new ConnectionResponder<>(
             context,
             codec,
             ctx.alloc(),
             reply,
-            times.of(request),
-            ms -> hold(ctx, context.heldBy(), ms));
+            latencies.summaryFor(request),
+            ms -> throttleChannel(ctx, context.throttledBy(), ms));
     try {
-      route.handler().handle(context, request, answer);
-    } catch (RuntimeException bug) {
-      log.error("Unexpected error while handling request=[{}]", context, bug);
-      answer.close("unexpected error in the request handler");
+      route.handler().handle(context, request, responder);
+    } catch (RuntimeException failure) {
+      log.error("Unexpected error while handling request=[{}]", context, failure);
+      responder.close("unexpected error in the request handler");
     }
   }
 
@@ -283,12 +286,12 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     byte[] token = ByteBufUtil.getBytes(frame);
     frame.release();
     try {
-      byte @Nullable [] challenge = authentication.answer(token);
+      byte @Nullable [] challenge = authenticator.evaluateToken(token);
       if (challenge != null) {
         replies.next().send(OutboundFrame.of(ctx.alloc(), challenge));
       }
     } catch (SaslException e) {
-      refuse("authentication failed: " + e.getMessage());
+      closeWithReason("authentication failed: " + e.getMessage());
     }
   }
 
@@ -296,13 +299,13 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
    * Identifies the client software from the first request and from ApiVersions requests, and feeds
    * the advertised listener check.
    */
-  private void look(ChannelHandlerContext ctx, RequestHeader header, Record request) {
+  private void trackClient(ChannelHandlerContext ctx, RequestHeader header, Record request) {
     ApiKey api = header.apiKey();
-    if (kind == null || api == ApiKey.API_VERSIONS) {
+    if (countKey == null || api == ApiKey.API_VERSIONS) {
       ClientSoftware software = ClientSoftware.of(header, request);
-      if (kind == null || !kind.software().equals(software)) {
-        leave();
-        kind = reception.clients().enter(identity().listenerName(), software);
+      if (countKey == null || !countKey.software().equals(software)) {
+        untrackClient();
+        countKey = listenerContext.clients().increment(identity().listenerName(), software);
       }
     }
     if (sentOtherRequest || api == ApiKey.API_VERSIONS) {
@@ -310,62 +313,62 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
     if (api != ApiKey.METADATA) {
       sentOtherRequest = true;
-      reception.advertised().onServed(identity().remoteAddress());
+      listenerContext.advertisedChecker().onOtherRequest(identity().remoteAddress());
     } else if (ctx.channel().localAddress() instanceof InetSocketAddress local) {
-      reception
-          .advertised()
+      listenerContext
+          .advertisedChecker()
           .onMetadata(identity().listenerName(), identity().remoteAddress(), local);
     }
   }
 
   private ConnectionIdentity identity() {
-    return authentication.identity();
+    return authenticator.identity();
   }
 
-  private void leave() {
-    if (kind != null) {
-      reception.clients().leave(kind);
-      kind = null;
+  private void untrackClient() {
+    if (countKey != null) {
+      listenerContext.clients().decrement(countKey);
+      countKey = null;
     }
   }
 
   /**
    * Pauses reading until enough queued Produce requests, from any connection, have been written.
    */
-  private void waitForRoom(ChannelHandlerContext ctx) {
-    if (!waitsForRoom) {
-      waitsForRoom = true;
-      pauses.begin();
-      budget.whenThereIsRoom(
+  private void pauseUntilBudgetAvailable(ChannelHandlerContext ctx) {
+    if (!waitingForBudget) {
+      waitingForBudget = true;
+      pauses.pause();
+      budget.whenAvailable(
           () ->
               ctx.executor()
                   .execute(
                       () -> {
-                        waitsForRoom = false;
-                        pauses.end();
+                        waitingForBudget = false;
+                        pauses.resume();
                       }));
     }
   }
 
   /** Throttles the client by pausing reads from its connection. May be called from any thread. */
-  private void hold(ChannelHandlerContext ctx, QuotaKey limit, int ms) {
+  private void throttleChannel(ChannelHandlerContext ctx, ClientQuotaType quotaKey, int ms) {
     try {
       if (ctx.executor().inEventLoop()) {
-        pauses.begin();
-        reception.quotas().onHeld(limit, 1);
+        pauses.pause();
+        listenerContext.quotas().updateThrottledCount(quotaKey, 1);
         ScheduledFuture<?> unused =
             ctx.executor()
                 .schedule(
                     () -> {
-                      reception.quotas().onHeld(limit, -1);
-                      pauses.end();
+                      listenerContext.quotas().updateThrottledCount(quotaKey, -1);
+                      pauses.resume();
                     },
                     ms,
                     TimeUnit.MILLISECONDS);
       } else {
-        ctx.executor().execute(() -> hold(ctx, limit, ms));
+        ctx.executor().execute(() -> throttleChannel(ctx, quotaKey, ms));
       }
-    } catch (RejectedExecutionException eventLoopEnded) {
+    } catch (RejectedExecutionException eventLoopStopped) {
       log.debug(
           "Not throttling the connection because the broker is shutting down peer={}",
           identity().peer());
@@ -376,8 +379,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
    * Responds to an ApiVersions request of an unsupported version with the supported range, so that
    * the client can retry (KIP-511).
    */
-  private void answerUnsupportedApiVersions(
-      ChannelHandlerContext ctx, RequestHeader header, ApiTable.Served served) {
+  private void sendUnsupportedApiVersions(
+      ChannelHandlerContext ctx, RequestHeader header, ApiHandlerRegistry.ServedApi served) {
     ApiVersions.Response response =
         new ApiVersions.Response(
             ErrorCode.UNSUPPORTED_VERSION.code(),
@@ -389,7 +392,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             -1,
             List.of(),
             false);
-    Reply reply = replies.next();
+    ResponseSlot reply = replies.next();
     reply.send(
         OutboundFrame.response(
             ctx.alloc(),
@@ -400,23 +403,23 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             response));
   }
 
-  private void refuse(String why) {
-    refused = true;
+  private void closeWithReason(String reason) {
+    closing = true;
     log.warn(
         "Closing connection listener={} peer={} reason={}",
         identity().listenerName(),
         identity().peer(),
-        why);
+        reason);
     replies.next().close();
   }
 
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
     int tasksBefore = pendingTasks(ctx);
-    burst.end(); // May append records and wake delayed fetches.
-    work.end();
+    taskBatcher.end(); // May append records and wake delayed fetches.
+    requestTimeMeter.end();
     int tasks = pendingTasks(ctx);
-    if (tasks > tasksBefore && tasks <= MAX_AHEAD) {
+    if (tasks > tasksBefore && tasks <= MAX_TASKS_BEFORE_RESPONSE) {
       replies.onReadCompleteAfterTasks();
     } else {
       replies.onReadComplete();
@@ -434,24 +437,24 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    refused = true;
-    if (early != null) {
-      early.release();
+    closing = true;
+    if (startupQueue != null) {
+      startupQueue.release();
     }
-    leave();
+    untrackClient();
     replies.onInactive();
-    authentication.close();
+    authenticator.close();
     closeHooks.onClosed();
   }
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (event == InputEvent.CLOSED) {
+    if (event == InputShutdownEvent.CLOSED) {
       closeHooks.onInputClosed();
-      rebalances.onInputClosed(ctx.channel());
-    } else if (event == InputEvent.DRAINED) {
+      rebalanceTimeouts.onInputClosed(ctx.channel());
+    } else if (event == InputShutdownEvent.DRAINED) {
       inputDrained = true;
-      if (early == null || early.isEmpty()) {
+      if (startupQueue == null || startupQueue.isEmpty()) {
         replies.onInputDrained();
       }
     } else if (event instanceof IdleStateEvent
@@ -471,9 +474,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     Throwable frameError = cause instanceof DecoderException ? cause.getCause() : cause;
-    if (frameError instanceof DecodeException bad) {
-      if (!refused) {
-        refuse(String.valueOf(bad.getMessage()));
+    if (frameError instanceof DecodeException malformed) {
+      if (!closing) {
+        closeWithReason(String.valueOf(malformed.getMessage()));
       }
       return;
     }

@@ -6,11 +6,11 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.AcceptGate;
-import io.castellan.server.net.Cork;
-import io.castellan.server.net.Framing;
 import io.castellan.server.net.Listener;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.RequestFraming;
 import io.castellan.server.net.RequestGate;
-import io.castellan.server.net.Transport;
+import io.castellan.server.net.TcpCorkHandler;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import java.io.IOException;
@@ -36,28 +36,28 @@ public final class KafkaListener implements AutoCloseable {
    * @param maxIdleMs {@code connections.max.idle.ms}; 0 or less disables the idle timeout
    * @param authConfig supplies the current TLS and SASL config for each new connection
    */
-  public record Settings(
+  public record Config(
       String name,
       InetSocketAddress address,
-      Listener.Settings socket,
+      Listener.SocketOptions socket,
       int maxRequestBytes,
       long maxIdleMs,
-      Supplier<ListenerGuard> guard) {}
+      Supplier<ListenerAuthConfig> authConfig) {}
 
   private static final Logger log = LoggerFactory.getLogger(KafkaListener.class);
 
-  private final Settings settings;
+  private final Config config;
   private final Listener listener;
-  private final ConnectionLimits limits;
-  private final AcceptGate door;
-  private final AtomicBoolean accepts = new AtomicBoolean();
+  private final ConnectionQuotas limits;
+  private final AcceptGate acceptGate;
+  private final AtomicBoolean accepting = new AtomicBoolean();
 
   private KafkaListener(
-      Settings settings, Listener listener, ConnectionLimits limits, AcceptGate door) {
-    this.settings = settings;
+      Config config, Listener listener, ConnectionQuotas limits, AcceptGate acceptGate) {
+    this.config = config;
     this.listener = listener;
     this.limits = limits;
-    this.door = door;
+    this.acceptGate = acceptGate;
   }
 
   /**
@@ -66,98 +66,108 @@ public final class KafkaListener implements AutoCloseable {
    * @throws IOException if the port cannot be bound; the message names the address
    */
   public static KafkaListener bind(
-      Settings settings, Transport transport, ApiTable table, Codecs codecs, Reception reception)
+      Config config,
+      NetworkTransport transport,
+      ApiHandlerRegistry handlers,
+      Codecs codecs,
+      ListenerContext listenerContext)
       throws IOException {
     AtomicReference<@Nullable Listener> bound = new AtomicReference<>();
-    ConnectionLimits limits = reception.limits();
-    AcceptGate door = limits.door(settings.name(), () -> acceptAgain(bound.get()));
+    ConnectionQuotas limits = listenerContext.limits();
+    AcceptGate acceptGate =
+        limits.newListenerGate(config.name(), () -> resumeAccepting(bound.get()));
     try {
       Listener listener =
-          Listener.bindWaiting(
+          Listener.bindPaused(
               transport,
-              settings.address(),
-              settings.socket(),
-              door,
+              config.address(),
+              config.socket(),
+              acceptGate,
               new ChannelInitializer<>() {
                 @Override
                 protected void initChannel(Channel channel) {
-                  admit(channel, settings, table, codecs, reception);
+                  initConnection(channel, config, handlers, codecs, listenerContext);
                 }
               });
       bound.set(listener);
-      return new KafkaListener(settings, listener, limits, door);
+      return new KafkaListener(config, listener, limits, acceptGate);
     } catch (IOException e) {
-      limits.remove(door);
+      limits.remove(acceptGate);
       throw e;
     }
   }
 
-  private static void acceptAgain(@Nullable Listener listener) {
+  private static void resumeAccepting(@Nullable Listener listener) {
     if (listener != null) {
       listener.accept();
     }
   }
 
-  private static void admit(
-      Channel channel, Settings settings, ApiTable table, Codecs codecs, Reception reception) {
-    ConnectionLimits limits = reception.limits();
+  private static void initConnection(
+      Channel channel,
+      Config config,
+      ApiHandlerRegistry handlers,
+      Codecs codecs,
+      ListenerContext listenerContext) {
+    ConnectionQuotas limits = listenerContext.limits();
     if (!(channel.remoteAddress() instanceof InetSocketAddress remote)) {
       channel.close(); // The connection was reset before it was accepted.
       return;
     }
-    String tooMany = limits.tryAcquire(remote.getAddress());
-    if (tooMany != null) {
+    String rejectionReason = limits.tryAcquire(remote.getAddress());
+    if (rejectionReason != null) {
       log.warn(
           "Rejected connection listener={} peer={} reason={}",
-          settings.name(),
+          config.name(),
           remote.getAddress().getHostAddress(),
-          tooMany);
+          rejectionReason);
       channel.close();
       return;
     }
     channel.closeFuture().addListener(closed -> limits.release(remote.getAddress()));
-    long unansweredMs = reception.quotas().connect(remote.getAddress());
-    if (unansweredMs > 0) {
+    long throttleMs = listenerContext.quotas().recordConnection(remote.getAddress());
+    if (throttleMs > 0) {
       // Delay the close, or the client would only reconnect sooner (KIP-612).
       channel.config().setAutoRead(false);
-      channel.eventLoop().schedule(() -> channel.close(), unansweredMs, TimeUnit.MILLISECONDS);
+      channel.eventLoop().schedule(() -> channel.close(), throttleMs, TimeUnit.MILLISECONDS);
       return;
     }
-    if (settings.maxIdleMs() > 0) {
-      channel.pipeline().addLast(new IdleTimer(settings.maxIdleMs()));
+    if (config.maxIdleMs() > 0) {
+      channel.pipeline().addLast(new IdleConnectionTimer(config.maxIdleMs()));
     }
     ConnectionIdentity identity =
-        new ConnectionIdentity(settings.name(), remote, Principal.ANONYMOUS);
-    ListenerGuard guard = settings.guard().get();
-    Authentication authentication = new Authentication(identity, guard.sasl(), Clock.SYSTEM);
-    if (guard.tls() != null) {
-      guard.tls().prepare(channel, guard.handshake(authentication));
+        new ConnectionIdentity(config.name(), remote, Principal.ANONYMOUS);
+    ListenerAuthConfig authConfig = config.authConfig().get();
+    ConnectionAuthenticator authenticator =
+        new ConnectionAuthenticator(identity, authConfig.sasl(), Clock.SYSTEM);
+    if (authConfig.tls() != null) {
+      authConfig.tls().prepare(channel, authConfig.handshakeListener(authenticator));
     } else {
-      Cork.fit(channel);
+      TcpCorkHandler.install(channel);
     }
-    RequestGate gate = new RequestGate(channel, Framing.lengthPrefixed(1));
-    gate.install(guard.tls() != null);
+    RequestGate gate = new RequestGate(channel, RequestFraming.lengthPrefixed(1));
+    gate.install(authConfig.tls() != null);
     channel
         .pipeline()
         .addLast(
             new KafkaFrameDecoder(
-                () -> authentication.maxFrameBytes(settings.maxRequestBytes()),
-                reception.unfinished()),
-            new KafkaFrameEncoder(guard.tls() != null),
+                () -> authenticator.maxFrameBytes(config.maxRequestBytes()),
+                listenerContext.partialFrames()),
+            new KafkaFrameEncoder(authConfig.tls() != null),
             new KafkaConnection(
-                table, codecs, authentication, gate, channel.eventLoop(), reception));
+                handlers, codecs, authenticator, gate, channel.eventLoop(), listenerContext));
   }
 
   /** Starts accepting connections, including those in the backlog. Later calls have no effect. */
   public void accept() {
-    if (accepts.compareAndSet(false, true)) {
+    if (accepting.compareAndSet(false, true)) {
       listener.accept();
       log.info("Listener is accepting connections name={} address={}", name(), address());
     }
   }
 
   public String name() {
-    return settings.name();
+    return config.name();
   }
 
   /** Returns the bound address with the actual port. */
@@ -166,20 +176,20 @@ public final class KafkaListener implements AutoCloseable {
   }
 
   /** Returns whether this listener has no open connections. */
-  public boolean isDeserted() {
+  public boolean hasNoConnections() {
     return listener.connections().isEmpty();
   }
 
   /** Stops accepting connections but keeps serving the existing ones. */
   public void stopListening() {
-    limits.remove(door);
+    limits.remove(acceptGate);
     listener.stopListening();
   }
 
   /** Stops accepting connections and closes the existing ones. */
   @Override
   public void close() {
-    limits.remove(door);
+    limits.remove(acceptGate);
     listener.close();
   }
 }

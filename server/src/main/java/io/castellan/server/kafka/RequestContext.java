@@ -6,10 +6,10 @@ import io.castellan.kafka.protocol.schema.Codec;
 import io.castellan.kafka.protocol.schema.LimitExceededException;
 import io.castellan.kafka.protocol.schema.WireReader;
 import io.castellan.server.auth.Principal;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
-import io.castellan.server.kafka.quota.ClientQuotas;
-import io.castellan.server.kafka.quota.QuotaKey;
+import io.castellan.server.kafka.quota.ClientQuotaManager;
+import io.castellan.server.kafka.quota.ClientQuotaType;
 import io.castellan.server.lane.Clock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -25,26 +25,26 @@ import org.jspecify.annotations.Nullable;
 public final class RequestContext {
   private final RequestHeader header;
   private final ConnectionIdentity connection;
-  private final Authentication authentication;
+  private final ConnectionAuthenticator authenticator;
   private final Authorizer authorizer;
-  private final ClientQuotas quotas;
+  private final ClientQuotaManager quotas;
   private final EventLoop eventLoop;
-  private final CloseHooks closeHooks;
-  private final ReadBurst burst;
+  private final ConnectionCloseHooks closeHooks;
+  private final LaneTaskBatcher taskBatcher;
   private final ByteBuf frame;
   private final int frameBytes;
-  private final @Nullable RequestBudget budget;
+  private final @Nullable ProduceRequestBudget budget;
   private final AtomicBoolean frameReleased = new AtomicBoolean();
   private volatile int throttleMs;
 
   /** Estimated heap size of the decoded request. Set before a handler sees the request. */
   private long decodedBytes;
 
-  private boolean heldAsLarge;
+  private boolean reservedAsLarge;
   private volatile boolean repeatsResults;
 
   /** The quota that throttles the client. Meaningless while the throttle time is 0. */
-  private volatile QuotaKey heldBy = QuotaKey.REQUEST_PERCENTAGE;
+  private volatile ClientQuotaType throttledBy = ClientQuotaType.REQUEST_PERCENTAGE;
 
   private volatile boolean exempt;
   private ClientSoftware software = ClientSoftware.UNKNOWN;
@@ -57,21 +57,21 @@ public final class RequestContext {
    */
   public RequestContext(
       RequestHeader header,
-      Authentication authentication,
-      Reception reception,
+      ConnectionAuthenticator authenticator,
+      ListenerContext listenerContext,
       EventLoop eventLoop,
-      CloseHooks closeHooks,
-      ReadBurst burst,
+      ConnectionCloseHooks closeHooks,
+      LaneTaskBatcher taskBatcher,
       ByteBuf frame,
-      @Nullable RequestBudget budget) {
+      @Nullable ProduceRequestBudget budget) {
     this.header = header;
-    this.connection = authentication.identity();
-    this.authentication = authentication;
-    this.authorizer = reception.authorizer();
-    this.quotas = reception.quotas();
+    this.connection = authenticator.identity();
+    this.authenticator = authenticator;
+    this.authorizer = listenerContext.authorizer();
+    this.quotas = listenerContext.quotas();
     this.eventLoop = eventLoop;
     this.closeHooks = closeHooks;
-    this.burst = burst;
+    this.taskBatcher = taskBatcher;
     this.frame = frame;
     this.frameBytes = frame.readableBytes();
     this.budget = budget;
@@ -82,11 +82,11 @@ public final class RequestContext {
       RequestHeader header, ConnectionIdentity connection, EventLoop eventLoop) {
     return new RequestContext(
         header,
-        new Authentication(connection, null, Clock.SYSTEM),
-        Reception.unlimited(),
+        new ConnectionAuthenticator(connection, null, Clock.SYSTEM),
+        ListenerContext.unlimited(),
         eventLoop,
-        new CloseHooks(),
-        new ReadBurst(),
+        new ConnectionCloseHooks(),
+        new LaneTaskBatcher(),
         Unpooled.EMPTY_BUFFER,
         null);
   }
@@ -105,14 +105,16 @@ public final class RequestContext {
     } catch (LimitExceededException e) {
       throw new RequestRejectedException(RequestLimits.describe(e), false);
     }
-    long fieldBytes = reader.copiedBytes() + RepeatedGroupIds.bytes(request, reader.entries());
+    long fieldBytes =
+        reader.copiedBytes() + GroupIdMemoryEstimator.extraBytes(request, reader.entries());
     if (fieldBytes > limits.forApi(api()).maxCopiedBytes()) {
-      throw new RequestRejectedException(limits.groupIdTooOften(), false);
+      throw new RequestRejectedException(limits.repeatedGroupIdMessage(), false);
     }
     decodedBytes = (long) reader.entries() * RequestLimits.BYTES_PER_ENTRY + fieldBytes;
-    if (decodedBytes > LargeMessages.THRESHOLD_BYTES && isHeldUntilAnswered(api())) {
-      LargeMessages.OF_PROCESS.holdRequest(decodedBytes, limits);
-      heldAsLarge = true;
+    if (decodedBytes > LargeMessageMemoryLimiter.THRESHOLD_BYTES
+        && isRetainedUntilResponse(api())) {
+      LargeMessageMemoryLimiter.INSTANCE.reserveRequest(decodedBytes, limits);
+      reservedAsLarge = true;
     }
     return request;
   }
@@ -121,7 +123,7 @@ public final class RequestContext {
    * Returns whether the decoded request counts as held until its response. A delayed fetch keeps
    * only its distinct, existing partitions.
    */
-  private static boolean isHeldUntilAnswered(ApiKey api) {
+  private static boolean isRetainedUntilResponse(ApiKey api) {
     return api != ApiKey.FETCH && !RequestLimits.isControlPlane(api);
   }
 
@@ -136,7 +138,8 @@ public final class RequestContext {
   /** Returns the response size limit that {@link #onRepeatedResults} imposes. */
   int maxBytesWithRepeats() {
     return repeatsResults
-        ? (int) Math.min(LargeMessages.THRESHOLD_BYTES + decodedBytes, Integer.MAX_VALUE)
+        ? (int)
+            Math.min(LargeMessageMemoryLimiter.THRESHOLD_BYTES + decodedBytes, Integer.MAX_VALUE)
         : Integer.MAX_VALUE;
   }
 
@@ -173,29 +176,29 @@ public final class RequestContext {
   }
 
   /** Returns whether the caller may perform the operation on the resource. A denial is logged. */
-  public boolean may(Operation operation, ResourceType type, String name) {
-    return authorizer.allows(connection, api(), operation, type, name);
+  public boolean authorize(KafkaAclOperation operation, ResourceType type, String name) {
+    return authorizer.authorize(connection, api(), operation, type, name);
   }
 
   /** Returns whether the caller may perform the operation on the topic. */
-  public boolean mayWithTopic(Operation operation, String topic) {
-    return authorizer.allows(connection, api(), operation, ResourceType.TOPIC, topic);
+  public boolean authorizeTopic(KafkaAclOperation operation, String topic) {
+    return authorizer.authorize(connection, api(), operation, ResourceType.TOPIC, topic);
   }
 
   /** Returns whether the caller may perform the operation on the group. */
-  public boolean mayWithGroup(Operation operation, String group) {
-    return authorizer.allows(connection, api(), operation, ResourceType.GROUP, group);
+  public boolean authorizeGroup(KafkaAclOperation operation, String group) {
+    return authorizer.authorize(connection, api(), operation, ResourceType.GROUP, group);
   }
 
   /** Returns whether the caller may perform the operation on the transactional ID. */
-  public boolean mayWithTransaction(Operation operation, String transactionalId) {
-    return authorizer.allows(
+  public boolean authorizeTransactionalId(KafkaAclOperation operation, String transactionalId) {
+    return authorizer.authorize(
         connection, api(), operation, ResourceType.TRANSACTIONAL_ID, transactionalId);
   }
 
   /** Returns whether the caller may perform the operation on the cluster. */
-  public boolean mayInCluster(Operation operation) {
-    return authorizer.allows(
+  public boolean authorizeCluster(KafkaAclOperation operation) {
+    return authorizer.authorize(
         connection, api(), operation, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
   }
 
@@ -203,21 +206,22 @@ public final class RequestContext {
    * Returns whether the caller has DESCRIBE on a resource, without logging a denial. Used to filter
    * listings.
    */
-  public boolean sees(ResourceType type, String name) {
-    return authorizer.grants(connection, Operation.DESCRIBE, type, name);
+  public boolean canDescribe(ResourceType type, String name) {
+    return authorizer.authorizeWithoutLogging(connection, KafkaAclOperation.DESCRIBE, type, name);
   }
 
   /**
    * Checks a permission without logging a denial. For checks whose failure does not reject the
    * request: filters, optional response fields, and the first of two alternative permissions.
    */
-  public boolean mayQuietly(Operation operation, ResourceType type, String name) {
-    return authorizer.grants(connection, operation, type, name);
+  public boolean authorizeWithoutLogging(
+      KafkaAclOperation operation, ResourceType type, String name) {
+    return authorizer.authorizeWithoutLogging(connection, operation, type, name);
   }
 
-  /** Checks a cluster permission without logging a denial; see {@link #mayQuietly}. */
-  public boolean mayQuietlyInCluster(Operation operation) {
-    return mayQuietly(operation, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
+  /** Checks a cluster permission without logging a denial; see {@link #authorizeWithoutLogging}. */
+  public boolean authorizeClusterWithoutLogging(KafkaAclOperation operation) {
+    return authorizeWithoutLogging(operation, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
   }
 
   public Authorizer authorizer() {
@@ -230,11 +234,11 @@ public final class RequestContext {
    *
    * @return the throttle time in milliseconds
    */
-  public int charge(QuotaKey key, double amount) {
-    int waitMs = quotas.use(key, principal().name(), clientId(), amount);
+  public int recordQuotaUsage(ClientQuotaType key, double amount) {
+    int waitMs = quotas.recordAndGetThrottleMs(key, principal().name(), clientId(), amount);
     if (waitMs > throttleMs) {
       // Write only if higher: another thread may record usage for a different quota.
-      heldBy = key;
+      throttledBy = key;
       throttleMs = waitMs;
     }
     return waitMs;
@@ -245,16 +249,16 @@ public final class RequestContext {
     return software;
   }
 
-  void runsOn(ClientSoftware known) {
-    software = known;
+  void setSoftware(ClientSoftware clientSoftware) {
+    software = clientSoftware;
   }
 
-  public ClientQuotas quotas() {
+  public ClientQuotaManager quotas() {
     return quotas;
   }
 
   /** Exempts this request from throttling because it comes from another broker. */
-  public void exempt() {
+  public void exemptFromQuotas() {
     exempt = true;
   }
 
@@ -268,8 +272,8 @@ public final class RequestContext {
   }
 
   /** Returns the quota that caused the throttling. */
-  QuotaKey heldBy() {
-    return heldBy;
+  ClientQuotaType throttledBy() {
+    return throttledBy;
   }
 
   /** Returns the size of the request frame. */
@@ -291,20 +295,20 @@ public final class RequestContext {
   }
 
   /** Returns the connection's current authentication state. Use it only on the event loop. */
-  public Authentication authentication() {
-    return authentication;
+  public ConnectionAuthenticator authenticator() {
+    return authenticator;
   }
 
   /** Returns the connection's close hooks. Use them only on the event loop. */
-  public CloseHooks closeHooks() {
+  public ConnectionCloseHooks closeHooks() {
     return closeHooks;
   }
 
   /**
    * Returns the batcher for lane tasks of the current socket read. Use it only on the event loop.
    */
-  public ReadBurst burst() {
-    return burst;
+  public LaneTaskBatcher taskBatcher() {
+    return taskBatcher;
   }
 
   /**
@@ -317,8 +321,8 @@ public final class RequestContext {
       if (budget != null) {
         budget.release(frameBytes);
       }
-      if (heldAsLarge) {
-        LargeMessages.OF_PROCESS.releaseRequest(decodedBytes);
+      if (reservedAsLarge) {
+        LargeMessageMemoryLimiter.INSTANCE.releaseRequest(decodedBytes);
       }
     }
   }

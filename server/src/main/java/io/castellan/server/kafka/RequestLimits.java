@@ -28,15 +28,15 @@ public record RequestLimits(
     int maxNewPartitions,
     int maxResponseBytes,
     long maxHeldBytes) {
-  static final String ENTRIES = "castellan.request.max.entries";
-  static final String FIELD_BYTES = "castellan.request.max.field.bytes";
-  static final String RESPONSE_BYTES = "castellan.response.max.bytes";
+  static final String MAX_ENTRIES_PROPERTY = "castellan.request.max.entries";
+  static final String MAX_FIELD_BYTES_PROPERTY = "castellan.request.max.field.bytes";
+  static final String MAX_RESPONSE_BYTES_PROPERTY = "castellan.response.max.bytes";
 
   /** The system property for {@link #maxHeldBytes}. */
-  public static final String HELD_BYTES = "castellan.large.messages.max.bytes";
+  public static final String MAX_HELD_BYTES_PROPERTY = "castellan.large.messages.max.bytes";
 
-  private static final String CHANGES = "castellan.request.max.changes";
-  private static final String NEW_PARTITIONS = "castellan.request.max.new.partitions";
+  private static final String MAX_CHANGES_PROPERTY = "castellan.request.max.changes";
+  private static final String MAX_NEW_PARTITIONS_PROPERTY = "castellan.request.max.new.partitions";
 
   /**
    * Caps the default on large heaps, because handlers run on event loops and each entry takes time.
@@ -60,7 +60,8 @@ public record RequestLimits(
   /**
    * Returns the limits of this process.
    *
-   * @throws ConfigException if a system property is not a positive number
+   * @throws io.castellan.server.config.ConfigException if a system property is not a positive
+   *     number
    */
   public static RequestLimits get() {
     RequestLimits limits = current;
@@ -74,25 +75,27 @@ public record RequestLimits(
   static RequestLimits of(Function<String, @Nullable String> properties, long heapBytes) {
     int entriesByHeap = (int) Math.min(heapBytes / (4 * BYTES_PER_ENTRY), WireReader.MAX_ELEMENTS);
     int fieldBytesByHeap = (int) Math.min(heapBytes / 16, Integer.MAX_VALUE);
-    int entries = intValue(properties, ENTRIES, Math.min(entriesByHeap, MAX_DEFAULT_ENTRIES));
-    int fieldBytes = intValue(properties, FIELD_BYTES, fieldBytesByHeap);
+    int entries =
+        intValue(properties, MAX_ENTRIES_PROPERTY, Math.min(entriesByHeap, MAX_DEFAULT_ENTRIES));
+    int fieldBytes = intValue(properties, MAX_FIELD_BYTES_PROPERTY, fieldBytesByHeap);
     return new RequestLimits(
         new ReadLimits(entries, fieldBytes, true),
         new ReadLimits(
             Math.max(entries, entriesByHeap), Math.max(fieldBytes, fieldBytesByHeap), false),
-        intValue(properties, CHANGES, DEFAULT_CHANGES),
+        intValue(properties, MAX_CHANGES_PROPERTY, DEFAULT_CHANGES),
         intValue(
             properties,
-            NEW_PARTITIONS,
+            MAX_NEW_PARTITIONS_PROPERTY,
             Math.min(
                 Math.max((heapBytes - RESERVED_BYTES) / BYTES_PER_NEW_PARTITION, 2_000), 100_000)),
-        intValue(properties, RESPONSE_BYTES, Math.min(heapBytes / 8, 256 << 20)),
-        NumberProperty.positive(properties, HELD_BYTES, heapBytes / 3, Long.MAX_VALUE));
+        intValue(properties, MAX_RESPONSE_BYTES_PROPERTY, Math.min(heapBytes / 8, 256 << 20)),
+        NumericSystemProperty.getPositive(
+            properties, MAX_HELD_BYTES_PROPERTY, heapBytes / 3, Long.MAX_VALUE));
   }
 
   private static int intValue(
       Function<String, @Nullable String> properties, String name, long fallback) {
-    return (int) NumberProperty.positive(properties, name, fallback, Integer.MAX_VALUE);
+    return (int) NumericSystemProperty.getPositive(properties, name, fallback, Integer.MAX_VALUE);
   }
 
   ReadLimits forApi(ApiKey api) {
@@ -113,41 +116,45 @@ public record RequestLimits(
 
   /** Returns an error message if a request changes too many resources, or null. */
   public @Nullable String checkChanges(int count) {
-    return count <= maxChanges ? null : exceeded("changes", maxChanges, "resources", CHANGES);
+    return count <= maxChanges
+        ? null
+        : limitMessage("changes", maxChanges, "resources", MAX_CHANGES_PROPERTY);
   }
 
   /** Returns an error message if a request creates too many partitions, or null. */
   public @Nullable String checkNewPartitions(long count) {
     return count <= maxNewPartitions
         ? null
-        : exceeded("creates", maxNewPartitions, "partitions", NEW_PARTITIONS);
+        : limitMessage("creates", maxNewPartitions, "partitions", MAX_NEW_PARTITIONS_PROPERTY);
   }
 
   /** Returns the error message for a request that exceeded a decoding limit. */
   static String describe(LimitExceededException e) {
     return e.limit() == LimitExceededException.Limit.ENTRIES
-        ? exceeded("has", e.max(), "entries", ENTRIES)
-        : exceeded("has", e.max(), "bytes in strings and byte fields", FIELD_BYTES);
+        ? limitMessage("has", e.max(), "entries", MAX_ENTRIES_PROPERTY)
+        : limitMessage(
+            "has", e.max(), "bytes in strings and byte fields", MAX_FIELD_BYTES_PROPERTY);
   }
 
   /**
    * Returns the error message for a request that is too large according to {@link
-   * RepeatedGroupIds}.
+   * GroupIdMemoryEstimator}.
    */
-  String groupIdTooOften() {
-    return exceeded(
+  String repeatedGroupIdMessage() {
+    return limitMessage(
         "has",
         client.maxCopiedBytes(),
         "bytes in strings, counting its group id once per entry",
-        FIELD_BYTES);
+        MAX_FIELD_BYTES_PROPERTY);
   }
 
-  String responseTooLarge() {
-    return exceeded("needs a response of", maxResponseBytes, "bytes", RESPONSE_BYTES);
+  String responseTooLargeMessage() {
+    return limitMessage(
+        "needs a response of", maxResponseBytes, "bytes", MAX_RESPONSE_BYTES_PROPERTY);
   }
 
   /** Returns the error message for a response above {@link RequestContext#maxBytesWithRepeats}. */
-  static String tooManyRepeats(int maxBytes) {
+  static String tooManyRepeatsMessage(int maxBytes) {
     return "The request repeats entries and needs a response of more than "
         + maxBytes
         + " bytes. Name each entry once.";
@@ -157,17 +164,17 @@ public record RequestLimits(
    * Returns the error message for a large request or response when others have used up the shared
    * memory.
    */
-  String tooMuchHeld(String what) {
+  String memoryExhaustedMessage(String messageKind) {
     return "Large "
-        + what
+        + messageKind
         + " already hold the "
         + maxHeldBytes
         + " bytes that they may use together. Retry later, or raise the broker's heap or -D"
-        + HELD_BYTES
+        + MAX_HELD_BYTES_PROPERTY
         + ".";
   }
 
-  private static String exceeded(String verb, int max, String unit, String property) {
+  private static String limitMessage(String verb, int max, String unit, String property) {
     return "The request "
         + verb
         + " more than "

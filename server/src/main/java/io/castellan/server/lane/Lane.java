@@ -22,10 +22,10 @@ import org.slf4j.LoggerFactory;
  * A single-threaded executor with one queue, which owns mutable objects.
  *
  * <p>One thread at a time <em>holds</em> the lane. Normally that is the lane's own thread while
- * there is work, and no thread otherwise. If a lane's tasks never block, {@link #executeHere} lets
- * a submitting thread hold the idle lane and run the work inline, which saves one wake-up for the
- * task and another for its response. Ownership of the lane's state passes from holder to holder, as
- * with a lock that submitters never wait for.
+ * there is work, and no thread otherwise. If a lane's tasks never block, {@link #executeInline}
+ * lets a submitting thread hold the idle lane and run the work inline, which saves one wake-up for
+ * the task and another for its response. Ownership of the lane's state passes from holder to
+ * holder, as with a lock that submitters never wait for.
  *
  * <p>Tasks run one at a time, in submission order per submitter. After draining the queue (at most
  * {@link #MAX_BATCH} tasks, so that hooks are never starved), the lane runs its drained hooks in
@@ -46,19 +46,20 @@ public final class Lane implements Executor, AutoCloseable {
    * The maximum number of tasks that a caller runs inline. The lane's thread runs the rest, because
    * the caller has its own work.
    */
-  static final int MAX_LENT_BATCH = 16;
+  static final int MAX_INLINE_BATCH = 16;
 
   private static final Logger log = LoggerFactory.getLogger(Lane.class);
-  private static final int CHUNK = 1024;
+  private static final int QUEUE_CHUNK_SIZE = 1024;
 
   private final String name;
   private final int capacity;
   private final Clock clock;
   private final BiConsumer<Lane, Throwable> onFailure;
-  private final MpscUnboundedArrayQueue<Runnable> queue = new MpscUnboundedArrayQueue<>(CHUNK);
+  private final MpscUnboundedArrayQueue<Runnable> queue =
+      new MpscUnboundedArrayQueue<>(QUEUE_CHUNK_SIZE);
   private final PriorityQueue<Timer> timers = new PriorityQueue<>();
   private final List<Runnable> drainedHooks = new ArrayList<>();
-  private final LongAdder refused = new LongAdder();
+  private final LongAdder rejected = new LongAdder();
   private final CountDownLatch stopped = new CountDownLatch(1);
 
   private final AtomicReference<@Nullable Thread> holder = new AtomicReference<>();
@@ -69,8 +70,8 @@ public final class Lane implements Executor, AutoCloseable {
   private volatile boolean failed;
   // Owned by the thread that holds the lane.
   private long timerSequence;
-  private @Nullable Executor borrowerLater;
-  private @Nullable Timer alarm;
+  private @Nullable Executor inlineCallerExecutor;
+  private @Nullable Timer wakeUpTimer;
 
   /**
    * Creates a lane without starting it.
@@ -102,7 +103,7 @@ public final class Lane implements Executor, AutoCloseable {
    */
   public boolean tryExecute(Runnable task) {
     if (closing || queue.size() >= capacity) {
-      refused.increment();
+      rejected.increment();
       return false;
     }
     execute(task);
@@ -120,16 +121,16 @@ public final class Lane implements Executor, AutoCloseable {
    * Like {@link #execute}, for a task that may block or take long. It never runs inline: this task
    * and all tasks behind it are left to the lane's own thread.
    */
-  public void executeUnlent(Runnable task) {
-    execute(new Unlent(task));
+  public void executeOnLaneThread(Runnable task) {
+    execute(new LaneThreadTask(task));
   }
 
   /** Like {@link #enqueue}, for a task that must run on the lane's own thread. */
-  public void enqueueUnlent(Runnable task) {
-    enqueue(new Unlent(task));
+  public void enqueueForLaneThread(Runnable task) {
+    enqueue(new LaneThreadTask(task));
   }
 
-  private record Unlent(Runnable task) implements Runnable {
+  private record LaneThreadTask(Runnable task) implements Runnable {
     @Override
     public void run() {
       task.run();
@@ -137,7 +138,7 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Queues a task without waking the lane. The caller must call {@link #wake} or {@link #runHere}
+   * Queues a task without waking the lane. The caller must call {@link #wake} or {@link #runInline}
    * soon, typically after queueing more tasks. A lane that is already held may run the task
    * earlier.
    *
@@ -168,43 +169,44 @@ public final class Lane implements Executor, AutoCloseable {
    * runs after the tasks that this thread queued earlier. A call from one of the lane's own tasks
    * only queues.
    */
-  public void executeHere(Runnable task) {
+  public void executeInline(Runnable task) {
     enqueue(task);
-    runHere();
+    runInline();
   }
 
   /**
    * Runs a task inline if possible, and offers the lane's tasks an executor on the calling thread.
    *
-   * @param later runs a task soon on the calling thread; tasks get it from {@link #borrowerLater}
+   * @param callerExecutor runs a task soon on the calling thread; tasks get it from {@link
+   *     #inlineCallerExecutor}
    */
-  public void executeHere(Runnable task, Executor later) {
+  public void executeInline(Runnable task, Executor callerExecutor) {
     enqueue(task);
-    runHere(later);
+    runInline(callerExecutor);
   }
 
   /**
-   * Like {@link #executeHere}, but rejects new work when the queue is full, as {@link #tryExecute}
-   * does.
+   * Like {@link #executeInline}, but rejects new work when the queue is full, as {@link
+   * #tryExecute} does.
    */
-  public boolean tryExecuteHere(Runnable task) {
+  public boolean tryExecuteInline(Runnable task) {
     if (closing || queue.size() >= capacity) {
-      refused.increment();
+      rejected.increment();
       return false;
     }
-    executeHere(task);
+    executeInline(task);
     return true;
   }
 
   /**
-   * Runs the tasks queued with {@link #enqueue} inline if the lane is idle, as {@link #executeHere}
-   * does.
+   * Runs the tasks queued with {@link #enqueue} inline if the lane is idle, as {@link
+   * #executeInline} does.
    */
-  public void runHere() {
-    runHere(null);
+  public void runInline() {
+    runInline(null);
   }
 
-  private void runHere(@Nullable Executor later) {
+  private void runInline(@Nullable Executor callerExecutor) {
     VarHandle.fullFence(); // see enqueue()
     Thread caller = Thread.currentThread();
     // The current holder checks the queue again after it releases the lane.
@@ -212,16 +214,16 @@ public final class Lane implements Executor, AutoCloseable {
       return; // also never overtake the lane's waiting thread, which has timers to run
     }
     try {
-      borrowerLater = later;
-      runLent();
-      borrowerLater = null;
-    } catch (Throwable broken) {
-      fail(broken);
+      inlineCallerExecutor = callerExecutor;
+      drainInline();
+      inlineCallerExecutor = null;
+    } catch (Throwable cause) {
+      fail(cause);
       return; // the failed lane is never released
     }
-    boolean earlierAlarm = !Objects.equals(timers.peek(), alarm);
+    boolean wakeUpChanged = !Objects.equals(timers.peek(), wakeUpTimer);
     holder.set(null);
-    if (earlierAlarm || threadWaitsForHold || closing || !queue.isEmpty()) {
+    if (wakeUpChanged || threadWaitsForHold || closing || !queue.isEmpty()) {
       LockSupport.unpark(thread);
     }
   }
@@ -230,20 +232,20 @@ public final class Lane implements Executor, AutoCloseable {
    * Runs queued tasks inline, leaving timers to the lane's thread. Tasks that arrive meanwhile also
    * run, up to the limit, because that is cheaper than waking a thread.
    */
-  private void runLent() {
+  private void drainInline() {
     int ran = 0;
     int step;
     do {
-      step = drain(0, MAX_LENT_BATCH - ran, true);
+      step = drain(0, MAX_INLINE_BATCH - ran, true);
       ran += step;
-    } while (step > 0 && ran < MAX_LENT_BATCH && !queue.isEmpty() && !threadWaitsForHold);
+    } while (step > 0 && ran < MAX_INLINE_BATCH && !queue.isEmpty() && !threadWaitsForHold);
   }
 
   /**
    * Returns whether the current task is running inline on a caller's thread. For tasks of this lane
    * only.
    */
-  public boolean isLent() {
+  public boolean isRunningInline() {
     return !Thread.currentThread().equals(thread);
   }
 
@@ -252,7 +254,7 @@ public final class Lane implements Executor, AutoCloseable {
    * wake-up. Does nothing when running inline. Call only on the lane.
    */
   public void linger(long nanos) {
-    if (!isLent() && !closing) {
+    if (!isRunningInline() && !closing) {
       LockSupport.parkNanos(this, nanos);
     }
   }
@@ -261,8 +263,8 @@ public final class Lane implements Executor, AutoCloseable {
    * Returns the executor that the inline caller supplied, or null if there is none. Call only on
    * the lane.
    */
-  public @Nullable Executor borrowerLater() {
-    return borrowerLater;
+  public @Nullable Executor inlineCallerExecutor() {
+    return inlineCallerExecutor;
   }
 
   /**
@@ -293,10 +295,11 @@ public final class Lane implements Executor, AutoCloseable {
 
   /** Returns whether the lane is not held and its thread is parked. */
   boolean isIdle() {
-    Thread own = thread;
-    return own != null
+    Thread laneThread = thread;
+    return laneThread != null
         && holder.get() == null
-        && EnumSet.of(Thread.State.WAITING, Thread.State.TIMED_WAITING).contains(own.getState());
+        && EnumSet.of(Thread.State.WAITING, Thread.State.TIMED_WAITING)
+            .contains(laneThread.getState());
   }
 
   /** Throws unless the calling thread holds this lane or the lane was never started. */
@@ -327,13 +330,13 @@ public final class Lane implements Executor, AutoCloseable {
   /**
    * Returns whether more tasks are queued or the lane is closing, so that a long task should yield.
    */
-  public boolean isAwaited() {
+  public boolean hasPendingWork() {
     return closing || !queue.isEmpty();
   }
 
   /** Returns the number of tasks rejected because the queue was full. */
-  public long refusedCount() {
-    return refused.sum();
+  public long rejectedCount() {
+    return rejected.sum();
   }
 
   /**
@@ -346,10 +349,10 @@ public final class Lane implements Executor, AutoCloseable {
     return drain(runDueTimers(), MAX_BATCH, false);
   }
 
-  private int drain(int ranBefore, int limit, boolean lent) {
+  private int drain(int ranBefore, int limit, boolean inline) {
     int ran = ranBefore;
     Runnable task;
-    while (ran < limit && (task = next(lent)) != null) {
+    while (ran < limit && (task = next(inline)) != null) {
       task.run();
       ran++;
     }
@@ -361,10 +364,10 @@ public final class Lane implements Executor, AutoCloseable {
     return ran;
   }
 
-  private @Nullable Runnable next(boolean lent) {
-    if (lent) {
+  private @Nullable Runnable next(boolean inline) {
+    if (inline) {
       Runnable first = queue.relaxedPeek();
-      if (first == null || first instanceof Unlent) {
+      if (first == null || first instanceof LaneThreadTask) {
         return null;
       }
     }
@@ -392,33 +395,33 @@ public final class Lane implements Executor, AutoCloseable {
    * Returns whether the lane has stopped or was never started, so that another thread may access
    * its state.
    */
-  public boolean hasEnded() {
+  public boolean isTerminated() {
     return thread == null || stopped.getCount() == 0;
   }
 
   /** The main loop of the lane's thread, which never releases the lane once it exits. */
   private void run() {
     try {
-      while (hold()) {
+      while (acquire()) {
         while (runOnce() > 0) {
           // More tasks may have arrived.
         }
         if (closing && queue.isEmpty()) {
           return;
         }
-        letGoAndWait();
+        releaseAndPark();
       }
-    } catch (Throwable broken) {
-      fail(broken);
+    } catch (Throwable cause) {
+      fail(cause);
     } finally {
       stopped.countDown();
     }
   }
 
   /** Blocks until the lane's thread holds the lane. Returns false if the lane has failed. */
-  private boolean hold() {
-    Thread own = Thread.currentThread();
-    while (!holder.compareAndSet(null, own)) {
+  private boolean acquire() {
+    Thread laneThread = Thread.currentThread();
+    while (!holder.compareAndSet(null, laneThread)) {
       if (failed) {
         return false;
       }
@@ -436,9 +439,9 @@ public final class Lane implements Executor, AutoCloseable {
    * that offers after the check finds no holder and unparks this thread, and an earlier offer is
    * seen by the check. An inline caller that schedules an earlier timer also unparks it.
    */
-  private void letGoAndWait() {
+  private void releaseAndPark() {
     Timer next = timers.peek();
-    alarm = next;
+    wakeUpTimer = next;
     holder.set(null);
     if (!queue.isEmpty() || closing) {
       return;
@@ -453,14 +456,14 @@ public final class Lane implements Executor, AutoCloseable {
     }
   }
 
-  private void fail(Throwable broken) {
+  private void fail(Throwable cause) {
     closing = true;
     failed = true;
     LockSupport.unpark(thread);
     try {
-      log.error("Lane stopped after an unexpected error lane={}", name, broken);
+      log.error("Lane stopped after an unexpected error lane={}", name, cause);
     } finally {
-      onFailure.accept(this, broken); // even if logging runs out of memory
+      onFailure.accept(this, cause); // even if logging runs out of memory
     }
   }
 

@@ -26,7 +26,7 @@ public final class LaneGroup implements AutoCloseable {
   }
 
   /** Returns the lane for a hash. */
-  public Lane of(int hash) {
+  public Lane forHash(int hash) {
     return lanes.get(Math.floorMod(hash, lanes.size()));
   }
 

@@ -8,7 +8,7 @@
  *
  * <p>A lane whose tasks never block, such as ZooKeeper's ensemble lane, can run inline while it is
  * idle: the submitting thread runs the task itself, see {@link
- * io.castellan.server.lane.Lane#executeHere}. Under light load, thread wake-ups are most of the
+ * io.castellan.server.lane.Lane#executeInline}. Under light load, thread wake-ups are most of the
  * cost of a small request. Inline execution reduces a create from four wake-ups to two (none on a
  * fast disk), and a get needs none. Under heavy load the lane is always held, so tasks queue up and
  * its own thread runs them.

@@ -15,7 +15,7 @@ final class EscapedThrowable implements IThrowableProxy {
   EscapedThrowable(IThrowableProxy original, int maxChars) {
     this.original = original;
     String text = original.getMessage();
-    message = text == null ? null : LogText.escapeAndShorten(text, maxChars);
+    message = text == null ? null : LogEscaper.escapeAndShorten(text, maxChars);
     cause =
         original.getCause() == null ? null : new EscapedThrowable(original.getCause(), maxChars);
     boolean differs = (text != null && !text.equals(message)) || (cause != null && cause.changed);

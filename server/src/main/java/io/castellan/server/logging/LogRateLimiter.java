@@ -23,26 +23,27 @@ final class LogRateLimiter {
 
   private final int burst;
   private final LongSupplier nanoTime;
-  private final Executor later;
+  private final Executor reportScheduler;
   private final Map<String, Bucket> buckets = new ConcurrentHashMap<>();
 
   /**
    * Creates a limiter.
    *
    * @param burst the number of lines that one statement may log before it is limited
-   * @param later runs a task after the period over which suppressed lines are counted
+   * @param reportScheduler runs a task after the period over which suppressed lines are counted
    */
-  LogRateLimiter(int burst, LongSupplier nanoTime, Executor later) {
+  LogRateLimiter(int burst, LongSupplier nanoTime, Executor reportScheduler) {
     this.burst = burst;
     this.nanoTime = nanoTime;
-    this.later = later;
+    this.reportScheduler = reportScheduler;
   }
 
   /** Returns whether a line may be logged, and counts it as suppressed otherwise. */
   boolean tryAcquire(Logger logger, Level level, String format) {
     Bucket bucket = buckets.get(logger.getName() + ' ' + format);
     if (bucket == null) {
-      boolean shared = buckets.size() >= MAX_BUCKETS || format.length() > LogGuard.MAX_CLIENT_CHARS;
+      boolean shared =
+          buckets.size() >= MAX_BUCKETS || format.length() > LogSafetyFilter.MAX_CLIENT_CHARS;
       String kind = shared ? ANY_FORMAT : format;
       Bucket created = new Bucket(logger, level, kind);
       Bucket existing = buckets.putIfAbsent(logger.getName() + ' ' + kind, created);
@@ -50,7 +51,7 @@ final class LogRateLimiter {
     }
     long suppressed = bucket.acquire();
     if (suppressed == 1) {
-      later.execute(bucket);
+      reportScheduler.execute(bucket);
     }
     return suppressed == 0;
   }
@@ -98,7 +99,7 @@ final class LogRateLimiter {
               "Suppressed {} similar log lines; set this logger to DEBUG to log all of them"
                   + " logger={} format=\"{}\"",
               null,
-              new Object[] {takeSuppressed(), logger.getName(), LogText.escape(format)}));
+              new Object[] {takeSuppressed(), logger.getName(), LogEscaper.escape(format)}));
     }
   }
 }

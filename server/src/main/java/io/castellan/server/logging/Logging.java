@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Logging extends ContextAwareBase implements Configurator {
   private static final long ROLL_BYTES = 100L << 20;
-  private static final int KEPT_FILES = 10;
+  private static final int MAX_BACKUP_FILES = 10;
   private static final int DEFAULT_BURST = 100;
   private static final int SUPPRESSED_REPORT_SECONDS = 5;
 
@@ -39,7 +39,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
 
   @Override
   public ExecutionStatus configure(LoggerContext context) {
-    LogGuard.install(context, rateLimiter(context));
+    LogSafetyFilter.install(context, rateLimiter(context));
     if (System.getProperty("logback.configurationFile") != null) {
       return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }
@@ -48,12 +48,13 @@ public final class Logging extends ContextAwareBase implements Configurator {
     String path = System.getProperty("castellan.log.file");
     boolean toFile = false;
     if (path != null) {
-      OutputStreamAppender<ILoggingEvent> file = started(context, "file", rolled(context, path));
+      OutputStreamAppender<ILoggingEvent> file =
+          startAppender(context, "file", rollingAppender(context, path));
       root.addAppender(file);
       toFile = file.isStarted(); // false if the file is not writable
     }
     if (!toFile || Boolean.getBoolean("castellan.log.console")) {
-      root.addAppender(started(context, "console", new ConsoleAppender<>()));
+      root.addAppender(startAppender(context, "console", new ConsoleAppender<>()));
     }
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
@@ -74,9 +75,9 @@ public final class Logging extends ContextAwareBase implements Configurator {
         });
   }
 
-  private static OutputStreamAppender<ILoggingEvent> started(
+  private static OutputStreamAppender<ILoggingEvent> startAppender(
       LoggerContext context, String name, OutputStreamAppender<ILoggingEvent> appender) {
-    LogLine line = new LogLine();
+    LogLineLayout line = new LogLineLayout();
     line.setContext(context);
     line.start();
     LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
@@ -91,7 +92,8 @@ public final class Logging extends ContextAwareBase implements Configurator {
     return appender;
   }
 
-  private static OutputStreamAppender<ILoggingEvent> rolled(LoggerContext context, String file) {
+  private static OutputStreamAppender<ILoggingEvent> rollingAppender(
+      LoggerContext context, String file) {
     RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
     appender.setContext(context);
     appender.setFile(file);
@@ -100,7 +102,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
     rolling.setParent(appender);
     rolling.setFileNamePattern(file + ".%i");
     rolling.setMinIndex(1);
-    rolling.setMaxIndex(KEPT_FILES);
+    rolling.setMaxIndex(MAX_BACKUP_FILES);
     rolling.start();
     SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
     size.setContext(context);

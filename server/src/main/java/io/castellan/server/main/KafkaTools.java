@@ -1,6 +1,6 @@
 package io.castellan.server.main;
 
-import io.castellan.server.kafka.tool.LagTool;
+import io.castellan.server.kafka.tool.ConsumerLagTool;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
@@ -19,13 +19,13 @@ public final class KafkaTools {
   /** Runs a tool and exits. */
   public static void main(String[] arguments) throws InterruptedException {
     String tool = arguments.length == 0 ? "none" : arguments[0];
-    List<String> words =
+    List<String> toolArgs =
         List.of(arguments).subList(Math.min(1, arguments.length), arguments.length);
     PrintStream out = stream(FileDescriptor.out);
     PrintStream err = stream(FileDescriptor.err);
     int exitCode = EXIT_USAGE;
     if (tool.equals("lag")) {
-      exitCode = LagTool.run(words, out, err);
+      exitCode = ConsumerLagTool.run(toolArgs, out, err);
     } else {
       err.println("Unknown tool: " + tool + ". The only tool is lag");
     }

@@ -14,11 +14,11 @@ public final class QuorumPeerMain {
 
   /** Runs the server, ignoring the first argument, which is only there for the process table. */
   public static void main(String[] arguments) {
-    List<String> words = new ArrayList<>(List.of("run"));
+    List<String> args = new ArrayList<>(List.of("run"));
     if (arguments.length > 1) {
-      words.add("--zoo-cfg");
-      words.addAll(List.of(arguments).subList(1, arguments.length));
+      args.add("--zoo-cfg");
+      args.addAll(List.of(arguments).subList(1, arguments.length));
     }
-    Castellan.main(words.toArray(new String[0]));
+    Castellan.main(args.toArray(new String[0]));
   }
 }

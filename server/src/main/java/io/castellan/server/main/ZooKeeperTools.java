@@ -1,12 +1,12 @@
 package io.castellan.server.main;
 
-import io.castellan.server.zk.tool.CompareTool;
-import io.castellan.server.zk.tool.PurgeTool;
-import io.castellan.server.zk.tool.SecureWord;
-import io.castellan.server.zk.tool.SettingTool;
-import io.castellan.server.zk.tool.SnapshotTool;
-import io.castellan.server.zk.tool.SummaryTool;
+import io.castellan.server.zk.tool.PurgeTxnLogTool;
+import io.castellan.server.zk.tool.SnapshotComparerTool;
+import io.castellan.server.zk.tool.SnapshotFormatterTool;
+import io.castellan.server.zk.tool.SnapshotSummaryTool;
+import io.castellan.server.zk.tool.TlsFourLetterWordTool;
 import io.castellan.server.zk.tool.TxnLogTool;
+import io.castellan.server.zk.tool.ZooCfgValueTool;
 import java.io.BufferedReader;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -29,7 +29,7 @@ public final class ZooKeeperTools {
   /** Runs a tool and exits. */
   public static void main(String[] arguments) {
     String tool = arguments.length == 0 ? "none" : arguments[0];
-    List<String> words =
+    List<String> toolArgs =
         List.of(arguments).subList(Math.min(1, arguments.length), arguments.length);
     PrintStream out = stream(FileDescriptor.out, BUFFER_BYTES);
     PrintStream err = stream(FileDescriptor.err, 1);
@@ -37,13 +37,14 @@ public final class ZooKeeperTools {
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     int exitCode =
         switch (tool) {
-          case "txnlog" -> TxnLogTool.run(words, in, out, err);
-          case "snapshot" -> SnapshotTool.run(words, System.currentTimeMillis(), out, err);
-          case "summary" -> SummaryTool.run(words, out, err);
-          case "compare" -> CompareTool.run(words, in, out, err);
-          case "purge" -> PurgeTool.run(words, out, err);
-          case "word" -> SecureWord.run(words, out, err);
-          case "setting" -> SettingTool.run(words, out, err);
+          case "txnlog" -> TxnLogTool.run(toolArgs, in, out, err);
+          case "snapshot" ->
+              SnapshotFormatterTool.run(toolArgs, System.currentTimeMillis(), out, err);
+          case "summary" -> SnapshotSummaryTool.run(toolArgs, out, err);
+          case "compare" -> SnapshotComparerTool.run(toolArgs, in, out, err);
+          case "purge" -> PurgeTxnLogTool.run(toolArgs, out, err);
+          case "word" -> TlsFourLetterWordTool.run(toolArgs, out, err);
+          case "setting" -> ZooCfgValueTool.run(toolArgs, out, err);
           default -> {
             err.println(
                 "Unknown tool: "

@@ -5,10 +5,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /** A monotonic counter that is written by one owning thread and read by any thread. */
 public final class Counter {
   private final AtomicLong count = new AtomicLong();
-  private final Count told;
+  private final CounterMetric metric;
 
   Counter(String name) {
-    told = new Count(name, count::getOpaque);
+    metric = new CounterMetric(name, count::getOpaque);
   }
 
   /** Adds one. Only the owning thread may call this. */
@@ -17,21 +17,21 @@ public final class Counter {
   }
 
   /** Adds to the count. Only the owning thread may call this. */
-  public void add(long more) {
-    count.setOpaque(count.getPlain() + more);
+  public void add(long amount) {
+    count.setOpaque(count.getPlain() + amount);
   }
 
   /** Returns the count since the last reset. */
   public long value() {
-    return told.value();
+    return metric.value();
   }
 
   /** Resets the reported count to zero. May be called on any thread. */
   public void reset() {
-    told.reset();
+    metric.reset();
   }
 
-  Metric told() {
-    return told;
+  Metric metric() {
+    return metric;
   }
 }

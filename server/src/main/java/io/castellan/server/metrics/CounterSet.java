@@ -36,10 +36,10 @@ public final class CounterSet implements Metric {
   }
 
   @Override
-  public MetricReading.Value reading() {
+  public MetricsSnapshot.Value reading() {
     Map<String, Long> counts = new TreeMap<>();
     byKey.forEach((key, counter) -> counts.put(key, counter.value()));
-    return new MetricReading.CounterSetValue(name, counts);
+    return new MetricsSnapshot.CounterSetValue(name, counts);
   }
 
   @Override

@@ -31,7 +31,7 @@ public final class JvmMetrics {
   private JvmMetrics() {}
 
   /** Adds all JVM and process metrics, which takes a few milliseconds. */
-  public static void addTo(PrometheusText text) {
+  public static void addTo(PrometheusTextWriter text) {
     addMemory(text);
     addBufferPools(text);
     addCollectors(text);
@@ -40,36 +40,41 @@ public final class JvmMetrics {
     addProcess(text);
     RuntimeMXBean runtime = ManagementFactory.getRuntimeMXBean();
     String version =
-        PrometheusText.label("version", System.getProperty("java.runtime.version", "unknown"))
-            + PrometheusText.label("vendor", runtime.getVmVendor())
-            + PrometheusText.label("runtime", System.getProperty("java.runtime.name", "unknown"));
+        PrometheusTextWriter.label("version", System.getProperty("java.runtime.version", "unknown"))
+            + PrometheusTextWriter.label("vendor", runtime.getVmVendor())
+            + PrometheusTextWriter.label(
+                "runtime", System.getProperty("java.runtime.name", "unknown"));
     text.gauge("jvm_info", "JVM version information.", samples -> samples.accept(version, 1));
   }
 
-  private static void addMemory(PrometheusText text) {
+  private static void addMemory(PrometheusTextWriter text) {
     Map<String, MemoryUsage> areas = new LinkedHashMap<>();
     var memory = ManagementFactory.getMemoryMXBean();
-    areas.put(PrometheusText.label("area", "heap"), memory.getHeapMemoryUsage());
-    areas.put(PrometheusText.label("area", "nonheap"), memory.getNonHeapMemoryUsage());
+    areas.put(PrometheusTextWriter.label("area", "heap"), memory.getHeapMemoryUsage());
+    areas.put(PrometheusTextWriter.label("area", "nonheap"), memory.getNonHeapMemoryUsage());
     addUsage(text, "jvm_memory_bytes", "a JVM memory area", areas);
     Map<String, MemoryUsage> pools = new LinkedHashMap<>();
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
-      pools.put(PrometheusText.label("pool", pool.getName()), pool.getUsage());
+      pools.put(PrometheusTextWriter.label("pool", pool.getName()), pool.getUsage());
     }
     addUsage(text, "jvm_memory_pool_bytes", "a JVM memory pool", pools);
   }
 
   private static void addUsage(
-      PrometheusText text, String name, String of, Map<String, MemoryUsage> usages) {
-    addEach(text, name + "_used", "Used bytes of " + of, usages, MemoryUsage::getUsed);
+      PrometheusTextWriter text, String name, String subject, Map<String, MemoryUsage> usages) {
+    addEach(text, name + "_used", "Used bytes of " + subject, usages, MemoryUsage::getUsed);
     addEach(
-        text, name + "_committed", "Committed bytes of " + of, usages, MemoryUsage::getCommitted);
-    addEach(text, name + "_max", "Maximum bytes of " + of, usages, MemoryUsage::getMax);
-    addEach(text, name + "_init", "Initial bytes of " + of, usages, MemoryUsage::getInit);
+        text,
+        name + "_committed",
+        "Committed bytes of " + subject,
+        usages,
+        MemoryUsage::getCommitted);
+    addEach(text, name + "_max", "Maximum bytes of " + subject, usages, MemoryUsage::getMax);
+    addEach(text, name + "_init", "Initial bytes of " + subject, usages, MemoryUsage::getInit);
   }
 
   private static <T> void addEach(
-      PrometheusText text,
+      PrometheusTextWriter text,
       String name,
       String help,
       Map<String, T> byLabel,
@@ -81,10 +86,10 @@ public final class JvmMetrics {
             byLabel.forEach((label, t) -> samples.accept(label, (double) value.applyAsLong(t))));
   }
 
-  private static void addBufferPools(PrometheusText text) {
+  private static void addBufferPools(PrometheusTextWriter text) {
     Map<String, BufferPoolMXBean> pools = new LinkedHashMap<>();
     for (var pool : ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class)) {
-      pools.put(PrometheusText.label("pool", pool.getName()), pool);
+      pools.put(PrometheusTextWriter.label("pool", pool.getName()), pool);
     }
     String name = "jvm_buffer_pool_";
     addEach(
@@ -107,18 +112,18 @@ public final class JvmMetrics {
         BufferPoolMXBean::getCount);
   }
 
-  private static void addCollectors(PrometheusText text) {
+  private static void addCollectors(PrometheusTextWriter text) {
     Map<String, double[]> byCollector = new LinkedHashMap<>();
     for (GarbageCollectorMXBean gc : ManagementFactory.getGarbageCollectorMXBeans()) {
       byCollector.put(
-          PrometheusText.label("gc", gc.getName()),
+          PrometheusTextWriter.label("gc", gc.getName()),
           new double[] {gc.getCollectionCount(), gc.getCollectionTime() / MILLIS});
     }
     text.countAndSum(
         "jvm_gc_collection_seconds", "Time spent in garbage collection, in seconds.", byCollector);
   }
 
-  private static void addClasses(PrometheusText text) {
+  private static void addClasses(PrometheusTextWriter text) {
     var classes = ManagementFactory.getClassLoadingMXBean();
     gauge(
         text,
@@ -137,7 +142,7 @@ public final class JvmMetrics {
         (double) classes.getUnloadedClassCount());
   }
 
-  private static void addThreads(PrometheusText text) {
+  private static void addThreads(PrometheusTextWriter text) {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     gauge(text, "jvm_threads_current", "Current number of threads.", threads.getThreadCount());
     gauge(
@@ -176,14 +181,14 @@ public final class JvmMetrics {
         samples ->
             byState.forEach(
                 (state, count) ->
-                    samples.accept(PrometheusText.label("state", state.name()), count)));
+                    samples.accept(PrometheusTextWriter.label("state", state.name()), count)));
   }
 
   private static int length(long @Nullable [] ids) {
     return ids == null ? 0 : ids.length;
   }
 
-  private static void addProcess(PrometheusText text) {
+  private static void addProcess(PrometheusTextWriter text) {
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
       counter(
           text,
@@ -226,11 +231,11 @@ public final class JvmMetrics {
     return Double.parseDouble(words.get(1)) * BYTES_PER_KIB;
   }
 
-  private static void gauge(PrometheusText text, String name, String help, double value) {
+  private static void gauge(PrometheusTextWriter text, String name, String help, double value) {
     text.gauge(name, help, samples -> samples.accept("", value));
   }
 
-  private static void counter(PrometheusText text, String name, String help, double value) {
+  private static void counter(PrometheusTextWriter text, String name, String help, double value) {
     text.counter(name, help, samples -> samples.accept("", value));
   }
 }

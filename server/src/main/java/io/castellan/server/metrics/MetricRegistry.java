@@ -20,65 +20,65 @@ public final class MetricRegistry {
   private final Map<String, Metric> metrics = new TreeMap<>();
   private final List<Metric> unlisted = new ArrayList<>();
 
-  private record Gauge(Supplier<Number> value, boolean late) {}
+  private record Gauge(Supplier<Number> value, boolean slow) {}
 
   /** Registers a gauge that is evaluated by {@link #read}. */
   public void gauge(String name, Supplier<Number> value) {
-    gauges.put(fresh(name), new Gauge(value, false));
+    gauges.put(requireUnique(name), new Gauge(value, false));
   }
 
   /**
    * Registers a slow, thread-safe gauge. It is evaluated when the snapshot is written out, so it
    * does not delay the thread that owns the other gauges.
    */
-  public void lateGauge(String name, Supplier<Number> value) {
-    gauges.put(fresh(name), new Gauge(value, true));
+  public void slowGauge(String name, Supplier<Number> value) {
+    gauges.put(requireUnique(name), new Gauge(value, true));
   }
 
   /** Registers a gauge per key, evaluated by {@link #read}. */
   public void gaugeSet(String name, Supplier<Map<String, Number>> values) {
-    gaugeSets.put(fresh(name), values);
+    gaugeSets.put(requireUnique(name), values);
   }
 
   /** Registers a counter that one thread owns. */
   public Counter counter(String name) {
-    Counter counter = new Counter(fresh(name));
-    add(counter.told());
+    Counter counter = new Counter(requireUnique(name));
+    add(counter.metric());
     return counter;
   }
 
   /** Creates a single-writer counter that is reset with the others but reported elsewhere. */
   public Counter unlistedCounter() {
     Counter counter = new Counter("unlisted");
-    unlisted.add(counter.told());
+    unlisted.add(counter.metric());
     return counter;
   }
 
   /** Registers a counter that any thread may update. */
   public SharedCounter sharedCounter(String name) {
-    SharedCounter counter = new SharedCounter(fresh(name));
-    add(counter.told());
+    SharedCounter counter = new SharedCounter(requireUnique(name));
+    add(counter.metric());
     return counter;
   }
 
   /** Registers a count that is maintained elsewhere and sampled by {@link #read}. */
   public void counter(String name, LongSupplier count) {
-    add(new Count(fresh(name), count));
+    add(new CounterMetric(requireUnique(name), count));
   }
 
   /** Registers a counter per key, which one thread owns. */
   public CounterSet counterSet(String name, int maxKeys) {
-    return added(new CounterSet(fresh(name), maxKeys));
+    return register(new CounterSet(requireUnique(name), maxKeys));
   }
 
   /** Registers a summary that one thread owns. */
   public Summary summary(String name, Summary.Detail detail) {
-    return added(new Summary(fresh(name), detail));
+    return register(new Summary(requireUnique(name), detail));
   }
 
   /** Registers a summary per key, which one thread owns. */
   public SummarySet summarySet(String name, Summary.Detail detail, int maxKeys) {
-    return added(new SummarySet(fresh(name), detail, maxKeys));
+    return register(new SummarySet(requireUnique(name), detail, maxKeys));
   }
 
   /** Resets all metrics except gauges. Call on the thread that may call {@link #read}. */
@@ -88,19 +88,20 @@ public final class MetricRegistry {
   }
 
   /** Returns a snapshot of all metrics. Call on the thread that owns the gauges' state. */
-  public MetricReading read() {
-    List<MetricReading.Value> values = new ArrayList<>(gauges.size() + metrics.size());
+  public MetricsSnapshot read() {
+    List<MetricsSnapshot.Value> values = new ArrayList<>(gauges.size() + metrics.size());
     gauges.forEach(
         (name, gauge) -> {
-          Number now = gauge.late ? null : gauge.value.get();
-          values.add(new MetricReading.GaugeValue(name, now == null ? gauge.value : () -> now));
+          Number now = gauge.slow ? null : gauge.value.get();
+          values.add(new MetricsSnapshot.GaugeValue(name, now == null ? gauge.value : () -> now));
         });
-    gaugeSets.forEach((name, set) -> values.add(new MetricReading.GaugeSetValue(name, set.get())));
+    gaugeSets.forEach(
+        (name, set) -> values.add(new MetricsSnapshot.GaugeSetValue(name, set.get())));
     metrics.values().forEach(metric -> values.add(metric.reading()));
-    return new MetricReading(values);
+    return new MetricsSnapshot(values);
   }
 
-  private <M extends Metric> M added(M metric) {
+  private <M extends Metric> M register(M metric) {
     add(metric);
     return metric;
   }
@@ -109,7 +110,7 @@ public final class MetricRegistry {
     metrics.put(metric.name(), metric);
   }
 
-  private String fresh(String name) {
+  private String requireUnique(String name) {
     if (gauges.containsKey(name) || gaugeSets.containsKey(name) || metrics.containsKey(name)) {
       throw new IllegalStateException("Metric " + name + " is already registered");
     }

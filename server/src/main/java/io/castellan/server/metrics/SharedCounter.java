@@ -5,10 +5,10 @@ import java.util.concurrent.atomic.LongAdder;
 /** A monotonic counter that any thread may update and read. */
 public final class SharedCounter {
   private final LongAdder count = new LongAdder();
-  private final Count told;
+  private final CounterMetric metric;
 
   SharedCounter(String name) {
-    told = new Count(name, count::sum);
+    metric = new CounterMetric(name, count::sum);
   }
 
   /** Adds one. */
@@ -17,16 +17,16 @@ public final class SharedCounter {
   }
 
   /** Adds to the count. */
-  public void add(long more) {
-    count.add(more);
+  public void add(long amount) {
+    count.add(amount);
   }
 
   /** Returns the count since the last reset. */
   public long value() {
-    return told.value();
+    return metric.value();
   }
 
-  Metric told() {
-    return told;
+  Metric metric() {
+    return metric;
   }
 }

@@ -21,21 +21,21 @@ public final class SharedSummary {
     long counted = Math.max(0, value);
     AtomicLongArray seen = buckets.get();
     if (seen == null) {
-      buckets.compareAndSet(null, new AtomicLongArray(Buckets.COUNT));
+      buckets.compareAndSet(null, new AtomicLongArray(HistogramBuckets.COUNT));
       add(counted);
       return;
     }
-    seen.getAndIncrement(Buckets.indexOf(counted));
+    seen.getAndIncrement(HistogramBuckets.indexOf(counted));
     sum.add(counted);
     min.accumulate(counted);
     max.accumulate(counted);
   }
 
   /** Returns the statistics of all recorded values. */
-  public SummaryReading read() {
+  public SummarySnapshot read() {
     AtomicLongArray now = buckets.get();
     if (now == null) {
-      return SummaryReading.NONE;
+      return SummarySnapshot.NONE;
     }
     long[] seen = new long[now.length()];
     long count = 0;
@@ -43,6 +43,6 @@ public final class SharedSummary {
       seen[i] = now.get(i);
       count += seen[i];
     }
-    return new SummaryReading(count, sum.sum(), min.get(), max.get(), seen);
+    return new SummarySnapshot(count, sum.sum(), min.get(), max.get(), seen);
   }
 }

@@ -27,7 +27,8 @@ public final class Summary implements Metric {
 
   private final String name;
   private final Detail detail;
-  private volatile AtomicLongArray cells = new AtomicLongArray(FIRST_BUCKET + Buckets.EXACT);
+  private volatile AtomicLongArray cells =
+      new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.EXACT);
   private volatile boolean resetting;
 
   Summary(String name, Detail detail) {
@@ -53,13 +54,13 @@ public final class Summary implements Metric {
   /** Records a value several times. Only the owning thread may call this. */
   public void add(long value, long times) {
     if (resetting) {
-      cells = new AtomicLongArray(FIRST_BUCKET + Buckets.EXACT);
+      cells = new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.EXACT);
       resetting = false;
     }
     AtomicLongArray now = cells;
-    int bucket = FIRST_BUCKET + Buckets.indexOf(value);
+    int bucket = FIRST_BUCKET + HistogramBuckets.indexOf(value);
     if (bucket >= now.length()) {
-      now = grown(now);
+      now = grow(now);
     }
     long count = now.getPlain(COUNT);
     if (count == 0 || value < now.getPlain(MIN)) {
@@ -76,8 +77,8 @@ public final class Summary implements Metric {
   /**
    * Expands to the full set of buckets. Most summaries see only small values and never need this.
    */
-  private AtomicLongArray grown(AtomicLongArray small) {
-    AtomicLongArray large = new AtomicLongArray(FIRST_BUCKET + Buckets.COUNT);
+  private AtomicLongArray grow(AtomicLongArray small) {
+    AtomicLongArray large = new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.COUNT);
     for (int i = 0; i < small.length(); i++) {
       large.setPlain(i, small.getPlain(i));
     }
@@ -86,22 +87,22 @@ public final class Summary implements Metric {
   }
 
   /** Returns the statistics since the last reset. */
-  public SummaryReading read() {
+  public SummarySnapshot read() {
     AtomicLongArray now = cells;
     if (resetting || now.getOpaque(COUNT) == 0) {
-      return SummaryReading.NONE;
+      return SummarySnapshot.NONE;
     }
     long[] buckets = new long[now.length() - FIRST_BUCKET];
     for (int i = 0; i < buckets.length; i++) {
       buckets[i] = now.getOpaque(FIRST_BUCKET + i);
     }
-    return new SummaryReading(
+    return new SummarySnapshot(
         now.getOpaque(COUNT), now.getOpaque(SUM), now.getOpaque(MIN), now.getOpaque(MAX), buckets);
   }
 
   @Override
-  public MetricReading.Value reading() {
-    return new MetricReading.SummaryValue(name, detail, read());
+  public MetricsSnapshot.Value reading() {
+    return new MetricsSnapshot.SummaryValue(name, detail, read());
   }
 
   @Override

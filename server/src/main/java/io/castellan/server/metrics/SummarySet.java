@@ -36,8 +36,8 @@ public final class SummarySet implements Metric {
   }
 
   /** Returns the statistics of each key, sorted by key. */
-  public Map<String, SummaryReading> read() {
-    Map<String, SummaryReading> readings = new TreeMap<>();
+  public Map<String, SummarySnapshot> read() {
+    Map<String, SummarySnapshot> readings = new TreeMap<>();
     byKey.forEach((key, summary) -> readings.put(key, summary.read()));
     return readings;
   }
@@ -48,8 +48,8 @@ public final class SummarySet implements Metric {
   }
 
   @Override
-  public MetricReading.Value reading() {
-    return new MetricReading.SummarySetValue(name, detail, read());
+  public MetricsSnapshot.Value reading() {
+    return new MetricsSnapshot.SummarySetValue(name, detail, read());
   }
 
   @Override

@@ -23,8 +23,8 @@ public interface AcceptGate {
         }
 
         @Override
-        public DescriptorBudget.Priority priority() {
-          return DescriptorBudget.Priority.QUORUM;
+        public FileDescriptorBudget.Priority priority() {
+          return FileDescriptorBudget.Priority.QUORUM;
         }
       };
 
@@ -37,7 +37,7 @@ public interface AcceptGate {
   long onAccepted(Channel connection);
 
   /** Returns the priority of the listener's connections when file descriptors run short. */
-  default DescriptorBudget.Priority priority() {
-    return DescriptorBudget.Priority.CLIENT;
+  default FileDescriptorBudget.Priority priority() {
+    return FileDescriptorBudget.Priority.CLIENT;
   }
 }

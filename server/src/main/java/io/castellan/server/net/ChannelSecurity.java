@@ -15,7 +15,7 @@ public interface ChannelSecurity {
         public void onAccepted(Channel channel) {}
 
         @Override
-        public void onDialing(Channel channel, InetSocketAddress address) {}
+        public void onConnecting(Channel channel, InetSocketAddress address) {}
       };
 
   /** Secures an incoming connection. */
@@ -26,5 +26,5 @@ public interface ChannelSecurity {
    *
    * @param address the address as configured, whose host name the peer's identity must match
    */
-  void onDialing(Channel channel, InetSocketAddress address);
+  void onConnecting(Channel channel, InetSocketAddress address);
 }

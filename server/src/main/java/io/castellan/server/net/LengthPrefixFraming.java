@@ -3,7 +3,7 @@ package io.castellan.server.net;
 import io.netty.buffer.ByteBuf;
 
 /** Finds the ends of length-prefixed frames in a stream, without copying or keeping any bytes. */
-final class LengthPrefixFraming implements Framing {
+final class LengthPrefixFraming implements RequestFraming {
   /** A request of this size does not fit into one read, so its length is known before its end. */
   static final int LARGE_BYTES = 64 * 1024;
 

@@ -20,10 +20,10 @@ import java.util.concurrent.TimeUnit;
 /** A listening port and the connections that it has accepted. */
 public final class Listener implements AutoCloseable {
   /** Socket options. A backlog or buffer size of -1 keeps the OS default. */
-  public record Settings(
+  public record SocketOptions(
       int backlog, int sendBufferBytes, int receiveBufferBytes, boolean keepAlive) {
     /** The OS defaults, with TCP keepalive enabled. */
-    public static final Settings DEFAULT = new Settings(-1, -1, -1, true);
+    public static final SocketOptions DEFAULT = new SocketOptions(-1, -1, -1, true);
   }
 
   private static final WriteBufferWaterMark WATER_MARK =
@@ -40,7 +40,7 @@ public final class Listener implements AutoCloseable {
    * Accepts many connections per event loop iteration. Netty's epoll default is one, so on a busy
    * loop a new client would wait a full iteration for each connection ahead of it.
    */
-  private static final RecvByteBufAllocator ACCEPTS =
+  private static final RecvByteBufAllocator ACCEPT_ALLOCATOR =
       new ServerChannelRecvByteBufAllocator().respectMaybeMoreData(false).maxMessagesPerRead(64);
 
   private final Channel channel;
@@ -60,9 +60,12 @@ public final class Listener implements AutoCloseable {
    * @throws IOException naming the address, if the port cannot be bound
    */
   public static Listener bind(
-      Transport transport, InetSocketAddress address, Settings settings, ChannelHandler initializer)
+      NetworkTransport transport,
+      InetSocketAddress address,
+      SocketOptions settings,
+      ChannelHandler initializer)
       throws IOException {
-    Listener listener = bindWaiting(transport, address, settings, initializer);
+    Listener listener = bindPaused(transport, address, settings, initializer);
     listener.accept();
     return listener;
   }
@@ -73,10 +76,13 @@ public final class Listener implements AutoCloseable {
    *
    * @throws IOException naming the address, if the port cannot be bound
    */
-  public static Listener bindWaiting(
-      Transport transport, InetSocketAddress address, Settings settings, ChannelHandler initializer)
+  public static Listener bindPaused(
+      NetworkTransport transport,
+      InetSocketAddress address,
+      SocketOptions settings,
+      ChannelHandler initializer)
       throws IOException {
-    return bindWaiting(transport, address, settings, AcceptGate.OPEN, initializer);
+    return bindPaused(transport, address, settings, AcceptGate.OPEN, initializer);
   }
 
   /**
@@ -85,10 +91,10 @@ public final class Listener implements AutoCloseable {
    *
    * @throws IOException naming the address, if the port cannot be bound
    */
-  public static Listener bindWaiting(
-      Transport transport,
+  public static Listener bindPaused(
+      NetworkTransport transport,
       InetSocketAddress address,
-      Settings settings,
+      SocketOptions settings,
       AcceptGate gate,
       ChannelHandler initializer)
       throws IOException {
@@ -99,13 +105,13 @@ public final class Listener implements AutoCloseable {
             .channel(transport.serverChannel())
             .option(ChannelOption.SO_REUSEADDR, true)
             .option(ChannelOption.AUTO_READ, false)
-            .option(ChannelOption.RECVBUF_ALLOCATOR, ACCEPTS)
+            .option(ChannelOption.RECVBUF_ALLOCATOR, ACCEPT_ALLOCATOR)
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.SO_KEEPALIVE, settings.keepAlive())
             .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
             .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
             .childOption(ChannelOption.RECVBUF_ALLOCATOR, RECEIVE_BUFFERS)
-            .handler(new GateKeeper(gate, DescriptorBudget::ofProcess))
+            .handler(new ConnectionAdmissionHandler(gate, FileDescriptorBudget::ofProcess))
             .childHandler(new ConnectionTracker(connections, transport.security(), initializer));
     if (settings.backlog() > 0) {
       bootstrap.option(ChannelOption.SO_BACKLOG, settings.backlog());

@@ -23,15 +23,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Backpressure.</b> Turning auto-read off is not enough: one read can bring thousands of
  * small requests, and after a FIN epoll reads the whole socket buffer regardless. Input is
- * therefore dispatched in chunks (see {@link Framing}), and the rest is held undecoded while the
- * gate is paused. The socket is read only while nothing is held.
+ * therefore dispatched in chunks (see {@link RequestFraming}), and the rest is held undecoded while
+ * the gate is paused. The socket is read only while nothing is held.
  *
  * <p><b>Fairness.</b> A connection's turn ends after {@link #MAX_TURN_CHUNKS} chunks or {@link
  * #MAX_TURN_NANOS}. Its next turn comes after the event loop has polled its other sockets. Every
  * turn ends with {@code channelReadComplete}, so handlers batch per turn. {@link LargeRequestPacer}
  * spaces out slow requests.
  *
- * <p><b>Half-close.</b> The end of input does not close the connection; see {@link InputEvent}.
+ * <p><b>Half-close.</b> The end of input does not close the connection; see {@link
+ * InputShutdownEvent}.
  */
 public final class RequestGate extends ChannelDuplexHandler {
   static final int MAX_TURN_CHUNKS = 256;
@@ -49,13 +50,13 @@ public final class RequestGate extends ChannelDuplexHandler {
   private static final long LINGER_MS = 2_000;
 
   private final Channel channel;
-  private final Framing framing;
+  private final RequestFraming framing;
   private final int readAheadBytes;
-  private final BufferBudget.Account account;
+  private final ConnectionBufferBudget.Account account;
   private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(2);
   private LongSupplier queuedResponseBytes = () -> 0;
   private @Nullable ChannelHandlerContext context;
-  private @Nullable StallTimer stallTimer;
+  private @Nullable StalledConnectionTimer stallTimer;
   private long heldBytes;
   private boolean countsIncompleteRequest;
   private boolean paused;
@@ -72,14 +73,14 @@ public final class RequestGate extends ChannelDuplexHandler {
   private boolean drained;
   private boolean closing;
   private boolean lingering;
-  private boolean flushedMuch;
+  private boolean hadLargeFlush;
 
   /** Creates the gate for one connection; see {@link #install}. */
-  public RequestGate(Channel channel, Framing framing) {
-    this(channel, framing, BufferBudget.PROCESS);
+  public RequestGate(Channel channel, RequestFraming framing) {
+    this(channel, framing, ConnectionBufferBudget.PROCESS);
   }
 
-  RequestGate(Channel channel, Framing framing, BufferBudget budget) {
+  RequestGate(Channel channel, RequestFraming framing, ConnectionBufferBudget budget) {
     this.channel = channel;
     this.framing = framing;
     this.readAheadBytes = channel instanceof NioSocketChannel ? NIO_READ_AHEAD_BYTES : 0;
@@ -88,7 +89,7 @@ public final class RequestGate extends ChannelDuplexHandler {
 
   /**
    * Adds the gate to the end of the pipeline, and allows half-close. The decoder must follow, and
-   * the last handler must act on {@link InputEvent#DRAINED}.
+   * the last handler must act on {@link InputShutdownEvent#DRAINED}.
    *
    * @param mayUseTls whether the pipeline has a TLS handler, or may get one
    */
@@ -97,7 +98,7 @@ public final class RequestGate extends ChannelDuplexHandler {
       socket.config().setAllowHalfClosure(true);
     }
     if (mayUseTls) {
-      channel.pipeline().addFirst(new TlsHalfClose());
+      channel.pipeline().addFirst(new TlsHalfCloseHandler());
     }
     channel.pipeline().addLast(this);
   }
@@ -115,7 +116,7 @@ public final class RequestGate extends ChannelDuplexHandler {
   public void setPaused(boolean pause) {
     if (paused != pause) {
       paused = pause;
-      proceed();
+      updateReadState();
     }
   }
 
@@ -126,14 +127,14 @@ public final class RequestGate extends ChannelDuplexHandler {
     }
     closing = true;
     releaseHeld();
-    proceed();
+    updateReadState();
     Future<?> sent =
         channel
             .writeAndFlush(Unpooled.EMPTY_BUFFER)
             .addListener(
                 done -> {
                   if (done.isSuccess()
-                      && flushedMuch
+                      && hadLargeFlush
                       && !inputClosed
                       && channel instanceof SocketChannel socket) {
                     linger(socket);
@@ -152,7 +153,7 @@ public final class RequestGate extends ChannelDuplexHandler {
    */
   private void linger(SocketChannel socket) {
     lingering = true;
-    proceed();
+    updateReadState();
     SslHandler tls = socket.pipeline().get(SslHandler.class);
     if (tls == null) {
       socket.shutdownOutput();
@@ -167,7 +168,7 @@ public final class RequestGate extends ChannelDuplexHandler {
   /** Starts a timer that closes the connection if it stalls while sending its last responses. */
   void closeIfStalled() {
     if (stallTimer == null && channel.isOpen()) {
-      stallTimer = StallTimer.start(channel);
+      stallTimer = StalledConnectionTimer.start(channel);
     }
   }
 
@@ -207,7 +208,7 @@ public final class RequestGate extends ChannelDuplexHandler {
       account.update();
       turnOver |= account.shouldYield();
     }
-    proceed();
+    updateReadState();
   }
 
   /** Returns whether all of the input was passed on; if not, the caller still owns it. */
@@ -253,7 +254,7 @@ public final class RequestGate extends ChannelDuplexHandler {
   }
 
   /** Updates auto-read and schedules a turn if there is held input to dispatch. */
-  private void proceed() {
+  private void updateReadState() {
     if (dispatching) {
       // the local transport would deliver new input immediately, ahead of the remainder
       return;
@@ -269,11 +270,11 @@ public final class RequestGate extends ChannelDuplexHandler {
       turnScheduled = true;
       // Unlike execute(), this lets the loop poll its sockets before the task runs.
       Future<?> unused =
-          ctx.executor().schedule(() -> takeTurn(ctx), turnDelayNanos, TimeUnit.NANOSECONDS);
+          ctx.executor().schedule(() -> runTurn(ctx), turnDelayNanos, TimeUnit.NANOSECONDS);
     }
   }
 
-  private void takeTurn(ChannelHandlerContext ctx) {
+  private void runTurn(ChannelHandlerContext ctx) {
     ByteBuf input;
     while (channel.isActive() && (input = held.pollFirst()) != null) {
       int capacity = input.capacity();
@@ -290,10 +291,10 @@ public final class RequestGate extends ChannelDuplexHandler {
     channelReadComplete(ctx);
     if (inputClosed && !drained && !closing && held.isEmpty()) {
       drained = true;
-      ctx.fireUserEventTriggered(InputEvent.DRAINED);
+      ctx.fireUserEventTriggered(InputShutdownEvent.DRAINED);
     }
     turnScheduled = false;
-    proceed();
+    updateReadState();
     account.update();
   }
 
@@ -309,7 +310,7 @@ public final class RequestGate extends ChannelDuplexHandler {
 
   @Override
   public void flush(ChannelHandlerContext ctx) {
-    flushedMuch = flushedMuch || unsentBytes() >= LARGE_FLUSH_BYTES;
+    hadLargeFlush = hadLargeFlush || unsentBytes() >= LARGE_FLUSH_BYTES;
     ctx.flush();
     if (stallTimer != null) {
       stallTimer.onFlush();
@@ -328,7 +329,7 @@ public final class RequestGate extends ChannelDuplexHandler {
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
     boolean endsInput =
-        event == InputEvent.CLOSED
+        event == InputShutdownEvent.CLOSED
             || event instanceof ChannelInputShutdownEvent
             || (event instanceof SslCloseCompletionEvent closeNotify && closeNotify.isSuccess());
     if (!endsInput) {
@@ -338,8 +339,8 @@ public final class RequestGate extends ChannelDuplexHandler {
     } else if (!inputClosed && channel.isActive()) {
       inputClosed = true;
       closeIfStalled();
-      ctx.fireUserEventTriggered(InputEvent.CLOSED);
-      proceed();
+      ctx.fireUserEventTriggered(InputShutdownEvent.CLOSED);
+      updateReadState();
     }
   }
 

@@ -3,12 +3,12 @@
  * response ordering.
  *
  * <p>Both protocols send responses in request order, although requests may complete in any order
- * and on any lane. {@link io.castellan.server.net.ReplyQueue} reserves a slot for each request, and
- * the handler gets a one-shot {@link io.castellan.server.net.Reply}.
+ * and on any lane. {@link io.castellan.server.net.ResponseQueue} reserves a slot for each request,
+ * and the handler gets a one-shot {@link io.castellan.server.net.ResponseSlot}.
  *
  * <p>{@link io.castellan.server.net.RequestGate} gives every client listener backpressure, fairness
  * between connections and half-close support. {@code ConnectionBufferBudget} and {@link
- * io.castellan.server.net.DescriptorBudget} bound the total memory and file descriptors of all
+ * io.castellan.server.net.FileDescriptorBudget} bound the total memory and file descriptors of all
  * connections.
  *
  * <p>io_uring was rejected because it used more CPU than epoll for both produce and fetch traffic.

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An append-only file. Owned by one lane; any thread may read from {@link #channel} and call {@link
- * #forceWritten}.
+ * #fsyncWritten}.
  *
  * <p>After a failed write, fsync or truncation the contents are unknown. The file is then
  * <em>failed</em>, and every later call except {@link #close} rethrows the first error. Data that
  * was fsynced earlier is safe. The exception is an append that ran out of disk space: {@link
- * #unstage} truncates the partial write and makes the file usable again.
+ * #discardStaged} truncates the partial write and makes the file usable again.
  *
  * <p>{@linkplain #stage Staged} data is only in memory. The next {@link #write}, or any other call
  * that changes or depends on the contents, writes all of it with one system call.
@@ -32,7 +32,7 @@ public final class AppendFile implements AutoCloseable {
   private final List<ByteBuf> staged = new ArrayList<>();
   private long position;
   private @Nullable StorageException failure;
-  private volatile @Nullable StorageException forceFailure;
+  private volatile @Nullable StorageException fsyncFailure;
   private boolean appendFailed;
 
   private AppendFile(Path path, FileChannel channel, long position) {
@@ -49,7 +49,7 @@ public final class AppendFile implements AutoCloseable {
   public static AppendFile create(Path path) {
     AppendFile file = open(path, 0, StandardOpenOption.CREATE_NEW);
     try {
-      Directories.forceParent(path);
+      DurableFileOps.fsyncParent(path);
     } catch (StorageException e) {
       file.close();
       throw e;
@@ -62,11 +62,11 @@ public final class AppendFile implements AutoCloseable {
    *
    * @throws StorageException if the new name already exists
    */
-  public static AppendFile take(Path existing, Path path) {
+  public static AppendFile recycle(Path existing, Path path) {
     if (Files.exists(path)) {
-      throw StorageException.refused(path, "the file already exists");
+      throw StorageException.invalidState(path, "the file already exists");
     }
-    Directories.rename(existing, path);
+    DurableFileOps.rename(existing, path);
     return open(path, 0);
   }
 
@@ -159,14 +159,14 @@ public final class AppendFile implements AutoCloseable {
    *
    * @throws StorageException if the file has failed in another way
    */
-  public void unstage() {
+  public void discardStaged() {
     releaseStaged();
     if (failure != null && failure.isFull() && appendFailed) {
       try {
         channel.truncate(position);
         channel.position(position);
       } catch (IOException e) {
-        throw broken("truncate", e);
+        throw failUnrecoverably("truncate", e);
       }
       failure = null;
       appendFailed = false;
@@ -179,7 +179,7 @@ public final class AppendFile implements AutoCloseable {
    * failure.
    */
   public boolean isIdle() {
-    return staged.isEmpty() && failure == null && forceFailure == null;
+    return staged.isEmpty() && failure == null && fsyncFailure == null;
   }
 
   private void releaseStaged() {
@@ -248,7 +248,7 @@ public final class AppendFile implements AutoCloseable {
    * Extends the file with zeros to at least this size. Later appends within that size do not change
    * the file's length, which makes fsync cheaper.
    */
-  public void extend(long size) {
+  public void preallocate(long size) {
     write();
     try {
       if (channel.size() < size) {
@@ -260,13 +260,13 @@ public final class AppendFile implements AutoCloseable {
   }
 
   /**
-   * Writes zeros to part of the space from {@link #extend}, which may still be a hole. A later
+   * Writes zeros to part of the space from {@link #preallocate}, which may still be a hole. A later
    * fsync of appends there allocates no blocks, so it needs one device write instead of two or
    * three.
    *
    * @param from the start position, at or after {@link #position}
    */
-  public void zero(long from, long until) {
+  public void zeroFill(long from, long until) {
     write();
     try {
       ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(ZEROS_BYTES, until - from));
@@ -285,23 +285,23 @@ public final class AppendFile implements AutoCloseable {
    * @param metadata whether metadata such as timestamps is synced too; the size always is if it is
    *     needed to read the data
    */
-  public void force(boolean metadata) {
+  public void fsync(boolean metadata) {
     write();
-    forceWritten(metadata);
+    fsyncWritten(metadata);
   }
 
   /**
-   * Like {@link #force}, but does not write staged bytes. May be called on any thread while the
+   * Like {@link #fsync}, but does not write staged bytes. May be called on any thread while the
    * owner keeps writing; the owner sees a failure on its next call.
    */
-  public void forceWritten(boolean metadata) {
-    checkForced();
+  public void fsyncWritten(boolean metadata) {
+    checkNoFsyncFailure();
     try {
       channel.force(metadata);
     } catch (IOException e) {
-      StorageException broken = StorageException.broken("fsync", path, e);
-      forceFailure = broken;
-      throw broken;
+      StorageException error = StorageException.unrecoverable("fsync", path, e);
+      fsyncFailure = error;
+      throw error;
     }
   }
 
@@ -314,7 +314,7 @@ public final class AppendFile implements AutoCloseable {
       channel.truncate(size);
       channel.position(size);
     } catch (IOException e) {
-      throw broken("truncate", e);
+      throw failUnrecoverably("truncate", e);
     }
     position = size;
   }
@@ -330,15 +330,15 @@ public final class AppendFile implements AutoCloseable {
     }
   }
 
-  private void checkForced() {
-    StorageException failed = forceFailure;
+  private void checkNoFsyncFailure() {
+    StorageException failed = fsyncFailure;
     if (failed != null) {
       throw failed;
     }
   }
 
   private void checkUsable() {
-    checkForced();
+    checkNoFsyncFailure();
     if (failure != null) {
       throw failure;
     }
@@ -354,8 +354,8 @@ public final class AppendFile implements AutoCloseable {
     return failure;
   }
 
-  private StorageException broken(String action, IOException cause) {
-    failure = StorageException.broken(action, path, cause);
+  private StorageException failUnrecoverably(String action, IOException cause) {
+    failure = StorageException.unrecoverable(action, path, cause);
     return failure;
   }
 

@@ -48,7 +48,7 @@ public final class DirectoryLock implements AutoCloseable {
       }
     }
     if (!taken) {
-      throw StorageException.refused(
+      throw StorageException.invalidState(
           directory,
           "directory is in use: another process holds "
               + fileName

@@ -46,7 +46,7 @@ public final class NativeLibraries {
   private NativeLibraries() {}
 
   /** Sets the directories to try after {@code java.io.tmpdir}, in order. They need not exist. */
-  public static void fallBackTo(List<Path> directories) {
+  public static void setFallbackDirectories(List<Path> directories) {
     fallbacks = List.copyOf(directories);
   }
 

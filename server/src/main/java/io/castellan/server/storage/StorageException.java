@@ -43,7 +43,7 @@ public class StorageException extends RuntimeException {
         "cannot " + action + " " + path + ": " + reason(cause),
         path,
         cause,
-        isForWantOfSpace(cause) || isForWantOfDescriptors(cause));
+        isOutOfSpace(cause) || isDescriptorExhaustion(cause));
   }
 
   /**
@@ -53,12 +53,12 @@ public class StorageException extends RuntimeException {
    *
    * @param action the attempted operation, such as {@code fsync}
    */
-  public static StorageException broken(String action, Path path, IOException cause) {
+  public static StorageException unrecoverable(String action, Path path, IOException cause) {
     return new StorageException(
         "cannot " + action + " " + path + ": " + reason(cause),
         path,
         cause,
-        isForWantOfDescriptors(cause));
+        isDescriptorExhaustion(cause));
   }
 
   /**
@@ -79,8 +79,8 @@ public class StorageException extends RuntimeException {
   /**
    * Creates an exception for a violated precondition that is neither an I/O failure nor corruption.
    */
-  public static StorageException refused(Path path, String why) {
-    return new StorageException(path + ": " + why, path, null, false);
+  public static StorageException invalidState(Path path, String reason) {
+    return new StorageException(path + ": " + reason, path, null, false);
   }
 
   /**
@@ -94,7 +94,7 @@ public class StorageException extends RuntimeException {
 
   /** Returns whether a file could not be opened because of EMFILE or ENFILE. */
   public boolean isOutOfDescriptors() {
-    return full && getCause() != null && !isForWantOfSpace(getCause());
+    return full && getCause() != null && !isOutOfSpace(getCause());
   }
 
   /** Returns whether a file or directory does not exist, which does not indicate a disk failure. */
@@ -113,7 +113,7 @@ public class StorageException extends RuntimeException {
    * Detects EMFILE and ENFILE. The OS's error texts are localized, so in other languages this
    * checks whether opening an unrelated file fails for the same reason.
    */
-  private static boolean isForWantOfDescriptors(IOException cause) {
+  private static boolean isDescriptorExhaustion(IOException cause) {
     if (String.valueOf(cause.getMessage()).contains("Too many open files")) {
       return true;
     }
@@ -129,22 +129,22 @@ public class StorageException extends RuntimeException {
   }
 
   /** Detects ENOSPC and EDQUOT by their texts, because the JDK has no exception class for them. */
-  private static boolean isForWantOfSpace(Throwable cause) {
+  private static boolean isOutOfSpace(Throwable cause) {
     String text = String.valueOf(cause.getMessage());
     return text.contains("No space left on device")
         || text.contains("Disk quota exceeded")
-        || (!text.contains("Too many open files") && text.equals(Full.TEXT));
+        || (!text.contains("Too many open files") && text.equals(LocalizedNoSpaceMessage.TEXT));
   }
 
   /** The OS's message for a full disk in the process's locale. */
-  private static final class Full {
-    static final String TEXT = ask();
+  private static final class LocalizedNoSpaceMessage {
+    static final String TEXT = probe();
 
-    private static String ask() {
+    private static String probe() {
       try (OutputStream full = Files.newOutputStream(Path.of("/dev/full"))) {
         full.write(0);
-      } catch (IOException said) {
-        return String.valueOf(said.getMessage());
+      } catch (IOException noSpace) {
+        return String.valueOf(noSpace.getMessage());
       }
       return "";
     }

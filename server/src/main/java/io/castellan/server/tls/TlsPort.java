@@ -8,16 +8,16 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class TlsPort {
-  private final Tls tls;
+  private final TlsContext tls;
   private final @Nullable Runnable onPlain;
 
   /**
    * Creates the port's TLS setup.
    *
-   * @param plainToo whether plaintext connections are also accepted
+   * @param allowPlaintext whether plaintext connections are also accepted
    */
-  public TlsPort(Tls tls, boolean plainToo) {
-    this(tls, plainToo ? () -> {} : null);
+  public TlsPort(TlsContext tls, boolean allowPlaintext) {
+    this(tls, allowPlaintext ? () -> {} : null);
   }
 
   /**
@@ -25,7 +25,7 @@ public final class TlsPort {
    *
    * @param onPlain called on the event loop for each plaintext connection; null to accept only TLS
    */
-  public TlsPort(Tls tls, @Nullable Runnable onPlain) {
+  public TlsPort(TlsContext tls, @Nullable Runnable onPlain) {
     this.tls = tls;
     this.onPlain = onPlain;
   }
@@ -36,11 +36,14 @@ public final class TlsPort {
    *
    * @param handshake notified of the handshake's outcome; never called for a plaintext connection
    */
-  public void prepare(Channel channel, Handshake handshake) {
+  public void prepare(Channel channel, TlsHandshakeListener handshake) {
     if (onPlain != null) {
-      channel.pipeline().addLast(new PlainOrTls(tls, handshake, onPlain));
+      channel.pipeline().addLast(new PortUnificationHandler(tls, handshake, onPlain));
     } else if (handshake.onBegin()) {
-      channel.pipeline().addLast(tls.accepted(channel)).addLast(new HandshakeWatch(handshake));
+      channel
+          .pipeline()
+          .addLast(tls.newServerHandler(channel))
+          .addLast(new TlsHandshakeMonitor(handshake));
     } else {
       channel.close();
     }

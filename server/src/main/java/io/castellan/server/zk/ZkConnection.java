@@ -1,17 +1,17 @@
 package io.castellan.server.zk;
 
-import io.castellan.server.net.InputEvent;
-import io.castellan.server.net.Reply;
-import io.castellan.server.net.ReplyQueue;
+import io.castellan.server.net.InputShutdownEvent;
 import io.castellan.server.net.RequestGate;
-import io.castellan.server.tls.Handshake;
-import io.castellan.server.zk.request.Client;
-import io.castellan.server.zk.request.ClientPort;
-import io.castellan.server.zk.request.ClientRequest;
-import io.castellan.server.zk.request.Outgoing;
-import io.castellan.server.zk.request.Refusal;
-import io.castellan.server.zk.request.RequestHandler;
-import io.castellan.server.zk.request.SaslStep;
+import io.castellan.server.net.ResponseQueue;
+import io.castellan.server.net.ResponseSlot;
+import io.castellan.server.tls.TlsHandshakeListener;
+import io.castellan.server.zk.request.OutgoingFrame;
+import io.castellan.server.zk.request.RejectedRequestHandler;
+import io.castellan.server.zk.request.SaslStepResult;
+import io.castellan.server.zk.request.ZkClientChannel;
+import io.castellan.server.zk.request.ZkClientRequest;
+import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.request.ZkRequestHandler;
 import io.castellan.server.zk.txn.WriteRequest.NoBody;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.jute.JuteException;
@@ -44,12 +44,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A ZooKeeper client connection, which decodes frames into requests. Owned by its event loop,
- * except for the {@link ClientPort} methods, which the ensemble lane calls.
+ * except for the {@link ZkClientChannel} methods, which the ensemble lane calls.
  *
  * <p>A connection is NEW until its first frame arrives, then OPEN, and finally CLOSED. All requests
  * from one socket read are passed to the ensemble lane as a single task.
  */
-final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientPort, Handshake {
+final class ZkConnection extends ChannelInboundHandlerAdapter
+    implements ZkClientChannel, TlsHandshakeListener {
   private static final Logger log = LoggerFactory.getLogger(ZkConnection.class);
 
   /**
@@ -64,50 +65,50 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
   private enum State {
     NEW,
     OPEN,
-    OVER
+    CLOSED
   }
 
-  private final ServerRooms rooms;
+  private final ZkConnectionContext serverContext;
   private final Channel channel;
   private final String ip;
-  private final String peer;
-  private final ReplyQueue replies;
-  private final Client client;
-  private final ClientSasl.Exchange sasl;
+  private final String remoteAddress;
+  private final ResponseQueue replies;
+  private final ZkClientState client;
+  private final ZkSaslAuthenticator.Exchange sasl;
   private State state = State.NEW;
   private boolean counted;
-  private boolean secured;
+  private boolean usesTls;
   private @Nullable Future<?> sessionlessTimer;
-  private List<ClientRequest> burst = new ArrayList<>(4);
-  private long burstNanos;
-  private long burstBytes;
+  private List<ZkClientRequest> batch = new ArrayList<>(4);
+  private long batchStartNanos;
+  private long batchBytes;
 
-  ZkConnection(Channel channel, RequestGate gate, ServerRooms rooms) {
-    this.rooms = rooms;
+  ZkConnection(Channel channel, RequestGate gate, ZkConnectionContext serverContext) {
+    this.serverContext = serverContext;
     this.channel = channel;
     SocketAddress remote = channel.remoteAddress();
     if (remote instanceof InetSocketAddress inet && inet.getAddress() != null) {
       ip = withoutZone(inet.getAddress().getHostAddress());
-      peer = "/" + ip + ":" + inet.getPort();
+      remoteAddress = "/" + ip + ":" + inet.getPort();
     } else {
       // Netty's local transport, which is reachable only from this process.
       ip = "127.0.0.1";
-      peer = remote instanceof LocalAddress ? "/127.0.0.1:0" : String.valueOf(remote);
+      remoteAddress = remote instanceof LocalAddress ? "/127.0.0.1:0" : String.valueOf(remote);
     }
     replies =
-        new ReplyQueue(
+        new ResponseQueue(
             gate,
             MAX_OUTSTANDING,
             Long.MAX_VALUE,
             ZkConnection::memoryBytes,
             ReferenceCountUtil::release,
-            rooms.pushes(channel.eventLoop()));
-    client = new Client(this, peer, ip, rooms.clients());
-    sasl = rooms.sasl().begin();
+            serverContext.watchEventExecutors(channel.eventLoop()));
+    client = new ZkClientState(this, remoteAddress, ip, serverContext.clients());
+    sasl = serverContext.sasl().begin();
   }
 
   private static int memoryBytes(Object message) {
-    return message instanceof Outgoing frame
+    return message instanceof OutgoingFrame frame
         ? frame.retainedBytes()
         : ((ByteBuf) message).readableBytes();
   }
@@ -119,11 +120,11 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    String refusal = rooms.limits().enter(ip);
-    if (refusal != null) {
-      log.warn("Rejected client connection: {} client={}", refusal, peer);
-      rooms.metrics().onRejected();
-      state = State.OVER;
+    String rejection = serverContext.limits().tryAcquire(ip);
+    if (rejection != null) {
+      log.warn("Rejected client connection: {} client={}", rejection, remoteAddress);
+      serverContext.metrics().onRejected();
+      state = State.CLOSED;
       channel.close();
       return;
     }
@@ -131,47 +132,50 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
     sessionlessTimer =
         channel
             .eventLoop()
-            .schedule(this::onSessionless, rooms.sessionlessTimeoutMs(), TimeUnit.MILLISECONDS);
-    rooms.lane().executeHere(client::onConnected);
+            .schedule(
+                this::onSessionlessTimeout,
+                serverContext.sessionlessTimeoutMs(),
+                TimeUnit.MILLISECONDS);
+    serverContext.lane().executeInline(client::onConnected);
   }
 
   @Override
   public boolean onBegin() {
-    int underWay = rooms.metrics().onHandshake();
-    if (rooms.maxHandshakes() > 0 && underWay > rooms.maxHandshakes()) {
+    int handshakesInProgress = serverContext.metrics().onHandshakeStarted();
+    if (serverContext.maxHandshakes() > 0 && handshakesInProgress > serverContext.maxHandshakes()) {
       log.warn(
           "Rejected client connection: {} TLS handshakes are already in progress client={}",
-          underWay - 1,
-          peer);
-      rooms.metrics().onHandshakeRefused();
-      state = State.OVER;
+          handshakesInProgress - 1,
+          remoteAddress);
+      serverContext.metrics().onHandshakeRejected();
+      state = State.CLOSED;
       return false;
     }
     return true;
   }
 
   @Override
-  public void onSecured(@Nullable X509Certificate certificate) {
-    rooms.metrics().onHandshakeOver(true);
-    secured = true;
+  public void onSuccess(@Nullable X509Certificate certificate) {
+    serverContext.metrics().onHandshakeFinished(true);
+    usesTls = true;
     X500Principal subject = certificate == null ? null : certificate.getSubjectX500Principal();
-    rooms.lane().executeHere(() -> client.onSecured(subject));
+    serverContext.lane().executeInline(() -> client.onTlsEstablished(subject));
   }
 
   @Override
-  public void onFailed() {
-    rooms.metrics().onHandshakeOver(false);
-    state = State.OVER;
+  public void onFailure() {
+    serverContext.metrics().onHandshakeFinished(false);
+    state = State.CLOSED;
   }
 
-  private void onSessionless() {
+  private void onSessionlessTimeout() {
     if (state == State.NEW) {
-      rooms.metrics().onSessionless();
+      serverContext.metrics().onSessionlessExpired();
       log.info(
           "Closing connection that sent no connect request within {} ms client={}",
-          rooms.sessionlessTimeoutMs(),
-          peer);
-      state = State.OVER;
+          serverContext.sessionlessTimeoutMs(),
+          remoteAddress);
+      state = State.CLOSED;
       channel.close();
     }
   }
@@ -179,13 +183,13 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (message instanceof FourLetterWord word) {
-      Reply reply = onWord(word.word().length());
-      rooms.words().answer(word, channel, reply);
+      ResponseSlot reply = onFourLetterWord(word.word().length());
+      serverContext.fourLetterWords().handle(word, channel, reply);
       return;
     }
-    if (message instanceof SetTraceMask set) {
-      Reply reply = onWord(FourLetterWord.STMK.word().length() + Long.BYTES);
-      rooms.words().setTraceMask(set.mask(), channel, reply);
+    if (message instanceof SetTraceMask traceMaskRequest) {
+      ResponseSlot reply = onFourLetterWord(FourLetterWord.STMK.word().length() + Long.BYTES);
+      serverContext.fourLetterWords().setTraceMask(traceMaskRequest.mask(), channel, reply);
       return;
     }
     ByteBuf frame = (ByteBuf) message;
@@ -193,11 +197,14 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
       switch (state) {
         case NEW -> onFirstFrame(frame);
         case OPEN -> onRequest(frame);
-        case OVER -> {}
+        case CLOSED -> {}
       }
     } catch (JuteException e) {
-      state = State.OVER;
-      log.warn("Closing connection after a malformed request: {} client={}", e.getMessage(), peer);
+      state = State.CLOSED;
+      log.warn(
+          "Closing connection after a malformed request: {} client={}",
+          e.getMessage(),
+          remoteAddress);
       channel.close();
     } finally {
       ReferenceCountUtil.release(frame);
@@ -208,28 +215,29 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
    * Counts the connection if it is plaintext. Called on the first message, when the protocol is
    * known.
    */
-  private void countIfPlain() {
-    if (rooms.offersTls()
-        && !secured
+  private void countIfPlaintext() {
+    if (serverContext.tlsEnabled()
+        && !usesTls
         && channel.remoteAddress() instanceof InetSocketAddress remote) {
       InetAddress from = remote.getAddress();
-      rooms.metrics().onPlain(from != null && from.isLoopbackAddress());
+      serverContext.metrics().onPlaintextConnection(from != null && from.isLoopbackAddress());
     }
   }
 
   private void onFirstFrame(ByteBuf frame) {
-    countIfPlain();
+    countIfPlaintext();
     int frameBytes = frame.readableBytes();
-    Connect.Request request = Connect.Request.read(new JuteReader(frame, rooms.maxLengthBytes()));
+    Connect.Request request =
+        Connect.Request.read(new JuteReader(frame, serverContext.maxLengthBytes()));
     state = State.OPEN;
-    rooms.metrics().onReceived(frameBytes + FRAME_LENGTH_BYTES);
-    Reply reply = replies.next();
-    rooms.lane().executeHere(() -> client.connect(request, reply));
+    serverContext.metrics().onReceived(frameBytes + FRAME_LENGTH_BYTES);
+    ResponseSlot reply = replies.next();
+    serverContext.lane().executeInline(() -> client.connect(request, reply));
   }
 
   private void onRequest(ByteBuf frame) {
     int bytes = frame.readableBytes();
-    JuteReader reader = new JuteReader(frame, rooms.maxLengthBytes());
+    JuteReader reader = new JuteReader(frame, serverContext.maxLengthBytes());
     int xid = reader.readInt("xid");
     int type = reader.readInt("type");
     OpCode op = OpCode.fromCode(type);
@@ -237,47 +245,53 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
       onSasl(xid, Sasl.Request.read(reader));
       return;
     }
-    if (!rooms.flow().tryAdmit(bytes)) {
+    if (!serverContext.requestLimiter().tryAdmit(bytes)) {
       log.warn(
           "Closing connection because in-flight large requests would exceed"
               + " zookeeper.largeRequestMaxBytes bytes={} client={}",
           bytes,
-          peer);
-      rooms.metrics().onLargeRejected();
-      submitBurst();
-      state = State.OVER;
+          remoteAddress);
+      serverContext.metrics().onLargeRequestRejected();
+      submitBatch();
+      state = State.CLOSED;
       channel.close();
       return;
     }
-    RequestHandler<?> handler = rooms.requests().find(op);
-    Reply reply = replies.next();
-    if (burst.isEmpty()) {
-      burstNanos = rooms.clock().nanoTime();
+    ZkRequestHandler<?> handler = serverContext.requests().find(op);
+    ResponseSlot reply = replies.next();
+    if (batch.isEmpty()) {
+      batchStartNanos = serverContext.clock().nanoTime();
     }
-    burstBytes += bytes;
+    batchBytes += bytes;
     if (op == null || handler == null) {
       log.warn(
           "Closing connection after a request with an unknown opcode type={} client={}",
           type,
-          peer);
-      refuse(xid, OpCode.ERROR, Refusal.UNKNOWN, reply, bytes);
-      submitBurst();
-      state = State.OVER;
+          remoteAddress);
+      reject(xid, OpCode.ERROR, RejectedRequestHandler.UNKNOWN_OPCODE, reply, bytes);
+      submitBatch();
+      state = State.CLOSED;
       return;
     }
     Object body;
     try {
       body = handler.decode(reader);
     } catch (JuteException e) {
-      log.warn("Failed to decode ZooKeeper request: {} op={} client={}", e.getMessage(), op, peer);
-      refuse(xid, op, Refusal.UNREADABLE, reply, bytes);
+      log.warn(
+          "Failed to decode ZooKeeper request: {} op={} client={}",
+          e.getMessage(),
+          op,
+          remoteAddress);
+      reject(xid, op, RejectedRequestHandler.UNDECODABLE, reply, bytes);
       return;
     }
-    burst.add(new ClientRequest(xid, op, handler, body, reply, bytes, burstNanos));
+    batch.add(new ZkClientRequest(xid, op, handler, body, reply, bytes, batchStartNanos));
   }
 
-  private void refuse(int xid, OpCode op, Refusal refusal, Reply reply, int bytes) {
-    burst.add(new ClientRequest(xid, op, refusal, NoBody.INSTANCE, reply, bytes, burstNanos));
+  private void reject(
+      int xid, OpCode op, RejectedRequestHandler rejection, ResponseSlot reply, int bytes) {
+    batch.add(
+        new ZkClientRequest(xid, op, rejection, NoBody.INSTANCE, reply, bytes, batchStartNanos));
   }
 
   /**
@@ -285,35 +299,38 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
    * read before the token are submitted first.
    */
   private void onSasl(int xid, Sasl.Request request) {
-    Reply reply = replies.next();
-    SaslStep step = sasl.answer(request.token(), peer);
-    submitBurst();
-    if (step.isOver()) {
-      state = State.OVER;
+    ResponseSlot reply = replies.next();
+    SaslStepResult step = sasl.evaluateToken(request.token(), remoteAddress);
+    submitBatch();
+    if (step.isFailure()) {
+      state = State.CLOSED;
     }
-    rooms.lane().executeHere(() -> client.onSasl(xid, step, reply));
+    serverContext.lane().executeInline(() -> client.onSasl(xid, step, reply));
   }
 
   @Override
   public void channelReadComplete(ChannelHandlerContext context) {
-    submitBurst();
+    submitBatch();
     replies.onReadComplete();
   }
 
-  private void submitBurst() {
-    if (burst.isEmpty()) {
+  private void submitBatch() {
+    if (batch.isEmpty()) {
       return;
     }
-    List<ClientRequest> requests = burst;
-    burst = new ArrayList<>(Math.min(requests.size(), MAX_OUTSTANDING));
-    rooms.metrics().onReceived(burstBytes + (long) FRAME_LENGTH_BYTES * requests.size());
-    rooms.flow().onAdmitted(replies, channel.eventLoop(), requests.size(), burstBytes);
-    burstBytes = 0;
-    rooms.lane().executeHere(new Burst(client, requests), channel.eventLoop());
+    List<ZkClientRequest> requests = batch;
+    batch = new ArrayList<>(Math.min(requests.size(), MAX_OUTSTANDING));
+    serverContext.metrics().onReceived(batchBytes + (long) FRAME_LENGTH_BYTES * requests.size());
+    serverContext
+        .requestLimiter()
+        .onAdmitted(replies, channel.eventLoop(), requests.size(), batchBytes);
+    batchBytes = 0;
+    serverContext.lane().executeInline(new RequestBatch(client, requests), channel.eventLoop());
   }
 
   /** The requests from one socket read, processed as a single task on the ensemble lane. */
-  private record Burst(Client client, List<ClientRequest> requests) implements Runnable {
+  private record RequestBatch(ZkClientState client, List<ZkClientRequest> requests)
+      implements Runnable {
     @Override
     public void run() {
       for (int i = 0; i < requests.size(); i++) {
@@ -322,12 +339,12 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
     }
   }
 
-  private Reply onWord(int bytes) {
-    countIfPlain();
-    rooms.metrics().onReceived(bytes);
-    state = State.OVER;
-    Reply reply = replies.next();
-    rooms.lane().executeHere(() -> client.onFourLetterWord());
+  private ResponseSlot onFourLetterWord(int bytes) {
+    countIfPlaintext();
+    serverContext.metrics().onReceived(bytes);
+    state = State.CLOSED;
+    ResponseSlot reply = replies.next();
+    serverContext.lane().executeInline(() -> client.onFourLetterWord());
     return reply;
   }
 
@@ -338,23 +355,23 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event == InputEvent.DRAINED) {
+    if (event == InputShutdownEvent.DRAINED) {
       replies.onInputDrained();
     }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    boolean lost = state != State.OVER;
-    state = State.OVER;
+    boolean lost = state != State.CLOSED;
+    state = State.CLOSED;
     replies.onInactive();
     sasl.close();
     if (sessionlessTimer != null) {
       sessionlessTimer.cancel(false);
     }
     if (counted) {
-      rooms.limits().leave(ip);
-      rooms.lane().executeHere(lost ? client::onLost : client::onGone);
+      serverContext.limits().release(ip);
+      serverContext.lane().executeInline(lost ? client::onLost : client::onDisconnected);
     }
   }
 
@@ -364,19 +381,20 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
       log.warn(
           "Closing ZooKeeper client connection after an invalid frame: {}", cause.getMessage());
     } else if (cause instanceof IOException) {
-      log.debug("Lost ZooKeeper client connection: {} client={}", cause.getMessage(), peer);
+      log.debug(
+          "Lost ZooKeeper client connection: {} client={}", cause.getMessage(), remoteAddress);
     } else {
       log.error(
           "Closing ZooKeeper client connection after an unexpected exception client={}",
-          peer,
+          remoteAddress,
           cause);
     }
-    state = State.OVER;
+    state = State.CLOSED;
     context.close();
   }
 
   @Override
-  public void push(Outgoing event) {
+  public void push(OutgoingFrame event) {
     replies.push(event);
   }
 
@@ -389,8 +407,10 @@ final class ZkConnection extends ChannelInboundHandlerAdapter implements ClientP
   public void close() {
     try {
       channel.eventLoop().execute(channel::close);
-    } catch (RejectedExecutionException eventLoopEnded) {
-      log.debug("Connection was already closed by the shutdown of its event loop client={}", peer);
+    } catch (RejectedExecutionException eventLoopShutDown) {
+      log.debug(
+          "Connection was already closed by the shutdown of its event loop client={}",
+          remoteAddress);
     }
   }
 }

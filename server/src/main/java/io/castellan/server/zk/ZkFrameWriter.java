@@ -1,7 +1,7 @@
 package io.castellan.server.zk;
 
-import io.castellan.server.zk.metrics.ConnectionMetrics;
-import io.castellan.server.zk.request.Outgoing;
+import io.castellan.server.zk.metrics.ZkConnectionMetrics;
+import io.castellan.server.zk.request.OutgoingFrame;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -19,32 +19,32 @@ import org.slf4j.LoggerFactory;
  */
 final class ZkFrameWriter extends ChannelOutboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(ZkFrameWriter.class);
-  private static final int FIRST_BYTES = 512;
-  private static final int FULL_BYTES = 64 * 1024;
+  private static final int INITIAL_BUFFER_BYTES = 512;
+  private static final int MAX_BUFFER_BYTES = 64 * 1024;
 
   /**
    * A client with more unread output than this is disconnected. It catches up when it reconnects.
    */
   private static final long MAX_UNREAD_BYTES = 32L * 1024 * 1024;
 
-  private final SentFrames sent;
+  private final SentFrameStats sentStats;
   private @Nullable ByteBuf buffer;
-  private boolean dropping;
+  private boolean closing;
 
-  ZkFrameWriter(ConnectionMetrics metrics) {
-    this.sent = new SentFrames(metrics);
+  ZkFrameWriter(ZkConnectionMetrics metrics) {
+    this.sentStats = new SentFrameStats(metrics);
   }
 
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-    if (!(message instanceof Outgoing frame)) {
-      passOn(context);
+    if (!(message instanceof OutgoingFrame frame)) {
+      writeBuffer(context);
       context.write(message, promise);
       return;
     }
     ByteBuf target = buffer;
     if (target == null) {
-      target = context.alloc().ioBuffer(FIRST_BYTES);
+      target = context.alloc().ioBuffer(INITIAL_BUFFER_BYTES);
       buffer = target;
     }
     JuteWriter writer = new JuteWriter(target);
@@ -52,15 +52,15 @@ final class ZkFrameWriter extends ChannelOutboundHandlerAdapter {
     int mark = writer.beginLength();
     frame.write(writer);
     writer.endLength(mark);
-    sent.add(frame.isEvent(), target.writerIndex() - before);
-    if (target.readableBytes() >= FULL_BYTES) {
-      passOn(context);
+    sentStats.add(frame.isEvent(), target.writerIndex() - before);
+    if (target.readableBytes() >= MAX_BUFFER_BYTES) {
+      writeBuffer(context);
     }
   }
 
   @Override
   public void flush(ChannelHandlerContext context) {
-    passOn(context);
+    writeBuffer(context);
     context.flush();
   }
 
@@ -72,13 +72,13 @@ final class ZkFrameWriter extends ChannelOutboundHandlerAdapter {
     }
   }
 
-  private void passOn(ChannelHandlerContext context) {
-    ByteBuf full = buffer;
-    if (full != null) {
+  private void writeBuffer(ChannelHandlerContext context) {
+    ByteBuf pending = buffer;
+    if (pending != null) {
       buffer = null;
-      dropIfUnread(context);
-      sent.publish();
-      context.write(full, context.voidPromise());
+      closeIfClientNotReading(context);
+      sentStats.publish();
+      context.write(pending, context.voidPromise());
     }
   }
 
@@ -88,10 +88,10 @@ final class ZkFrameWriter extends ChannelOutboundHandlerAdapter {
    * counted, because a single response, such as the children of a large znode, may exceed the
    * limit.
    */
-  private void dropIfUnread(ChannelHandlerContext context) {
+  private void closeIfClientNotReading(ChannelHandlerContext context) {
     ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();
-    if (!dropping && unsent != null && unsent.totalPendingWriteBytes() > MAX_UNREAD_BYTES) {
-      dropping = true;
+    if (!closing && unsent != null && unsent.totalPendingWriteBytes() > MAX_UNREAD_BYTES) {
+      closing = true;
       log.warn(
           "Closing connection because the client is not reading its responses and watch events"
               + " unreadBytes={} limitBytes={} client={}",

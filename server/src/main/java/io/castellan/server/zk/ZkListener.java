@@ -1,11 +1,11 @@
 package io.castellan.server.zk;
 
 import io.castellan.server.config.ServerLine;
-import io.castellan.server.net.Framing;
+import io.castellan.server.net.InProcessListener;
 import io.castellan.server.net.Listener;
-import io.castellan.server.net.LocalListener;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.RequestFraming;
 import io.castellan.server.net.RequestGate;
-import io.castellan.server.net.Transport;
 import io.castellan.server.tls.TlsPort;
 import io.castellan.zk.protocol.net.ZkFrameDecoder;
 import io.netty.channel.Channel;
@@ -33,10 +33,10 @@ final class ZkListener implements AutoCloseable {
   private static final int REQUESTS_PER_CHUNK = 32;
 
   private final int maxFrameBytes;
-  private @Nullable ClientPort plain;
+  private @Nullable ReconfigurableClientPort plain;
   private @Nullable Listener secure;
-  private @Nullable LocalListener local;
-  private volatile @Nullable ServerRooms rooms;
+  private @Nullable InProcessListener local;
+  private volatile @Nullable ZkConnectionContext serverContext;
 
   private ZkListener(int maxFrameBytes) {
     this.maxFrameBytes = maxFrameBytes;
@@ -48,21 +48,27 @@ final class ZkListener implements AutoCloseable {
    * @throws IOException if a port cannot be bound; the message includes the address
    */
   static ZkListener bind(
-      Transport transport, ClientPorts ports, Listener.Settings settings, int maxFrameBytes)
+      NetworkTransport transport,
+      ClientPortConfig ports,
+      Listener.SocketOptions settings,
+      int maxFrameBytes)
       throws IOException {
     ZkListener listener = new ZkListener(maxFrameBytes);
     try {
       if (ports.plain() != null) {
         listener.plain =
-            new ClientPort(
-                transport, ports.plain(), settings, listener.connections(ports.plainTls()));
+            new ReconfigurableClientPort(
+                transport, ports.plain(), settings, listener.channelInitializer(ports.plainTls()));
       }
       if (ports.secure() != null) {
         listener.secure =
             Listener.bind(
-                transport, ports.secure(), settings, listener.connections(ports.secureTls()));
+                transport,
+                ports.secure(),
+                settings,
+                listener.channelInitializer(ports.secureTls()));
       }
-      listener.local = LocalListener.bind("zookeeper", listener.connections(null));
+      listener.local = InProcessListener.bind("zookeeper", listener.channelInitializer(null));
       return listener;
     } catch (IOException | RuntimeException e) {
       listener.close();
@@ -71,22 +77,23 @@ final class ZkListener implements AutoCloseable {
   }
 
   /** Starts serving new connections. */
-  void serve(ServerRooms served) {
-    rooms = served;
+  void serve(ZkConnectionContext context) {
+    serverContext = context;
   }
 
-  private ChannelHandler connections(@Nullable TlsPort tls) {
+  private ChannelHandler channelInitializer(@Nullable TlsPort tls) {
     return new ChannelInitializer<Channel>() {
       @Override
       protected void initChannel(Channel channel) {
-        ServerRooms rooms = ZkListener.this.rooms;
-        if (rooms == null) {
+        ZkConnectionContext serverContext = ZkListener.this.serverContext;
+        if (serverContext == null) {
           channel.close();
           return;
         }
-        RequestGate gate = new RequestGate(channel, Framing.lengthPrefixed(REQUESTS_PER_CHUNK));
+        RequestGate gate =
+            new RequestGate(channel, RequestFraming.lengthPrefixed(REQUESTS_PER_CHUNK));
         gate.countIncompleteRequest();
-        ZkConnection connection = new ZkConnection(channel, gate, rooms);
+        ZkConnection connection = new ZkConnection(channel, gate, serverContext);
         if (tls != null) {
           tls.prepare(channel, connection);
         }
@@ -94,7 +101,7 @@ final class ZkListener implements AutoCloseable {
         channel
             .pipeline()
             .addLast(ZkFrameDecoder.forServer(maxFrameBytes))
-            .addLast(new ZkFrameWriter(rooms.metrics()))
+            .addLast(new ZkFrameWriter(serverContext.metrics()))
             .addLast(connection);
       }
     };
@@ -105,9 +112,9 @@ final class ZkListener implements AutoCloseable {
    *
    * @param client the client address in the new configuration, or null if only zoo.cfg specifies it
    */
-  void moveTo(ServerLine.@Nullable Client client) {
+  void rebind(ServerLine.@Nullable Client client) {
     if (plain != null && client != null) {
-      plain.moveTo(ClientPorts.address(client.host(), client.port()));
+      plain.rebind(ClientPortConfig.address(client.host(), client.port()));
     }
   }
 
@@ -115,11 +122,11 @@ final class ZkListener implements AutoCloseable {
    * Returns the address of the plaintext port, or of the TLS port if there is no plaintext port.
    */
   InetSocketAddress address() {
-    InetSocketAddress any = plain == null ? secureAddress() : plain.address();
-    if (any == null) {
+    InetSocketAddress clientAddress = plain == null ? secureAddress() : plain.address();
+    if (clientAddress == null) {
       throw new IllegalStateException("No ZooKeeper client port is bound");
     }
-    return any;
+    return clientAddress;
   }
 
   @Nullable InetSocketAddress secureAddress() {
@@ -134,7 +141,7 @@ final class ZkListener implements AutoCloseable {
     return local().eventLoops();
   }
 
-  private LocalListener local() {
+  private InProcessListener local() {
     return Objects.requireNonNull(local, "The local ZooKeeper listener is not bound");
   }
 

@@ -13,44 +13,44 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.CloseStack;
 import io.castellan.server.net.Listener;
-import io.castellan.server.net.PacedExecutor;
-import io.castellan.server.net.Transport;
-import io.castellan.server.zk.admin.AdminRooms;
-import io.castellan.server.zk.admin.Administration;
-import io.castellan.server.zk.admin.ConfigSummary;
-import io.castellan.server.zk.admin.EnsembleSummary;
-import io.castellan.server.zk.admin.FourLetterWords;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.PacedEventLoopExecutor;
+import io.castellan.server.zk.admin.AdminContext;
+import io.castellan.server.zk.admin.EnsembleConfigSummary;
+import io.castellan.server.zk.admin.FourLetterCommands;
+import io.castellan.server.zk.admin.ZkAdminServices;
+import io.castellan.server.zk.admin.ZkConfigSummary;
 import io.castellan.server.zk.audit.AuditLog;
-import io.castellan.server.zk.auth.AclRules;
+import io.castellan.server.zk.auth.ZkAclChecker;
 import io.castellan.server.zk.ensemble.CommittedLog;
-import io.castellan.server.zk.ensemble.Standalone;
-import io.castellan.server.zk.jmx.JmxBeans;
-import io.castellan.server.zk.jmx.MemberView;
+import io.castellan.server.zk.ensemble.StandaloneRole;
+import io.castellan.server.zk.jmx.QuorumPeerJmxConfig;
+import io.castellan.server.zk.jmx.ZkMBeanRegistrar;
 import io.castellan.server.zk.metrics.QuorumMetrics;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
-import io.castellan.server.zk.peer.Company;
-import io.castellan.server.zk.peer.Ensemble;
-import io.castellan.server.zk.peer.PeerSecurity;
-import io.castellan.server.zk.peer.ReapSettings;
-import io.castellan.server.zk.peer.Reaper;
-import io.castellan.server.zk.peer.SessionEnd;
+import io.castellan.server.zk.peer.ContainerManager;
+import io.castellan.server.zk.peer.ContainerManagerConfig;
+import io.castellan.server.zk.peer.EnsembleDriver;
+import io.castellan.server.zk.peer.GroupCommitPolicy;
+import io.castellan.server.zk.peer.LeaderSessionTrackerAdapter;
+import io.castellan.server.zk.peer.QuorumChannelSecurity;
+import io.castellan.server.zk.peer.SessionCloseListener;
+import io.castellan.server.zk.peer.SnapshotScheduler;
 import io.castellan.server.zk.peer.SnapshotTrigger;
-import io.castellan.server.zk.peer.Snapshots;
-import io.castellan.server.zk.peer.TrackedSessions;
-import io.castellan.server.zk.peer.quorum.Member;
-import io.castellan.server.zk.request.ClientSettings;
-import io.castellan.server.zk.request.Clients;
-import io.castellan.server.zk.request.RequestTable;
-import io.castellan.server.zk.request.SilentClients;
-import io.castellan.server.zk.session.SessionIds;
+import io.castellan.server.zk.peer.quorum.QuorumPeer;
+import io.castellan.server.zk.request.IdleConnectionReaper;
+import io.castellan.server.zk.request.ZkClientPolicy;
+import io.castellan.server.zk.request.ZkClientRegistry;
+import io.castellan.server.zk.request.ZkHandlerRegistry;
+import io.castellan.server.zk.session.SessionIdGenerator;
 import io.castellan.server.zk.session.SessionTracker;
-import io.castellan.server.zk.store.DataDirectories;
 import io.castellan.server.zk.store.DeletedFileMonitor;
-import io.castellan.server.zk.tree.Change;
-import io.castellan.server.zk.tree.TreeRules;
+import io.castellan.server.zk.store.ZkDataDirectories;
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.ZnodeChange;
 import io.castellan.server.zk.tree.ZnodeTree;
-import io.castellan.server.zk.txn.PlannerSettings;
 import io.castellan.server.zk.txn.TxnPlanner;
+import io.castellan.server.zk.txn.TxnPlannerConfig;
 import io.castellan.zk.protocol.jute.JuteLimits;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -79,7 +79,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   /**
    * A standalone server has no myid. Its session ids use this server id, as in Apache ZooKeeper.
    */
-  private static final long SERVER_ID = 1;
+  private static final long STANDALONE_SERVER_ID = 1;
 
   private static final int LANE_CAPACITY = 1 << 20;
   private static final int KIB = 1024;
@@ -93,7 +93,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private final List<Lane> lanes = new ArrayList<>();
 
   private @Nullable ZkListener listener;
-  private @Nullable Administration administration;
+  private @Nullable ZkAdminServices adminServices;
   private @Nullable AuditLog audit;
 
   private ZooKeeperServer() {}
@@ -109,41 +109,44 @@ public final class ZooKeeperServer implements AutoCloseable {
    *     written
    */
   public static ZooKeeperServer start(
-      ZooCfg config, Transport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure)
+      ZooCfg config, NetworkTransport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure)
       throws IOException {
     ZooKeeperServer server = new ZooKeeperServer();
     try {
       server.open(config, transport, clock, onFailure);
-      server.tellAudit(true);
+      server.auditServerStart(true);
       return server;
     } catch (IOException | RuntimeException e) {
-      server.tellAudit(false);
-      server.closeParts();
+      server.auditServerStart(false);
+      server.closeComponents();
       throw e;
     }
   }
 
   private void open(
-      ZooCfg config, Transport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure)
+      ZooCfg config, NetworkTransport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure)
       throws IOException {
     openAudit(config.audit(), clock, onFailure);
     ZooKeeperMetrics metrics = new ZooKeeperMetrics();
-    ClientSasl sasl = ClientSasl.open(config.auth());
+    ZkSaslAuthenticator sasl = ZkSaslAuthenticator.open(config.auth());
     ZooRequestLimits requestLimits =
         ZooRequestLimits.of(config.limits().maxRequestBytes(), System::getProperty);
     bind(config, transport);
     var disk = config.disk();
     ZooNodeKinds kinds = config.nodeKinds();
-    TreeRules rules = new TreeRules(disk.digest(), kinds.timeToLive(), kinds.timeToLiveOf353());
+    DataTreeOptions rules =
+        new DataTreeOptions(disk.digest(), kinds.timeToLive(), kinds.timeToLiveOf353());
     ZnodeTree tree = new ZnodeTree(rules);
-    DataDirectories directories =
-        resources.addUnlessInUse(DataDirectories.open(disk, clock, metrics), this::hasRunningLane);
-    ZooEnsemble others = config.ensemble();
+    ZkDataDirectories directories =
+        resources.addUnlessInUse(
+            ZkDataDirectories.open(disk, clock, metrics), this::hasRunningLane);
+    ZooEnsemble ensembleConfig = config.ensemble();
     ZooRoles roles = config.roles();
-    CommittedLog committedLog = new CommittedLog(others == null ? 0 : others.commitLogCount());
-    if (others == null) {
+    CommittedLog committedLog =
+        new CommittedLog(ensembleConfig == null ? 0 : ensembleConfig.commitLogCount());
+    if (ensembleConfig == null) {
       directories.recover(tree);
-      tree.deleteOrphans();
+      tree.deleteOrphanedEphemerals();
     } else {
       directories.recover(tree, committedLog::add);
     }
@@ -151,124 +154,131 @@ public final class ZooKeeperServer implements AutoCloseable {
     // Runs at shutdown, after the lanes have stopped.
     resources.addUnlessInUse(
         () -> directories.snapshotIfFilesAreMissing(tree), this::hasRunningLane);
-    Lane snapshotLane = lane("zk-snapshot", clock, onFailure);
-    Lane logLane = lane("zk-txnlog", clock, onFailure);
-    Lane lane = lane("zk-ensemble", clock, onFailure);
-    Lane adminLane = lane("zk-admin", clock, onFailure);
+    Lane snapshotLane = newLane("zk-snapshot", clock, onFailure);
+    Lane logLane = newLane("zk-txnlog", clock, onFailure);
+    Lane lane = newLane("zk-ensemble", clock, onFailure);
+    Lane adminLane = newLane("zk-admin", clock, onFailure);
 
     SessionTracker sessions = new SessionTracker(config.sessions().tickTimeMs());
-    AclRules acls = new AclRules(config.auth().skipAcl(), Schemes.of(config.auth()));
-    PlannerSettings planning =
-        new PlannerSettings(
+    ZkAclChecker acls =
+        new ZkAclChecker(config.auth().skipAcl(), AuthSchemeFactory.of(config.auth()));
+    TxnPlannerConfig plannerSettings =
+        new TxnPlannerConfig(
             disk.closeSessionTxn(),
             config.writes().reconfigEnabled(),
             config.writes().enforceQuota(),
             requestLimits);
     TxnPlanner planner =
-        new TxnPlanner(acls, session -> Ensemble.check(sessions, session), planning);
-    Snapshots snapshots =
-        new Snapshots(
+        new TxnPlanner(acls, session -> EnsembleDriver.check(sessions, session), plannerSettings);
+    SnapshotScheduler snapshots =
+        new SnapshotScheduler(
             snapshotLane,
-            image -> directories.writeSnapshot(image, snapshotLane::isAwaited),
+            image -> directories.writeSnapshot(image, snapshotLane::hasPendingWork),
             metrics.store());
-    Closed closed = new Closed();
-    Ensemble ensemble =
-        new Ensemble(
+    SessionCloseNotifier sessionCloseNotifier = new SessionCloseNotifier();
+    EnsembleDriver ensemble =
+        new EnsembleDriver(
             lane,
             logLane,
             tree,
             sessions,
-            new Standalone(planner, tree, new TrackedSessions(sessions, clock)),
+            new StandaloneRole(planner, tree, new LeaderSessionTrackerAdapter(sessions, clock)),
             directories.log(),
             new SnapshotTrigger(
                 disk.snapCount(),
                 disk.snapSizeLimitKib() * KIB,
                 limit -> ThreadLocalRandom.current().nextLong(limit)),
-            new Company(config.flush()),
+            new GroupCommitPolicy(config.flush()),
             snapshots,
-            closed,
+            sessionCloseNotifier,
             metrics);
-    Clients clients =
-        new Clients(
+    ZkClientRegistry clients =
+        new ZkClientRegistry(
             ensemble,
             clientSettings(
                 config,
                 acls,
-                others == null ? LocalSessions.OFF : roles.localSessions(),
+                ensembleConfig == null ? LocalSessions.OFF : roles.localSessions(),
                 requestLimits),
-            new SessionIds(others == null ? SERVER_ID : others.own().id(), clock.wallClockMs()));
-    closed.clients = clients;
-    closed.audit = audit;
+            new SessionIdGenerator(
+                ensembleConfig == null ? STANDALONE_SERVER_ID : ensembleConfig.own().id(),
+                clock.wallClockMs()));
+    sessionCloseNotifier.clients = clients;
+    sessionCloseNotifier.audit = audit;
     if (audit != null) {
       clients.audit(audit);
     }
 
-    Member member = null;
-    if (others == null) {
+    QuorumPeer peer = null;
+    if (ensembleConfig == null) {
       snapshots.take(ensemble.snapshotImage());
     } else {
-      member =
+      peer =
           resources.add(
-              new Member(
+              new QuorumPeer(
                   ensemble,
                   snapshotLane,
                   historyLane(clock, onFailure),
-                  MemberConfig.of(config, others),
+                  QuorumPeerSettingsFactory.of(config, ensembleConfig),
                   roles,
-                  directories.memberStore(roles.snapshotSizeFactor()),
+                  directories.quorumPeerStore(roles.snapshotSizeFactor()),
                   committedLog,
-                  check -> new TxnPlanner(acls, check, planning),
-                  clients::dropAll,
+                  check -> new TxnPlanner(acls, check, plannerSettings),
+                  clients::abortAll,
                   new QuorumMetrics(metrics.registry()),
                   resources
-                      .add(Transport.open("zk-quorum", 1))
-                      .securedBy(
-                          PeerSecurity.of(
+                      .add(NetworkTransport.open("zk-quorum", 1))
+                      .withSecurity(
+                          QuorumChannelSecurity.of(
                               config.tls().quorum(),
                               config.auth().betweenServers(),
-                              others.membership()))));
+                              ensembleConfig.membership()))));
     }
     lane.execute(ensemble::start);
-    ReapSettings reaping =
-        new ReapSettings(kinds.checkIntervalMs(), kinds.maxPerMinute(), kinds.maxNeverUsedMs());
-    lane.execute(new Reaper(ensemble, reaping)::start);
-    if (member != null) {
-      lane.execute(new SilentClients(clients, config.sessions().tickTimeMs())::start);
+    ContainerManagerConfig containerSettings =
+        new ContainerManagerConfig(
+            kinds.checkIntervalMs(), kinds.maxPerMinute(), kinds.maxNeverUsedMs());
+    lane.execute(new ContainerManager(ensemble, containerSettings)::start);
+    if (peer != null) {
+      lane.execute(new IdleConnectionReaper(clients, config.sessions().tickTimeMs())::start);
     }
     directories.schedulePurge(snapshotLane, config.purge());
-    directories.makeLogsInAdvance(snapshotLane);
+    directories.enableLogPreallocation(snapshotLane);
     logLane.execute(
         new DeletedFileMonitor(
                 directories, logLane, () -> lane.execute(ensemble::takeSnapshotIfIdle))
             ::start);
-    AdminRooms admin =
-        AdminRooms.of(
+    AdminContext admin =
+        AdminContext.of(
             adminLane,
             clients,
             ensemble,
             snapshots,
             metrics,
-            summary(config, others == null ? 0 : others.own().id(), directories));
-    Administration administration = resources.add(new Administration(admin, transport));
-    administration.watchPauses(config.monitoring(), clock, onFailure);
+            configSummary(
+                config, ensembleConfig == null ? 0 : ensembleConfig.own().id(), directories));
+    ZkAdminServices adminServices = resources.add(new ZkAdminServices(admin, transport));
+    adminServices.startPauseMonitor(config.monitoring(), clock, onFailure);
     adminLane.start();
     snapshotLane.start();
     logLane.start();
     lane.start();
     serve(config, admin, sasl);
-    administration.openHttp(config, acls, directories, () -> new ZnodeTree(rules));
-    administration.openPrometheus(config.monitoring());
+    adminServices.startAdminServer(config, acls, directories, () -> new ZnodeTree(rules));
+    adminServices.startPrometheus(config.monitoring());
     endpoints
         .add(
-            new JmxBeans(
+            new ZkMBeanRegistrar(
                 adminLane,
                 admin,
                 config,
-                others == null ? null : MemberView.of(config, others.own().id())))
+                ensembleConfig == null
+                    ? null
+                    : QuorumPeerJmxConfig.of(config, ensembleConfig.own().id())))
         .start();
-    this.administration = administration;
-    if (member != null && others != null) {
-      join(member, others, lane, adminLane);
+    this.adminServices = adminServices;
+    if (peer != null && ensembleConfig != null) {
+      joinEnsemble(peer, ensembleConfig, lane, adminLane);
     }
   }
 
@@ -277,20 +287,20 @@ public final class ZooKeeperServer implements AutoCloseable {
    * for the server's own host name to resolve, and an orchestrator may publish a new container's
    * name only after a health check on the client port has succeeded.
    */
-  private void join(Member member, ZooEnsemble others, Lane lane, Lane adminLane)
+  private void joinEnsemble(QuorumPeer peer, ZooEnsemble ensembleConfig, Lane lane, Lane adminLane)
       throws IOException {
-    member.open(others.own(), others.bindRetries());
-    ZkListener ports = bound();
+    peer.open(ensembleConfig.own(), ensembleConfig.bindRetries());
+    ZkListener ports = boundListener();
     lane.execute(
         () -> {
-          member.onOwnLine(
-              own ->
+          peer.onLocalServerLine(
+              ownServer ->
                   adminLane.execute(
                       () -> {
-                        ports.moveTo(own.client());
-                        member.movePorts(own, adminLane);
+                        ports.rebind(ownServer.client());
+                        peer.movePorts(ownServer, adminLane);
                       }));
-          member.start();
+          peer.start();
         });
   }
 
@@ -299,7 +309,7 @@ public final class ZooKeeperServer implements AutoCloseable {
    * other lane.
    */
   private Lane historyLane(Clock clock, BiConsumer<Lane, Throwable> onFailure) {
-    Lane lane = lane("zk-history", clock, onFailure);
+    Lane lane = newLane("zk-history", clock, onFailure);
     lane.start();
     return lane;
   }
@@ -316,7 +326,7 @@ public final class ZooKeeperServer implements AutoCloseable {
     }
   }
 
-  private void tellAudit(boolean started) {
+  private void auditServerStart(boolean started) {
     if (audit != null) {
       audit.onStart(started);
     }
@@ -326,49 +336,54 @@ public final class ZooKeeperServer implements AutoCloseable {
    * Binds the client ports. This must happen before the transaction log is opened, because a server
    * that still holds the port may still be writing to the log.
    */
-  private void bind(ZooCfg config, Transport transport) throws IOException {
-    Listener.Settings socket =
-        new Listener.Settings(
+  private void bind(ZooCfg config, NetworkTransport transport) throws IOException {
+    Listener.SocketOptions socket =
+        new Listener.SocketOptions(
             config.listener().backlog(), -1, -1, config.listener().tcpKeepAlive());
     listener =
         endpoints.add(
             ZkListener.bind(
-                transport, ClientPorts.of(config), socket, config.limits().maxRequestBytes()));
+                transport, ClientPortConfig.of(config), socket, config.limits().maxRequestBytes()));
   }
 
-  private void serve(ZooCfg config, AdminRooms admin, ClientSasl sasl) {
-    Clients clients = admin.clients();
-    Ensemble ensemble = admin.ensemble();
+  private void serve(ZooCfg config, AdminContext admin, ZkSaslAuthenticator sasl) {
+    ZkClientRegistry clients = admin.clients();
+    EnsembleDriver ensemble = admin.ensemble();
     ZooLimits limits = config.limits();
-    FlowControl flow = new FlowControl(clients.outstanding(), limits.maxOutstanding());
-    ConcurrentMap<EventLoop, PacedExecutor> pushes = new ConcurrentHashMap<>();
+    OutstandingRequestLimiter requestLimiter =
+        new OutstandingRequestLimiter(clients.outstanding(), limits.maxOutstanding());
+    ConcurrentMap<EventLoop, PacedEventLoopExecutor> watchEventExecutors =
+        new ConcurrentHashMap<>();
     ensemble
         .lane()
         .execute(
             () -> {
-              ensemble.lane().onDrained(flow::onDrained);
-              ensemble.lane().onDrained(() -> pushes.values().forEach(PacedExecutor::release));
+              ensemble.lane().onDrained(requestLimiter::onDrained);
+              ensemble
+                  .lane()
+                  .onDrained(
+                      () -> watchEventExecutors.values().forEach(PacedEventLoopExecutor::flush));
             });
-    WordsOverTcp words = new WordsOverTcp();
-    ServerRooms rooms =
-        new ServerRooms(
+    FourLetterWordResponder fourLetterWordResponder = new FourLetterWordResponder();
+    ZkConnectionContext serverContext =
+        new ZkConnectionContext(
             ensemble.lane(),
             clients,
-            pushes,
-            new RequestTable(),
-            words,
-            new ConnectionLimits(limits.maxConnectionsPerIp(), limits.maxConnections()),
-            flow,
+            watchEventExecutors,
+            new ZkHandlerRegistry(),
+            fourLetterWordResponder,
+            new ZkConnectionLimits(limits.maxConnectionsPerIp(), limits.maxConnections()),
+            requestLimiter,
             admin.metrics().connections(),
             sasl,
             JuteLimits.maxLengthBytes(limits.maxRequestBytes(), limits.maxRecordExtraBytes()),
             limits.sessionlessTimeoutMs(),
             config.tls().isServed(),
             config.tls().maxHandshakes());
-    words.serve(new FourLetterWords(admin, config.fourLetterWords()));
-    ZkListener listener = bound();
+    fourLetterWordResponder.setCommands(new FourLetterCommands(admin, config.fourLetterWords()));
+    ZkListener listener = boundListener();
 
-    listener.serve(rooms);
+    listener.serve(serverContext);
     log.info(
         "zookeeper serving address={} tls={} zxid=0x{} nodes={} sessions={}",
         listener.address(),
@@ -378,9 +393,10 @@ public final class ZooKeeperServer implements AutoCloseable {
         ensemble.tree().sessions().size());
   }
 
-  private static ConfigSummary summary(ZooCfg config, long serverId, DataDirectories directories) {
+  private static ZkConfigSummary configSummary(
+      ZooCfg config, long serverId, ZkDataDirectories directories) {
     ZooEnsemble ensemble = config.ensemble();
-    return new ConfigSummary(
+    return new ZkConfigSummary(
         config.listener().port(),
         config.tls().port(),
         directories.snapshotDirectory(),
@@ -393,7 +409,7 @@ public final class ZooKeeperServer implements AutoCloseable {
         serverId,
         ensemble == null
             ? null
-            : new EnsembleSummary(
+            : new EnsembleConfigSummary(
                 config.listener().host(),
                 ensemble.initLimit(),
                 ensemble.syncLimit(),
@@ -401,10 +417,13 @@ public final class ZooKeeperServer implements AutoCloseable {
         config.text());
   }
 
-  private static ClientSettings clientSettings(
-      ZooCfg config, AclRules acls, LocalSessions localSessions, ZooRequestLimits requestLimits) {
+  private static ZkClientPolicy clientSettings(
+      ZooCfg config,
+      ZkAclChecker acls,
+      LocalSessions localSessions,
+      ZooRequestLimits requestLimits) {
     ZooAuth.Required required = config.auth().required();
-    return new ClientSettings(
+    return new ZkClientPolicy(
         config.sessions().minTimeoutMs(),
         config.sessions().maxTimeoutMs(),
         config.limits().sessionlessTimeoutMs(),
@@ -415,7 +434,7 @@ public final class ZooKeeperServer implements AutoCloseable {
         requestLimits);
   }
 
-  private Lane lane(String name, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
+  private Lane newLane(String name, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
     Lane lane = resources.add(new Lane(name, LANE_CAPACITY, clock, onFailure));
     lanes.add(lane);
     return lane;
@@ -423,17 +442,17 @@ public final class ZooKeeperServer implements AutoCloseable {
 
   /** Returns the TCP client address, including the actual port if port 0 was configured. */
   public InetSocketAddress address() {
-    return bound().address();
+    return boundListener().address();
   }
 
   /** Returns the address of {@code secureClientPort}, or null if it is not configured. */
   public @Nullable InetSocketAddress secureAddress() {
-    return bound().secureAddress();
+    return boundListener().secureAddress();
   }
 
   /** Returns the address at which clients in this process connect over Netty's local transport. */
   public LocalAddress localAddress() {
-    return bound().localAddress();
+    return boundListener().localAddress();
   }
 
   /**
@@ -441,20 +460,20 @@ public final class ZooKeeperServer implements AutoCloseable {
    * closes.
    */
   public EventLoopGroup localEventLoops() {
-    return bound().localEventLoops();
+    return boundListener().localEventLoops();
   }
 
   /** Returns the AdminServer's address, or null if it is disabled. */
   public @Nullable InetSocketAddress adminAddress() {
-    return administration == null ? null : administration.httpAddress();
+    return adminServices == null ? null : adminServices.adminServerAddress();
   }
 
   /** Returns the address of the Prometheus endpoint, or null if it is disabled. */
   public @Nullable InetSocketAddress prometheusAddress() {
-    return administration == null ? null : administration.prometheusAddress();
+    return adminServices == null ? null : adminServices.prometheusAddress();
   }
 
-  private ZkListener bound() {
+  private ZkListener boundListener() {
     if (listener == null) {
       throw new IllegalStateException("The ZooKeeper server has not been started");
     }
@@ -470,30 +489,30 @@ public final class ZooKeeperServer implements AutoCloseable {
     if (audit != null) {
       audit.onStop();
     }
-    closeParts();
+    closeComponents();
   }
 
-  private void closeParts() {
+  private void closeComponents() {
     endpoints.close();
     resources.close();
   }
 
   private boolean hasRunningLane() {
-    return !lanes.stream().allMatch(Lane::hasEnded);
+    return !lanes.stream().allMatch(Lane::isTerminated);
   }
 
   /**
    * Forwards session closes to the audit log and the client registry. The fields are set later
    * because the registry is created after the request pipeline that calls this listener.
    */
-  private static final class Closed implements SessionEnd {
-    private @Nullable Clients clients;
+  private static final class SessionCloseNotifier implements SessionCloseListener {
+    private @Nullable ZkClientRegistry clients;
     private @Nullable AuditLog audit;
 
     @Override
-    public void onSessionClosed(long sessionId, List<Change> changes) {
+    public void onSessionClosed(long sessionId, List<ZnodeChange> changes) {
       if (audit != null) {
-        audit.onSessionEnded(sessionId, changes);
+        audit.onSessionClosed(sessionId, changes);
       }
       if (clients != null) {
         clients.onSessionClosed(sessionId);

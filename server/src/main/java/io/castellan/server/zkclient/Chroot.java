@@ -42,7 +42,7 @@ record Chroot(String prefix) {
   }
 
   /** Converts a write to its wire form, with an absolute path. */
-  Multi.Part part(ZkWrite write) {
+  Multi.Part toMultiPart(ZkWrite write) {
     String path = absolute(write.path());
     if (write instanceof ZkWrite.CreateNode create) {
       return new Multi.Part(
@@ -57,11 +57,11 @@ record Chroot(String prefix) {
         OpCode.CHECK, new Check.Request(path, ((ZkWrite.CheckVersion) write).version()));
   }
 
-  Create.Response created(JuteReader reader) {
+  Create.Response readCreateResponse(JuteReader reader) {
     return relative(Create.Response.read(reader));
   }
 
-  Multi.Response multi(JuteReader reader) {
+  Multi.Response readMultiResponse(JuteReader reader) {
     Multi.Response response = Multi.Response.read(reader);
     if (prefix.isEmpty()) {
       return response;

@@ -13,7 +13,7 @@ public interface SessionListener {
    *
    * @param session the session's id and password
    */
-  void onConnected(SessionKey session);
+  void onConnected(SessionCredentials session);
 
   /** Called when the connection is lost. The client reconnects automatically. */
   void onDisconnected();

@@ -35,11 +35,11 @@ import org.jspecify.annotations.Nullable;
  * the possible results.
  */
 public final class ZkClient implements AutoCloseable {
-  private final Session session;
+  private final ZkClientSession session;
   private final Executor executor;
   private final Chroot chroot;
 
-  private ZkClient(Session session, Executor executor, Chroot chroot) {
+  private ZkClient(ZkClientSession session, Executor executor, Chroot chroot) {
     this.session = session;
     this.executor = executor;
     this.chroot = chroot;
@@ -52,9 +52,9 @@ public final class ZkClient implements AutoCloseable {
    * @param listener receives session state changes and watch events
    */
   public static ZkClient start(
-      ZkServers servers, ZkSettings settings, Executor executor, SessionListener listener) {
+      ZkEndpoints servers, ZkClientSettings settings, Executor executor, SessionListener listener) {
     Chroot chroot = new Chroot(settings.chroot());
-    Session session = new Session(servers, settings, chroot, executor, listener);
+    ZkClientSession session = new ZkClientSession(servers, settings, chroot, executor, listener);
     session.start();
     return new ZkClient(session, executor, chroot);
   }
@@ -66,7 +66,7 @@ public final class ZkClient implements AutoCloseable {
       List<Acl> acl,
       CreateMode mode,
       Consumer<ZkResult<Create.Response>> callback) {
-    create(chroot.absolute(path), data, acl, mode, chroot::created, callback);
+    create(chroot.absolute(path), data, acl, mode, chroot::readCreateResponse, callback);
   }
 
   /**
@@ -84,7 +84,7 @@ public final class ZkClient implements AutoCloseable {
    */
   public void delete(String path, int version, Consumer<ZkResult<Delete.Response>> callback) {
     Delete.Request request = new Delete.Request(chroot.absolute(path), version);
-    submit(OpCode.DELETE, request::write, nothing -> new Delete.Response(), null, callback);
+    submit(OpCode.DELETE, request::write, noBody -> new Delete.Response(), null, callback);
   }
 
   /** Checks whether a node exists, and optionally sets a watch on it or on its creation. */
@@ -94,7 +94,7 @@ public final class ZkClient implements AutoCloseable {
         OpCode.EXISTS,
         request::write,
         Exists.Response::read,
-        watch(watch, WatchTable.Kind.EXISTS, request.path()),
+        watch(watch, ClientWatchRegistry.Kind.EXISTS, request.path()),
         callback);
   }
 
@@ -105,7 +105,7 @@ public final class ZkClient implements AutoCloseable {
         OpCode.GET_DATA,
         request::write,
         GetData.Response::read,
-        watch(watch, WatchTable.Kind.DATA, request.path()),
+        watch(watch, ClientWatchRegistry.Kind.DATA, request.path()),
         callback);
   }
 
@@ -122,10 +122,10 @@ public final class ZkClient implements AutoCloseable {
       reads.add(new GetData.Request(chroot.absolute(path), false));
     }
     MultiRead.Request request = new MultiRead.Request(reads);
-    submit(OpCode.MULTI_READ, request::write, ZkClient::outcomes, null, callback);
+    submit(OpCode.MULTI_READ, request::write, ZkClient::readMultiReadResults, null, callback);
   }
 
-  private static List<ZkResult<GetData.Response>> outcomes(JuteReader reader) {
+  private static List<ZkResult<GetData.Response>> readMultiReadResults(JuteReader reader) {
     List<ZkResult<GetData.Response>> outcomes = new ArrayList<>();
     for (MultiResult result : MultiRead.Response.read(reader).results()) {
       if (result instanceof GetData.Response data) {
@@ -164,7 +164,7 @@ public final class ZkClient implements AutoCloseable {
         OpCode.GET_CHILDREN,
         request::write,
         GetChildren.Response::read,
-        watch(watch, WatchTable.Kind.CHILD, request.path()),
+        watch(watch, ClientWatchRegistry.Kind.CHILD, request.path()),
         callback);
   }
 
@@ -187,8 +187,8 @@ public final class ZkClient implements AutoCloseable {
 
   /** Applies several writes atomically. */
   public void multi(List<ZkWrite> writes, Consumer<ZkResult<Multi.Response>> callback) {
-    Multi.Request request = new Multi.Request(writes.stream().map(chroot::part).toList());
-    submit(OpCode.MULTI, request::write, chroot::multi, null, callback);
+    Multi.Request request = new Multi.Request(writes.stream().map(chroot::toMultiPart).toList());
+    submit(OpCode.MULTI, request::write, chroot::readMultiResponse, null, callback);
   }
 
   /** Completes when the connected server has applied everything that the leader had committed. */
@@ -209,14 +209,14 @@ public final class ZkClient implements AutoCloseable {
    * @return whether the server responded; otherwise the session and its ephemeral nodes remain
    *     until it expires
    */
-  public boolean end() {
+  public boolean closeAndConfirm() {
     return session.close();
   }
 
-  /** Calls {@link #end} and ignores whether the server confirmed. */
+  /** Calls {@link #closeAndConfirm} and ignores whether the server confirmed. */
   @Override
   public void close() {
-    end();
+    closeAndConfirm();
   }
 
   private void create(
@@ -250,18 +250,19 @@ public final class ZkClient implements AutoCloseable {
         });
   }
 
-  private static PendingOp.@Nullable Watch watch(
-      boolean watch, WatchTable.Kind kind, String absolutePath) {
-    return watch ? new PendingOp.Watch(kind, absolutePath) : null;
+  private static PendingZkOp.@Nullable Watch watch(
+      boolean watch, ClientWatchRegistry.Kind kind, String absolutePath) {
+    return watch ? new PendingZkOp.Watch(kind, absolutePath) : null;
   }
 
   private <T> void submit(
       OpCode type,
       Consumer<JuteWriter> body,
       Function<JuteReader, T> reader,
-      PendingOp.@Nullable Watch watch,
+      PendingZkOp.@Nullable Watch watch,
       Consumer<ZkResult<T>> callback) {
     session.submit(
-        new PendingOp<>(type, session.knownGeneration(), body, reader, watch, executor, callback));
+        new PendingZkOp<>(
+            type, session.knownGeneration(), body, reader, watch, executor, callback));
   }
 }

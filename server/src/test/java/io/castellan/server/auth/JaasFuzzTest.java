@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.config.TextFile;
+import io.castellan.server.config.ConfigTextFile;
 import io.castellan.server.fuzz.FuzzTarget;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -53,7 +53,7 @@ class JaasFuzzTest implements FuzzTarget {
     boolean isValue = parseValue(new String(input, ISO_8859_1));
     Map<String, List<AppConfigurationEntry>> sections;
     try {
-      sections = JaasText.ofFile(TextFile.of(input)).sections();
+      sections = JaasParser.ofFile(ConfigTextFile.of(input)).sections();
     } catch (IllegalArgumentException rejected) {
       sections = null;
     }
@@ -75,12 +75,14 @@ class JaasFuzzTest implements FuzzTarget {
    * Other encodings, non-ASCII spaces and full-width punctuation are deliberately read differently.
    */
   private static boolean isReinterpreted(char c) {
-    return c == '\ufffd' || (c >= 0x80 && TextFile.isBlank(c)) || TextFile.halfWidth(c) != c;
+    return c == '\ufffd'
+        || (c >= 0x80 && ConfigTextFile.isBlank(c))
+        || ConfigTextFile.toHalfWidth(c) != c;
   }
 
   private static boolean parseValue(String value) {
     try {
-      JaasText.ofSection(value).modules();
+      JaasParser.ofSection(value).modules();
       return true;
     } catch (IllegalArgumentException rejected) {
       return false;

@@ -58,11 +58,13 @@ class KerberosNameTest {
 
   @Test
   void rejectsMalformedRules() {
-    assertThrows(IllegalArgumentException.class, () -> ShortNames.parse("RULE:[1:$1", "OWN"));
-    assertThrows(IllegalArgumentException.class, () -> ShortNames.parse("RULE:[1:$1](*)", "OWN"));
+    assertThrows(
+        IllegalArgumentException.class, () -> KerberosShortNamer.parse("RULE:[1:$1", "OWN"));
+    assertThrows(
+        IllegalArgumentException.class, () -> KerberosShortNamer.parse("RULE:[1:$1](*)", "OWN"));
   }
 
   private static @Nullable String shorten(String rules, String principal) {
-    return ShortNames.parse(rules, "OWN").of(KerberosName.parse(principal));
+    return KerberosShortNamer.parse(rules, "OWN").shortName(KerberosName.parse(principal));
   }
 }

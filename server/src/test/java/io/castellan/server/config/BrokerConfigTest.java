@@ -20,10 +20,10 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 class BrokerConfigTest {
-  private static final Map<String, String> LEAST = Map.of("zookeeper.connect", "localhost:2181");
+  private static final Map<String, String> MINIMAL = Map.of("zookeeper.connect", "localhost:2181");
 
   /** Keys that must be left unset for the broker to start. */
-  private static final Set<String> REFUSED =
+  private static final Set<String> UNSUPPORTED_KEYS =
       Set.of(
           "process.roles",
           "security.providers",
@@ -64,8 +64,8 @@ class BrokerConfigTest {
 
   @Test
   void defaultsToMultipleRecoveryThreads() {
-    assertTrue(BrokerConfig.of(LEAST).logs().recoveryThreadsPerDir() >= 2);
-    Map<String, String> entries = new TreeMap<>(LEAST);
+    assertTrue(BrokerConfig.of(MINIMAL).logs().recoveryThreadsPerDir() >= 2);
+    Map<String, String> entries = new TreeMap<>(MINIMAL);
     entries.put("num.recovery.threads.per.data.dir", "1");
     assertEquals(1, BrokerConfig.of(entries).logs().recoveryThreadsPerDir());
   }
@@ -73,19 +73,19 @@ class BrokerConfigTest {
   @Test
   void errorsNameTheFile(@TempDir Path dir) throws Exception {
     Path file = dir.resolve("server.properties");
-    assertEquals(file + ": no such file", refusal(() -> BrokerConfig.load(file, List.of())));
+    assertEquals(file + ": no such file", errorMessage(() -> BrokerConfig.load(file, List.of())));
     Files.writeString(file, "zookeeper.connect=a:1\nbroker.id=many\n");
     assertEquals(
         file + ": Invalid value many for configuration broker.id: Not a number of type INT",
-        refusal(() -> BrokerConfig.load(file, List.of())));
+        errorMessage(() -> BrokerConfig.load(file, List.of())));
     assertEquals(
         "--override: broker.id is not in the format key=value",
-        refusal(() -> BrokerConfig.load(file, List.of("broker.id"))));
+        errorMessage(() -> BrokerConfig.load(file, List.of("broker.id"))));
   }
 
   @Test
   void onlyKeysMarkedObeyedChangeTheConfig() {
-    Map<String, String> base = new TreeMap<>(LEAST);
+    Map<String, String> base = new TreeMap<>(MINIMAL);
     base.put("zookeeper.connection.timeout.ms", "5");
     // the other password.encoder keys apply only with a secret
     base.put("password.encoder.secret", "s");
@@ -97,15 +97,15 @@ class BrokerConfigTest {
     secured.put("zookeeper.ssl.client.enable", "true");
     List<String> wrong = new ArrayList<>();
     for (ConfigKey key : ConfigTable.broker().keys()) {
-      if (!REFUSED.contains(key.name())) {
-        boolean ofTls =
+      if (!UNSUPPORTED_KEYS.contains(key.name())) {
+        boolean isZkTlsKey =
             key.name().startsWith("zookeeper.ssl.") && !key.name().endsWith("client.enable");
         Map<String, String> setting =
-            ofTls || ListenerKeys.isOfListeners(key.name()) ? secured : base;
+            isZkTlsKey || ListenerConfigView.isPerListenerKey(key.name()) ? secured : base;
         BrokerConfig before = BrokerConfig.of(setting);
         Map<String, String> entries = new TreeMap<>(setting);
-        entries.putAll(anotherValue(key));
-        boolean changed = isAnother(before, entries);
+        entries.putAll(nonDefaultValue(key));
+        boolean changed = changesConfig(before, entries);
         if (changed != (key.effect() == KeyEffect.OBEYED)) {
           wrong.add(key.name() + " is " + key.effect());
         }
@@ -119,10 +119,10 @@ class BrokerConfigTest {
    * Returns whether the entries change the config. For group bounds and algorithms, rejecting the
    * value also counts as an effect.
    */
-  private static boolean isAnother(BrokerConfig before, Map<String, String> entries) {
+  private static boolean changesConfig(BrokerConfig before, Map<String, String> entries) {
     try {
-      return !concerns(before).equals(concerns(BrokerConfig.of(entries)));
-    } catch (ConfigException refused) {
+      return !parsedRecords(before).equals(parsedRecords(BrokerConfig.of(entries)));
+    } catch (ConfigException rejected) {
       return entries.keySet().stream()
           .anyMatch(name -> name.matches("group\\.(consumer|share|streams)\\..*|.*\\.algorithm"));
     }
@@ -161,84 +161,85 @@ class BrokerConfigTest {
 
   @Test
   void rejectsInvalidConfigs() {
-    assertTrue(refusal(() -> BrokerConfig.of(Map.of())).startsWith("zookeeper.connect is not set"));
-    assertRefused(
+    assertTrue(
+        errorMessage(() -> BrokerConfig.of(Map.of())).startsWith("zookeeper.connect is not set"));
+    assertRejected(
         "broker.id: -2 is not a valid id. Use a number of at least 0, or -1", "broker.id", "-2");
-    assertRefused(
+    assertRejected(
         "broker.id: 1001 is greater than reserved.broker.max.id (1000)", "broker.id", "1001");
-    assertRefused(
+    assertRejected(
         "broker.id: -1 is not a valid id. Use a number of at least 0",
         "broker.id.generation.enable",
         "false");
-    assertRefused(
+    assertRejected(
         "node.id is 2 but broker.id is 1. Set only one of them", "broker.id", "1", "node.id", "2");
-    assertRefused("log.roll.ms: 0", "log.roll.ms", "0");
-    assertRefused("log.retention.ms: 0", "log.retention.ms", "0");
-    assertRefused("log.retention.ms: -5", "log.retention.ms", "-5");
-    assertRefused("log.dirs: the list is empty", "log.dirs", " , ");
-    assertRefused("log.dirs: /a is listed twice", "log.dirs", "/a,/a");
-    assertRefused("group.max.session.timeout.ms: 5", "group.max.session.timeout.ms", "5");
-    assertRefused("offsets.commit.required.acks: 4", "offsets.commit.required.acks", "4");
-    assertRefused("max.connections.per.ip: 0", "max.connections.per.ip", "0");
-    assertRefused(
+    assertRejected("log.roll.ms: 0", "log.roll.ms", "0");
+    assertRejected("log.retention.ms: 0", "log.retention.ms", "0");
+    assertRejected("log.retention.ms: -5", "log.retention.ms", "-5");
+    assertRejected("log.dirs: the list is empty", "log.dirs", " , ");
+    assertRejected("log.dirs: /a is listed twice", "log.dirs", "/a,/a");
+    assertRejected("group.max.session.timeout.ms: 5", "group.max.session.timeout.ms", "5");
+    assertRejected("offsets.commit.required.acks: 4", "offsets.commit.required.acks", "4");
+    assertRejected("max.connections.per.ip: 0", "max.connections.per.ip", "0");
+    assertRejected(
         "replica.fetch.wait.max.ms: 500 is too large. It must be at most replica.lag.time.max.ms"
             + " (400)",
         "replica.lag.time.max.ms",
         "400");
-    assertRefused(
+    assertRejected(
         "replica.fetch.wait.max.ms: 500 is too large. It must be at most replica.socket.timeout.ms"
             + " (499)",
         "replica.socket.timeout.ms",
         "499");
-    assertRefused(
+    assertRejected(
         "compression.type: zstd requires inter.broker.protocol.version 2.1",
         "compression.type",
         "zstd",
         "inter.broker.protocol.version",
         "2.0");
-    assertRefused(
+    assertRejected(
         "max.connections.per.ip.overrides: a is not in the format host:count",
         "max.connections.per.ip.overrides",
         "a");
-    assertRefused(
+    assertRejected(
         "listeners: localhost:9092 is not in the format NAME://host:port",
         "listeners",
         "localhost:9092");
-    assertRefused(
+    assertRejected(
         "listeners: PLAINTEXT://:70000 has an invalid port", "listeners", "PLAINTEXT://:70000");
-    assertRefused(
+    assertRejected(
         "listeners: SSL uses TLS but has no key store. Set ssl.keystore.location",
         "listeners",
         "PLAINTEXT://:9092,SSL://:9093");
-    assertRefused(
+    assertRejected(
         "listeners: NEW has no security protocol. Add it to listener.security",
         "listeners",
         "PLAINTEXT://:9092,NEW://:9093");
-    assertRefused(
+    assertRejected(
         "listeners: [PLAINTEXT://:1, PLAINTEXT://:2] uses a listener name more than once",
         "listeners",
         "PLAINTEXT://:1,PLAINTEXT://:2");
-    assertRefused(
+    assertRejected(
         "advertised.listeners: PLAINTEXT://0.0.0.0:1 cannot be reached",
         "advertised.listeners",
         "PLAINTEXT://0.0.0.0:1");
-    assertRefused(
+    assertRejected(
         "advertised.listeners: SSL is not defined in listeners",
         "advertised.listeners",
         "SSL://a:1");
-    assertRefused(
+    assertRejected(
         "inter.broker.listener.name: X is not an advertised listener",
         "inter.broker.listener.name",
         "x");
-    assertRefused(
+    assertRejected(
         "control.plane.listener.name: PLAINTEXT cannot be used. It must be one of the advertised",
         "control.plane.listener.name",
         "PLAINTEXT");
-    assertRefused(
+    assertRejected(
         "zookeeper.connect: a:b is not a valid address. Use host:port", "zookeeper.connect", "a:b");
-    assertRefused(
+    assertRejected(
         "zookeeper.connect: chroot /a/ is not a valid path", "zookeeper.connect", "a:1/a/");
-    assertRefused("process.roles: broker selects KRaft mode", "process.roles", "broker");
+    assertRejected("process.roles: broker selects KRaft mode", "process.roles", "broker");
   }
 
   /** KIP-684: otherwise clients with a password but no certificate could not authenticate. */
@@ -251,8 +252,8 @@ class BrokerConfigTest {
     };
     BrokerConfig config = with(settings);
 
-    assertEquals(ClientCertificates.NEEDED, asked(config, "SSL"));
-    assertEquals(ClientCertificates.NONE, asked(config, "SASL_SSL"));
+    assertEquals(ClientCertificates.NEEDED, clientAuthOf(config, "SSL"));
+    assertEquals(ClientCertificates.NONE, clientAuthOf(config, "SASL_SSL"));
     assertEquals(
         List.of(
             "no effect: ssl.client.auth for SASL_SSL (SASL_SSL listeners request client"
@@ -261,7 +262,7 @@ class BrokerConfigTest {
 
     settings[4] = "listener.name.sasl_ssl.ssl.client.auth";
     config = with(settings);
-    assertEquals(ClientCertificates.NEEDED, asked(config, "SASL_SSL"));
+    assertEquals(ClientCertificates.NEEDED, clientAuthOf(config, "SASL_SSL"));
     assertEquals(List.of(), config.report().withoutEffectLines());
   }
 
@@ -286,7 +287,7 @@ class BrokerConfigTest {
         Objects.requireNonNull(config.listeners().security("SASL_PLAINTEXT").sasl())
             .maxSessionMs());
     assertEquals(new KeyReport(Map.of(), List.of()), config.report());
-    assertRefused(
+    assertRejected(
         "Invalid value soon for configuration connections.max.reauth.ms",
         "listener.name.a.plain.connections.max.reauth.ms",
         "soon");
@@ -313,7 +314,7 @@ class BrokerConfigTest {
         config.report().withoutEffectLines());
   }
 
-  private static ClientCertificates asked(BrokerConfig config, String listener) {
+  private static ClientCertificates clientAuthOf(BrokerConfig config, String listener) {
     return Objects.requireNonNull(config.listeners().security(listener).tls()).clientCertificates();
   }
 
@@ -323,11 +324,11 @@ class BrokerConfigTest {
     String why =
         " is not supported. Castellan cannot load Apache Kafka plugins, and ignoring this one would"
             + " allow any topic to be created. Remove the key to run without it";
-    assertRefused(
+    assertRejected(
         "create.topic.policy.class.name: org.example.Names" + why,
         "create.topic.policy.class.name",
         "org.example.Names");
-    assertRefused(
+    assertRejected(
         "listener.name.a.principal.builder.class: org.example.Names is not supported",
         "listener.name.a.principal.builder.class",
         "org.example.Names");
@@ -342,7 +343,7 @@ class BrokerConfigTest {
 
   @Test
   void validatesListenerPrefixedKeys() {
-    assertRefused(
+    assertRejected(
         "Invalid value -1 for configuration max.connections: ",
         "listener.name.inside.max.connections",
         "-1");
@@ -380,22 +381,22 @@ class BrokerConfigTest {
 
   @Test
   void rejectsGroupDefaultsOutsideTheirBounds() {
-    assertRefused(
+    assertRejected(
         "group.consumer.session.timeout.ms: 44999 is out of range. It must be >="
             + " group.consumer.min.session",
         "group.consumer.session.timeout.ms",
         "44999");
-    assertRefused(
+    assertRejected(
         "group.share.heartbeat.interval.ms: 5000 is out of range. It must be <="
             + " group.share.max.heartbeat",
         "group.share.max.heartbeat.interval.ms",
         "4000");
-    assertRefused(
+    assertRejected(
         "group.streams.num.standby.replicas: 3 is out of range. It must be <="
             + " group.streams.max.standby.replicas (2)",
         "group.streams.num.standby.replicas",
         "3");
-    assertRefused(
+    assertRejected(
         "group.share.heartbeat.interval.ms: 45000 is out of range. It must be <"
             + " group.share.session.timeout.ms (45000)",
         "group.share.heartbeat.interval.ms",
@@ -426,7 +427,7 @@ class BrokerConfigTest {
     assertEquals(-1, with("log.retention.hours", "-1").topicDefaults().retentionMs());
     assertEquals(
         "Unknown topic config name: retention",
-        refusal(() -> TopicConfig.of(Map.of("retention", "1"), broker)));
+        errorMessage(() -> TopicConfig.of(Map.of("retention", "1"), broker)));
   }
 
   @Test
@@ -459,7 +460,7 @@ class BrokerConfigTest {
   /**
    * Returns a non-default value for the key, together with any other keys needed to make it valid.
    */
-  private static Map<String, String> anotherValue(ConfigKey key) {
+  private static Map<String, String> nonDefaultValue(ConfigKey key) {
     return switch (key.name()) {
       case "listeners" -> Map.of(key.name(), "PLAINTEXT://:9100");
       case "advertised.listeners" -> Map.of(key.name(), "PLAINTEXT://elsewhere:9092");
@@ -501,11 +502,11 @@ class BrokerConfigTest {
       default ->
           BOUND.matcher(key.name()).matches()
               ? Map.of(key.name(), key.name().contains(".min.") ? "99999" : "1")
-              : Map.of(key.name(), simple(key));
+              : Map.of(key.name(), simpleNonDefault(key));
     };
   }
 
-  private static String simple(ConfigKey key) {
+  private static String simpleNonDefault(ConfigKey key) {
     if (key.allowed() instanceof Allowed.OneOf oneOf) {
       return oneOf.words().stream()
           .filter(w -> !w.equals(key.defaultText()))
@@ -530,7 +531,7 @@ class BrokerConfigTest {
     return "1";
   }
 
-  private static List<Object> concerns(BrokerConfig c) {
+  private static List<Object> parsedRecords(BrokerConfig c) {
     return List.of(
         c.identity(),
         c.listeners(),
@@ -551,14 +552,14 @@ class BrokerConfigTest {
         c.offsets(),
         c.transactions(),
         c.shareGroups(),
-        CertificateChanges.allowed(c.settings(), "SSL"),
+        AllowedCertificateChanges.allowed(c.settings(), "SSL"),
         inheritedByGroups(c.settings()),
         boundsOfShareGroups(c.settings()),
         c.shareState(),
         DeadLetterSettings.of(c.settings()),
         c.clients(),
-        TokenSettings.of(c.settings()),
-        StoredPasswords.of(c.settings()));
+        DelegationTokenSettings.of(c.settings()),
+        DynamicConfigPasswords.of(c.settings()));
   }
 
   private static Map<String, String> inheritedByGroups(Settings broker) {
@@ -578,24 +579,24 @@ class BrokerConfigTest {
         .filter(key -> key.name().startsWith("share.") && key.effect() == KeyEffect.OBEYED)
         .filter(key -> key.type() == ValueType.INT)
         .map(ConfigKey::name)
-        .map(name -> refusal(() -> GroupConfig.check(Map.of(name, "2147483647"), broker)))
+        .map(name -> errorMessage(() -> GroupConfig.check(Map.of(name, "2147483647"), broker)))
         .toList();
   }
 
   private static BrokerConfig with(String... pairs) {
-    Map<String, String> entries = new TreeMap<>(LEAST);
+    Map<String, String> entries = new TreeMap<>(MINIMAL);
     for (int i = 0; i < pairs.length; i += 2) {
       entries.put(pairs[i], pairs[i + 1]);
     }
     return BrokerConfig.of(entries);
   }
 
-  private static void assertRefused(String start, String... pairs) {
-    String text = refusal(() -> with(pairs));
+  private static void assertRejected(String start, String... pairs) {
+    String text = errorMessage(() -> with(pairs));
     assertTrue(text.startsWith(start), text);
   }
 
-  private static String refusal(Executable attempt) {
+  private static String errorMessage(Executable attempt) {
     return String.valueOf(assertThrows(ConfigException.class, attempt).getMessage());
   }
 }

@@ -22,16 +22,17 @@ class ConfigDescriptionTest {
 
   @Test
   void listsSameKeysAsApacheKafka() {
-    assertEquals(36, ConfigDescription.ofTopic(Map.of(), BrokerLayers.of(FILE)).size());
+    assertEquals(36, ConfigDescription.ofTopic(Map.of(), BrokerConfigLayers.of(FILE)).size());
     long internal =
         ConfigTable.broker().keys().stream().filter(k -> k.line().equals("internal")).count();
-    assertEquals(329 - internal + 1, ConfigDescription.ofBroker(BrokerLayers.of(FILE)).size());
+    assertEquals(
+        329 - internal + 1, ConfigDescription.ofBroker(BrokerConfigLayers.of(FILE)).size());
   }
 
   @Test
   void ordersSynonymsByPrecedence() {
-    BrokerLayers layers =
-        new BrokerLayers(
+    BrokerConfigLayers layers =
+        new BrokerConfigLayers(
             FILE, Map.of("compression.type", "gzip"), Map.of("compression.type", "zstd"));
 
     ConfigDescription topic =
@@ -55,7 +56,7 @@ class ConfigDescriptionTest {
   @Test
   void valueInheritedAcrossUnitsHasNoSynonyms() {
     ConfigDescription retention =
-        find(ConfigDescription.ofTopic(Map.of(), BrokerLayers.of(FILE)), "retention.ms");
+        find(ConfigDescription.ofTopic(Map.of(), BrokerConfigLayers.of(FILE)), "retention.ms");
 
     assertEquals("7200000", retention.value());
     assertEquals(ConfigSource.DEFAULT, retention.source());
@@ -64,7 +65,7 @@ class ConfigDescriptionTest {
 
   @Test
   void redactsPasswordsAndUnknownKeys() {
-    List<ConfigDescription> all = ConfigDescription.ofBroker(BrokerLayers.of(FILE));
+    List<ConfigDescription> all = ConfigDescription.ofBroker(BrokerConfigLayers.of(FILE));
 
     assertFalse(all.toString().contains("hunter"));
     assertTrue(find(all, "ssl.key.password").sensitive());
@@ -82,7 +83,8 @@ class ConfigDescriptionTest {
 
     ConfigDescription rate =
         find(
-            ConfigDescription.ofBroker(new BrokerLayers(FILE, Map.of(), Map.of(key, "2000"))), key);
+            ConfigDescription.ofBroker(new BrokerConfigLayers(FILE, Map.of(), Map.of(key, "2000"))),
+            key);
 
     assertEquals("2000", rate.value());
     assertEquals(ValueType.LONG, rate.type());
@@ -95,7 +97,8 @@ class ConfigDescriptionTest {
 
   @Test
   void brokerDefaultsListOnlyClusterWideDynamicKeys() {
-    BrokerLayers layers = new BrokerLayers(FILE, Map.of("compression.type", "gzip"), Map.of());
+    BrokerConfigLayers layers =
+        new BrokerConfigLayers(FILE, Map.of("compression.type", "gzip"), Map.of());
 
     List<ConfigDescription> all = ConfigDescription.ofBrokerDefaults(layers);
 

@@ -184,9 +184,10 @@ class ConfigFileTest {
       byte[] bytes = text.toString().getBytes(UTF_8);
       Map<String, String> expected = PropertiesFile.parseOrEmpty(bytes);
       expected.remove(""); // a lone backslash yields an empty key
-      for (ValueSyntax syntax : List.of(ValueSyntax.PLAIN, ValueSyntax.PATH, ValueSyntax.SECRET)) {
+      for (ConfigValueSyntax syntax :
+          List.of(ConfigValueSyntax.PLAIN, ConfigValueSyntax.PATH, ConfigValueSyntax.SECRET)) {
         Map<String, String> actual = new TreeMap<>();
-        ConfigParser.parse(TextFile.of(bytes), key -> syntax)
+        ConfigParser.parse(ConfigTextFile.of(bytes), key -> syntax)
             .forEach(entry -> actual.put(entry.key(), entry.value()));
         actual.remove("");
         assertEquals(expected, actual, text::toString);
@@ -209,7 +210,7 @@ class ConfigFileTest {
     causes.forEach(
         (path, cause) -> {
           byte[] text = BROKER.replace("/srv/one,/srv/two", path).getBytes(UTF_8);
-          String message = refusal(() -> broker(text));
+          String message = errorMessage(() -> broker(text));
 
           assertTrue(
               message.startsWith(dir.resolve("server.properties") + ": line 4: " + cause), message);
@@ -250,8 +251,9 @@ class ConfigFileTest {
         dir.resolve("zoo.cfg")
             + ": clientPort is not set. Add a line such as clientPort=2181; line 2: unknown key"
             + " clinetPort, did you mean clientPort?",
-        refusal(() -> zoo("dataDir=/a\nclinetPort=2181\n".getBytes(UTF_8))));
-    String message = refusal(() -> broker(BROKER.replace("connect", "conect").getBytes(UTF_8)));
+        errorMessage(() -> zoo("dataDir=/a\nclinetPort=2181\n".getBytes(UTF_8))));
+    String message =
+        errorMessage(() -> broker(BROKER.replace("connect", "conect").getBytes(UTF_8)));
     assertTrue(
         message.endsWith("line 6: unknown key zookeeper.conect, did you mean zookeeper.connect?"),
         message);
@@ -288,7 +290,7 @@ class ConfigFileTest {
     String text = "server.1=a:1:2\nclientPort=2181\ndataDir=/srv/zk\nserver.2=b:1:2\ntickTime=7\n";
 
     for (Map.Entry<String, byte[]> variant : variants(text).entrySet()) {
-      ZooCfg config = zoo(DynamicFile.pointTo(dynamic, variant.getValue(), true));
+      ZooCfg config = zoo(DynamicConfigFile.pointTo(dynamic, variant.getValue(), true));
 
       assertEquals(
           Map.of("dataDir", "/srv/zk", "tickTime", "7", "dynamicConfigFile", dynamic.toString()),
@@ -298,7 +300,7 @@ class ConfigFileTest {
     }
     assertArrayEquals(
         "# 注释\ndataDir=/数据 # 盘\ndynamicConfigFile=/z\n".getBytes(GBK),
-        DynamicFile.pointTo(
+        DynamicConfigFile.pointTo(
             Path.of("/z"), "# 注释\nserver.1=a:1:2\ndataDir=/数据 # 盘\n".getBytes(GBK), false));
   }
 
@@ -331,7 +333,8 @@ class ConfigFileTest {
         sasl.jaas.config=a.M required password="a #b";
         """;
 
-    ClientSecurity security = ClientSecurity.read(Files.writeString(dir.resolve("client"), text));
+    ClientSecurityConfig security =
+        ClientSecurityConfig.read(Files.writeString(dir.resolve("client"), text));
 
     assertEquals("PLAIN", security.mechanism());
     assertEquals("a.M required password=\"a #b\";", security.jaas());
@@ -342,7 +345,7 @@ class ConfigFileTest {
     Path file = Files.writeString(dir.resolve("client"), "acks=all\nSecurity.Protocol=SSL\n");
     List<String> warnings = new ArrayList<>();
 
-    ClientSecurity.read(file, warnings::add);
+    ClientSecurityConfig.read(file, warnings::add);
 
     assertEquals(
         List.of(
@@ -353,7 +356,9 @@ class ConfigFileTest {
   }
 
   private static String value(byte[] line) {
-    return ConfigParser.parse(TextFile.of(line), ValueSyntax::ofZooKeeper).get(0).value();
+    return ConfigParser.parse(ConfigTextFile.of(line), ConfigValueSyntax::ofZooKeeper)
+        .get(0)
+        .value();
   }
 
   private BrokerConfig broker(byte[] text) throws IOException {
@@ -364,7 +369,7 @@ class ConfigFileTest {
     return ZooCfg.load(Files.write(dir.resolve("zoo.cfg"), text), Map.of());
   }
 
-  private static String refusal(Executable load) {
+  private static String errorMessage(Executable load) {
     return String.valueOf(assertThrows(ConfigException.class, load).getMessage());
   }
 }

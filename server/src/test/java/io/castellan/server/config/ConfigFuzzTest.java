@@ -85,8 +85,8 @@ class ConfigFuzzTest implements FuzzTarget {
     return (kind + new String(text.getBytes(charset), ISO_8859_1)).getBytes(ISO_8859_1);
   }
 
-  private static Function<String, ValueSyntax> syntax(char kind) {
-    return kind == 'z' ? ValueSyntax::ofZooKeeper : ValueSyntax::ofKafka;
+  private static Function<String, ConfigValueSyntax> syntax(char kind) {
+    return kind == 'z' ? ConfigValueSyntax::ofZooKeeper : ConfigValueSyntax::ofKafka;
   }
 
   @Override
@@ -112,10 +112,11 @@ class ConfigFuzzTest implements FuzzTarget {
     try {
       if (kind == 'm') {
         Files.write(directory.resolve("myid"), content);
-        MyId.read(directory, List.of(1L, 2L), warning -> {});
+        MyIdFile.read(directory, List.of(1L, 2L), warning -> {});
         return true;
       }
-      List<ConfigParser.Entry> entries = ConfigParser.parse(TextFile.of(content), syntax(kind));
+      List<ConfigParser.Entry> entries =
+          ConfigParser.parse(ConfigTextFile.of(content), syntax(kind));
       Map<String, String> literal = PropertiesFile.parseOrEmpty(content);
       Map<String, String> values = new TreeMap<>();
       entries.forEach(entry -> values.put(entry.key(), entry.value()));

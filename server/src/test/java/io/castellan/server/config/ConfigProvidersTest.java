@@ -38,11 +38,12 @@ class ConfigProvidersTest {
     entries.put("two", "<${file:" + file + ":admin}|${directory:" + directory + ":token}>");
     entries.put("env", "${env:PATH}:${env:PATH}");
     entries.put("others", "${other:a:b} ${file} $1 ${} ${a");
-    Map<String, Object> stock = new AbstractConfig(new ConfigDef(), entries, false).originals();
+    Map<String, Object> apacheValues =
+        new AbstractConfig(new ConfigDef(), entries, false).originals();
 
-    assertEquals(stock, ConfigProviders.resolve(entries, System.getenv()));
-    assertEquals("a$1b", stock.get("password"));
-    assertEquals("<a$1b|line\n>", stock.get("two"));
+    assertEquals(apacheValues, ConfigProviders.resolve(entries, System.getenv()));
+    assertEquals("a$1b", apacheValues.get("password"));
+    assertEquals("<a$1b|line\n>", apacheValues.get("two"));
   }
 
   @Test
@@ -62,12 +63,14 @@ class ConfigProvidersTest {
     entries.put("k", "${file:" + open + "/a:b}${env:KAFKA_A}");
 
     assertEquals("cd", ConfigProviders.resolve(entries, Map.of("KAFKA_A", "d")).get("k"));
-    for (String refused :
+    for (String rejected :
         List.of("${file:" + file + ":admin}", "${file:" + open + "/../token:a}", "${env:HOME}")) {
-      entries.put("k", refused);
+      entries.put("k", rejected);
       assertEquals(
-          "k: " + refused + ": the value does not exist, or the provider is not allowed to read it",
-          refusal(entries));
+          "k: "
+              + rejected
+              + ": the value does not exist, or the provider is not allowed to read it",
+          errorMessage(entries));
     }
   }
 
@@ -84,16 +87,16 @@ class ConfigProvidersTest {
       entries.put("k", missing);
       assertEquals(
           "k: " + missing + ": the value does not exist, or the provider is not allowed to read it",
-          refusal(entries));
+          errorMessage(entries));
     }
     entries.put("k", "${file:/no/such/file:a}");
-    assertTrue(refusal(entries).startsWith("k: ${file:/no/such/file:a}: cannot be read: "));
+    assertTrue(errorMessage(entries).startsWith("k: ${file:/no/such/file:a}: cannot be read: "));
     entries.put("config.providers", "vault");
     entries.put("k", "${vault:a}");
-    assertTrue(refusal(entries).startsWith("config.providers.vault.class: not set. "));
+    assertTrue(errorMessage(entries).startsWith("config.providers.vault.class: not set. "));
     entries.put("config.providers.vault.class", "org.example.Vault");
     assertTrue(
-        refusal(entries)
+        errorMessage(entries)
             .startsWith("config.providers.vault.class: org.example.Vault is not supported"));
     entries.put("k", "no value of it");
     assertEquals(entries, ConfigProviders.resolve(entries, Map.of()));
@@ -106,7 +109,7 @@ class ConfigProvidersTest {
     for (String place :
         List.of("file:/dev/zero:k", "file:" + huge + ":k", "directory:" + directory + ":huge")) {
       entries.put("k", "${" + place + "}");
-      assertTrue(refusal(entries).contains("a regular file of at most"), place);
+      assertTrue(errorMessage(entries).contains("a regular file of at most"), place);
     }
   }
 
@@ -123,7 +126,7 @@ class ConfigProvidersTest {
         """
             .formatted(CLASSES, file));
 
-    assertEquals("a$1b", ClientSecurity.read(tool).jaas());
+    assertEquals("a$1b", ClientSecurityConfig.read(tool).jaas());
   }
 
   private static Map<String, String> providers() {
@@ -135,7 +138,7 @@ class ConfigProvidersTest {
             "config.providers.env.class", CLASSES + "EnvVarConfigProvider"));
   }
 
-  private static String refusal(Map<String, String> entries) {
+  private static String errorMessage(Map<String, String> entries) {
     return String.valueOf(
         assertThrows(ConfigException.class, () -> ConfigProviders.resolve(entries, Map.of()))
             .getMessage());

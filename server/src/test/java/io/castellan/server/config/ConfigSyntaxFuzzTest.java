@@ -57,22 +57,23 @@ class ConfigSyntaxFuzzTest implements FuzzTarget {
   public boolean fuzz(byte[] input, Path directory) {
     Map<String, String> before;
     try {
-      parse(input, ValueSyntax::ofKafka);
-      before = parse(input, ValueSyntax::ofZooKeeper);
+      parse(input, ConfigValueSyntax::ofKafka);
+      before = parse(input, ConfigValueSyntax::ofZooKeeper);
     } catch (ConfigException rejected) {
       return false;
     }
     if (isAscii(input)) {
-      byte[] rewritten = DynamicFile.pointTo(Path.of("zoo.cfg.dynamic"), input, false);
-      before.keySet().removeIf(key -> Membership.isKeyOfEnsemble(key) || key.equals("peerType"));
+      byte[] rewritten = DynamicConfigFile.pointTo(Path.of("zoo.cfg.dynamic"), input, false);
+      before.keySet().removeIf(key -> Membership.isMembershipKey(key) || key.equals("peerType"));
       before.put("dynamicConfigFile", "zoo.cfg.dynamic");
-      assertEquals(before, parse(rewritten, ValueSyntax::ofZooKeeper));
+      assertEquals(before, parse(rewritten, ConfigValueSyntax::ofZooKeeper));
     }
     return true;
   }
 
-  private static Map<String, String> parse(byte[] file, Function<String, ValueSyntax> syntax) {
-    List<ConfigParser.Entry> entries = ConfigParser.parse(TextFile.of(file), syntax);
+  private static Map<String, String> parse(
+      byte[] file, Function<String, ConfigValueSyntax> syntax) {
+    List<ConfigParser.Entry> entries = ConfigParser.parse(ConfigTextFile.of(file), syntax);
     Map<String, String> values = new TreeMap<>();
     entries.forEach(entry -> values.put(entry.key(), entry.value()));
     // Properties turns a lone backslash into an empty key, which is never used

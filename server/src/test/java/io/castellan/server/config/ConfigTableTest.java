@@ -30,17 +30,18 @@ class ConfigTableTest {
 
   @Test
   void hasEveryTopicKeyOfApacheClient() throws Exception {
-    Set<String> ours = new TreeSet<>();
-    ConfigTable.topic().keys().forEach(k -> ours.add(k.name()));
+    Set<String> tableKeys = new TreeSet<>();
+    ConfigTable.topic().keys().forEach(k -> tableKeys.add(k.name()));
     List<String> missing = new ArrayList<>();
     for (Field field : Class.forName("org.apache.kafka.common.config.TopicConfig").getFields()) {
-      if (field.getName().endsWith("_CONFIG") && !ours.contains(String.valueOf(field.get(null)))) {
+      if (field.getName().endsWith("_CONFIG")
+          && !tableKeys.contains(String.valueOf(field.get(null)))) {
         missing.add(String.valueOf(field.get(null)));
       }
     }
 
     assertEquals(List.of(), missing);
-    assertEquals(41, ours.size());
+    assertEquals(41, tableKeys.size());
   }
 
   @Test
@@ -87,29 +88,29 @@ class ConfigTableTest {
 
   @Test
   void rejectsInvalidValuesWithApacheWording() {
-    assertRefused(
+    assertRejected(
         "num.partitions",
         "0",
         "Invalid value 0 for configuration num.partitions: Value must be at least 1");
-    assertRefused(
+    assertRejected(
         "num.partitions",
         "x",
         "Invalid value x for configuration num.partitions: Not a number of type INT");
-    assertRefused(
+    assertRejected(
         "delete.topic.enable",
         "yes",
         "Invalid value yes for configuration delete.topic.enable: Expected value to be either true"
             + " or false");
-    assertRefused(
+    assertRejected(
         "compression.type",
         "brotli",
         "Invalid value brotli for configuration compression.type:"
             + " String must be one of: uncompressed, zstd, lz4, snappy, gzip, producer");
-    assertRefused(
+    assertRejected(
         "compression.gzip.level",
         "12",
         "Invalid value 12 for configuration compression.gzip.level: Value must be no more than 9");
-    assertRefused(
+    assertRejected(
         "log.cleaner.min.cleanable.ratio",
         "1.5",
         "Invalid value 1.5 for configuration log.cleaner.min.cleanable.ratio: Value must be no more"
@@ -136,9 +137,9 @@ class ConfigTableTest {
         ConfigTable.topic().get("leader.replication.throttled.replicas").parse("0:1,2:3"));
   }
 
-  private static void assertRefused(String key, String value, String text) {
-    ConfigException refusal =
+  private static void assertRejected(String key, String value, String text) {
+    ConfigException error =
         assertThrows(ConfigException.class, () -> ConfigTable.broker().get(key).parse(value));
-    assertEquals(text, refusal.getMessage());
+    assertEquals(text, error.getMessage());
   }
 }

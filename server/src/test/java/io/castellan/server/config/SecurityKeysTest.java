@@ -44,7 +44,7 @@ class SecurityKeysTest {
     return ZooCfg.of(entries("dataDir=data clientPort=1", lines), Map.of());
   }
 
-  private static void assertRefused(String text, Executable start) {
+  private static void assertRejected(String text, Executable start) {
     String message = String.valueOf(assertThrows(ConfigException.class, start).getMessage());
     assertTrue(message.contains(text), message);
   }
@@ -62,22 +62,25 @@ class SecurityKeysTest {
             "authorizer.zookeeper.max.in.flight.requests=3",
             "authorizer.zookeeper.ssl.client.enable=true",
             "authorizer.zookeeper.ssl.keystore.location=own");
-    ZooKeeperConnect own =
-        requireNonNull(AuthorizerZooKeeper.of(config.settings(), config.zooKeeper()));
-    assertEquals(List.of(new HostPort("acls", 2182)), own.servers());
-    assertEquals("/a", own.chroot());
+    ZooKeeperConnect authorizerZk =
+        requireNonNull(AuthorizerZkConfig.of(config.settings(), config.zooKeeper()));
+    assertEquals(List.of(new HostPort("acls", 2182)), authorizerZk.servers());
+    assertEquals("/a", authorizerZk.chroot());
     assertEquals(
         List.of(9000, 7000, 3),
-        List.of(own.sessionTimeoutMs(), own.connectionTimeoutMs(), own.maxInFlight()));
-    assertEquals("own", requireNonNull(own.tls()).keys().location());
-    assertEquals("shared", requireNonNull(own.tls()).trust().location());
+        List.of(
+            authorizerZk.sessionTimeoutMs(),
+            authorizerZk.connectionTimeoutMs(),
+            authorizerZk.maxInFlight()));
+    assertEquals("own", requireNonNull(authorizerZk.tls()).keys().location());
+    assertEquals("shared", requireNonNull(authorizerZk.tls()).trust().location());
     assertNull(config.zooKeeper().tls());
     assertEquals(List.of(), config.report().unknown());
 
-    assertNull(AuthorizerZooKeeper.of(broker(AUTHORIZER).settings(), config.zooKeeper()));
-    assertRefused(
+    assertNull(AuthorizerZkConfig.of(broker(AUTHORIZER).settings(), config.zooKeeper()));
+    assertRejected(
         "authorizer.zookeeper.url", () -> broker(AUTHORIZER, "authorizer.zookeeper.url="));
-    assertRefused(
+    assertRejected(
         "authorizer.zookeeper.ssl.client.enable",
         () -> broker(AUTHORIZER, "authorizer.zookeeper.ssl.client.enable=ture"));
   }
@@ -93,7 +96,7 @@ class SecurityKeysTest {
             "zookeeper.ssl.enabledProtocols=TLSv1.3",
             "zookeeper.ssl.crl=true"));
     Settings file = broker("zookeeper.ssl.keystore.location=file").settings();
-    TlsSettings tls = requireNonNull(ZooKeeperTls.of(file, system));
+    TlsSettings tls = requireNonNull(ZkClientTlsConfigReader.of(file, system));
     assertEquals("file", tls.keys().location());
     assertEquals("property", tls.trust().location());
     assertEquals(List.of("TLSv1.3"), tls.protocols());
@@ -102,8 +105,9 @@ class SecurityKeysTest {
     assertFalse(tls.names().lookedUp());
 
     system.put("zookeeper.ssl.allowReverseDnsLookup", "true");
-    assertTrue(requireNonNull(ZooKeeperTls.of(file, system)).names().lookedUp());
-    assertNull(ZooKeeperTls.of(broker("zookeeper.ssl.client.enable=false").settings(), system));
+    assertTrue(requireNonNull(ZkClientTlsConfigReader.of(file, system)).names().lookedUp());
+    assertNull(
+        ZkClientTlsConfigReader.of(broker("zookeeper.ssl.client.enable=false").settings(), system));
   }
 
   @Test
@@ -117,7 +121,7 @@ class SecurityKeysTest {
               "sasl.oauthbearer.expected.issuer",
               "sasl.oauthbearer.jwt.validator.class",
               "sasl.server.callback.handler.class")) {
-        assertRefused(key + " is set", () -> broker(OAUTH, prefix + key + "=x"));
+        assertRejected(key + " is set", () -> broker(OAUTH, prefix + key + "=x"));
         broker("sasl.enabled.mechanisms=PLAIN", prefix + key + "=x");
       }
     }
@@ -126,8 +130,8 @@ class SecurityKeysTest {
   @Test
   void rejectsCustomPluginsButAcceptsDefaultClasses() {
     String handler = "listener.name.sasl_ssl.plain.sasl.server.callback.handler.class=";
-    assertRefused("handler.class", () -> broker("sasl.enabled.mechanisms=PLAIN", handler + "a.B"));
-    assertRefused("security.providers", () -> broker("security.providers=a.B"));
+    assertRejected("handler.class", () -> broker("sasl.enabled.mechanisms=PLAIN", handler + "a.B"));
+    assertRejected("security.providers", () -> broker("security.providers=a.B"));
     broker("listeners=PLAINTEXT://:1", "security.providers=a.B");
     broker(
         "sasl.enabled.mechanisms=PLAIN,OAUTHBEARER",
@@ -152,7 +156,7 @@ class SecurityKeysTest {
   void rejectsMetricsHttpsPortWithoutHttpPort() {
     String provider =
         "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
-    assertRefused("metricsProvider.httpsPort", () -> zoo(provider, "metricsProvider.httpsPort=7"));
+    assertRejected("metricsProvider.httpsPort", () -> zoo(provider, "metricsProvider.httpsPort=7"));
     zoo(provider, "metricsProvider.httpsPort=7", "metricsProvider.httpPort=8");
   }
 }

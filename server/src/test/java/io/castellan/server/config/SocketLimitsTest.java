@@ -8,11 +8,11 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class SocketLimitsTest {
-  private static final Map<String, String> LEAST = Map.of("zookeeper.connect", "localhost:2181");
+  private static final Map<String, String> MINIMAL = Map.of("zookeeper.connect", "localhost:2181");
 
   @Test
   void socketBufferSizeDefaultsToOsValue() {
-    Map<String, String> entries = new TreeMap<>(LEAST);
+    Map<String, String> entries = new TreeMap<>(MINIMAL);
     assertEquals(-1, BrokerConfig.of(entries).sockets().sendBufferBytes());
 
     entries.put("socket.send.buffer.bytes", "102400");
@@ -22,7 +22,7 @@ class SocketLimitsTest {
 
   @Test
   void listenBacklogDefaultsToOsValue() {
-    Map<String, String> entries = new TreeMap<>(LEAST);
+    Map<String, String> entries = new TreeMap<>(MINIMAL);
     assertEquals(-1, BrokerConfig.of(entries).sockets().backlog());
 
     entries.put("socket.listen.backlog.size", "50");

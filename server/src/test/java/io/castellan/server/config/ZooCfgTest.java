@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ZooCfgTest {
-  private static final List<String> OF_MEMBERS =
+  private static final List<String> ENSEMBLE_KEYS =
       List.of(
           "initLimit",
           "syncLimit",
@@ -38,7 +38,7 @@ class ZooCfgTest {
           "zookeeper.electionPortBindRetry");
 
   /** Entries that enable the features which other keys configure. */
-  private static final Map<String, String> SASL =
+  private static final Map<String, String> PREREQUISITES =
       Map.ofEntries(
           Map.entry(
               "authProvider.sasl", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider"),
@@ -52,7 +52,7 @@ class ZooCfgTest {
           Map.entry("quorum.auth.learnerRequireSasl", "true"));
 
   /** Keys that have at most one valid value in combination with those entries. */
-  private static final Set<String> REFUSED_OTHERWISE =
+  private static final Set<String> SINGLE_VALUE_KEYS =
       Set.of(
           "quorum.auth.enableSasl",
           "zookeeper.ssl.authProvider",
@@ -87,30 +87,31 @@ class ZooCfgTest {
 
   @Test
   void onlyKeysMarkedObeyedChangeTheConfig() {
-    ZooCfg before = with(SASL);
+    ZooCfg before = with(PREREQUISITES);
     List<String> wrong = new ArrayList<>();
     for (ConfigKey key : ConfigTable.zoo().keys()) {
-      if (OF_MEMBERS.contains(key.name())) {
+      if (ENSEMBLE_KEYS.contains(key.name())) {
         continue;
       }
-      String value = another(key);
+      String value = nonDefaultValue(key);
       boolean property =
           key.name().startsWith("zookeeper.")
               || key.name().startsWith("znode.")
               || key.name().startsWith("java.")
               || key.name().startsWith("readonlymode.")
               || key.name().equals("jute.maxbuffer");
-      Map<String, String> lines = new TreeMap<>(SASL);
+      Map<String, String> lines = new TreeMap<>(PREREQUISITES);
       lines.remove(key.name().replaceFirst("^zookeeper\\.", ""));
       if (!property) {
         lines.put(key.name(), value);
       }
-      if (REFUSED_OTHERWISE.contains(key.name())) {
+      if (SINGLE_VALUE_KEYS.contains(key.name())) {
         assertThrows(ConfigException.class, () -> with(lines, key.name(), value), key.name());
         continue;
       }
       ZooCfg after = property ? with(lines, key.name(), value) : with(lines);
-      if (!concerns(before).equals(concerns(after)) != (key.effect() == KeyEffect.OBEYED)) {
+      if (!parsedRecords(before).equals(parsedRecords(after))
+          != (key.effect() == KeyEffect.OBEYED)) {
         wrong.add(key.name() + " is " + key.effect());
       }
     }
@@ -132,7 +133,7 @@ class ZooCfgTest {
     ZooEnsemble before = ZooCfg.of(member, Map.of()).ensemble();
     assertNotNull(before);
     assertEquals(2, before.own().id());
-    for (String name : OF_MEMBERS) {
+    for (String name : ENSEMBLE_KEYS) {
       if (name.equals("dynamicConfigFile") || name.equals("standaloneEnabled")) {
         continue; // covered by separate tests
       }
@@ -141,9 +142,9 @@ class ZooCfgTest {
       // A commitLogCount below 500 is raised to 500.
       lines.put(
           name.replaceFirst("^zookeeper\\.", ""),
-          name.endsWith("commitLogCount") ? "900" : another(ConfigTable.zoo().get(name)));
+          name.endsWith("commitLogCount") ? "900" : nonDefaultValue(ConfigTable.zoo().get(name)));
       if (name.equals("electionAlg")) {
-        assertTrue(refusalOf(lines).startsWith("electionAlg: "));
+        assertTrue(ensembleError(lines).startsWith("electionAlg: "));
       } else {
         assertNotEquals(before, ZooCfg.of(lines, Map.of()).ensemble(), name);
       }
@@ -171,30 +172,33 @@ class ZooCfgTest {
     Path myid = dir.resolve("myid");
     assertEquals(
         myid + " is missing or unreadable. It must contain this server's id, one of [1, 2, 3]",
-        refusalOf(lines));
+        ensembleError(lines));
     Files.writeString(myid, "4");
     assertEquals(
         myid + ": \"4\" is not the id of any server line. The file must contain one of [1, 2, 3]",
-        refusalOf(lines));
+        ensembleError(lines));
     Files.writeString(myid, "3");
     assertTrue(
-        refusalOf(lines).startsWith("initLimit is not set, but an ensemble requires it"),
-        refusalOf(lines));
+        ensembleError(lines).startsWith("initLimit is not set, but an ensemble requires it"),
+        ensembleError(lines));
     lines.put("server.03", "d:1:2");
-    assertEquals("server.3 is defined more than once. Remove the duplicate line", refusalOf(lines));
+    assertEquals(
+        "server.3 is defined more than once. Remove the duplicate line", ensembleError(lines));
     lines.remove("server.03");
     lines.putAll(Map.of("initLimit", "10", "syncLimit", "5", "group.1", "1:2"));
     assertEquals(
         "Servers [3] are not in any group. With group or weight lines, every voting server must be"
             + " listed in a group line",
-        refusalOf(lines));
+        ensembleError(lines));
     lines.put("group.2", "3:7");
-    assertTrue(refusalOf(lines).startsWith("group.2: server 7"), refusalOf(lines));
+    assertTrue(ensembleError(lines).startsWith("group.2: server 7"), ensembleError(lines));
     lines.putAll(Map.of("group.2", "3", "weight.3", "-2"));
     assertEquals(
-        "weight.3: -2 is out of range. A weight must be from 0 to 2147483647", refusalOf(lines));
+        "weight.3: -2 is out of range. A weight must be from 0 to 2147483647",
+        ensembleError(lines));
     lines.putAll(Map.of("weight.1", "0", "weight.2", "0", "weight.3", "0"));
-    assertTrue(refusalOf(lines).startsWith("All voting servers have weight 0"), refusalOf(lines));
+    assertTrue(
+        ensembleError(lines).startsWith("All voting servers have weight 0"), ensembleError(lines));
     lines.keySet().removeAll(Set.of("weight.1", "weight.2"));
     lines.put("weight.3", "2");
     ZooEnsemble ensemble = Objects.requireNonNull(ZooCfg.of(lines, Map.of()).ensemble());
@@ -202,7 +206,7 @@ class ZooCfgTest {
     assertEquals(Map.of(1L, 1L, 2L, 1L, 3L, 2L), ensemble.membership().weights());
   }
 
-  private static String refusalOf(Map<String, String> lines) {
+  private static String ensembleError(Map<String, String> lines) {
     return String.valueOf(
         assertThrows(ConfigException.class, () -> ZooCfg.of(lines, Map.of())).getMessage());
   }
@@ -245,19 +249,21 @@ class ZooCfgTest {
   void rejectsInvalidConfigs() {
     assertEquals(
         "dataDir is not set. Set it to the directory for ZooKeeper's data",
-        refusal(Map.of("clientPort", "1")));
+        errorMessage(Map.of("clientPort", "1")));
     assertEquals(
         "clientPort is not set. Add a line such as clientPort=2181",
-        refusal(Map.of("dataDir", "/a")));
-    assertTrue(refusal(more("clientPort", "70000")).contains("Value must be no more than 65535"));
+        errorMessage(Map.of("dataDir", "/a")));
     assertTrue(
-        refusal(more("minSessionTimeout", "99999999"))
+        errorMessage(minimalWith("clientPort", "70000"))
+            .contains("Value must be no more than 65535"));
+    assertTrue(
+        errorMessage(minimalWith("minSessionTimeout", "99999999"))
             .startsWith("minSessionTimeout: 99999999 is too large. It must be at most"));
     assertTrue(
-        refusal(more("tickTime", "two"))
+        errorMessage(minimalWith("tickTime", "two"))
             .startsWith("Invalid value two for configuration tickTime"));
     assertTrue(
-        refusal(more("server.1", "a"))
+        errorMessage(minimalWith("server.1", "a"))
             .startsWith("server.1: a is not in the format host:port:port"));
   }
 
@@ -320,13 +326,13 @@ class ZooCfgTest {
     assertTrue(with(Map.of(), "readonlymode.enabled", "true").fourLetterWords().allows("isro"));
     assertEquals(
         "zookeeper.castellan.4lw.texts: 3.7 is not a supported release. Use one of 3.4, 3.5, 3.9",
-        refusal(more("castellan.4lw.texts", "3.7")));
+        errorMessage(minimalWith("castellan.4lw.texts", "3.7")));
   }
 
   @Test
   void rejectsCustomAuditLogger() {
     assertTrue(
-        refusal(more("audit.enable", "true", "audit.impl.class", "org.example.Audit"))
+        errorMessage(minimalWith("audit.enable", "true", "audit.impl.class", "org.example.Audit"))
             .startsWith("zookeeper.audit.impl.class: org.example.Audit is not supported"));
     assertTrue(with(Map.of("audit.enable", "true")).audit().enabled());
   }
@@ -350,7 +356,7 @@ class ZooCfgTest {
 
   @Test
   void acceptsBuiltInAuthProvidersAndRejectsCustomOnes() {
-    ZooCfg cfg = with(SASL, "zookeeper.superUser", "a", "zookeeper.superUser.2", "b");
+    ZooCfg cfg = with(PREREQUISITES, "zookeeper.superUser", "a", "zookeeper.superUser.2", "b");
     assertTrue(cfg.auth().sasl().schemeServed());
     assertEquals(Set.of("a", "b"), cfg.auth().superUsers());
 
@@ -363,7 +369,7 @@ class ZooCfgTest {
     assertFalse(with(Map.of()).auth().certificates().enabled());
 
     assertTrue(
-        refusal(more("authProvider.1", "org.example.Own"))
+        errorMessage(minimalWith("authProvider.1", "org.example.Own"))
             .startsWith("zookeeper.authProvider.1: org.example.Own is not supported"));
   }
 
@@ -372,12 +378,12 @@ class ZooCfgTest {
     assertEquals(
         "zookeeper.enforce.auth.enabled is true, but no scheme is listed. Set"
             + " zookeeper.enforce.auth.schemes",
-        refusal(more("enforce.auth.enabled", "true")));
+        errorMessage(minimalWith("enforce.auth.enabled", "true")));
     assertTrue(
-        refusal(more("sessionRequireClientSASLAuth", "true"))
+        errorMessage(minimalWith("sessionRequireClientSASLAuth", "true"))
             .startsWith("zookeeper.sessionRequireClientSASLAuth: scheme sasl is not available"));
     assertTrue(
-        refusal(more("enforce.auth.enabled", "true", "enforce.auth.schemes", "ip,x509"))
+        errorMessage(minimalWith("enforce.auth.enabled", "true", "enforce.auth.schemes", "ip,x509"))
             .startsWith("zookeeper.enforce.auth.schemes: scheme x509 is not available"));
     assertTrue(
         with(Map.of("enforce.auth.enabled", "true", "enforce.auth.schemes", "digest"))
@@ -389,13 +395,13 @@ class ZooCfgTest {
   @Test
   void rejectsUnknownDigestAlgorithm() {
     assertTrue(
-        refusal(more("DigestAuthenticationProvider.digestAlg", "SHA0"))
+        errorMessage(minimalWith("DigestAuthenticationProvider.digestAlg", "SHA0"))
             .startsWith(
                 "zookeeper.DigestAuthenticationProvider.digestAlg: SHA0 is not a digest"
                     + " algorithm"));
   }
 
-  private static String another(ConfigKey key) {
+  private static String nonDefaultValue(ConfigKey key) {
     return switch (key.name()) {
       case "zookeeper.forceSync", "zookeeper.leaderServes" -> "no";
       case "zookeeper.connection_throttle_weight_enabled",
@@ -424,7 +430,7 @@ class ZooCfgTest {
     };
   }
 
-  private static List<Object> concerns(ZooCfg c) {
+  private static List<Object> parsedRecords(ZooCfg c) {
     return List.of(
         c.listener(),
         c.tls(),
@@ -443,7 +449,7 @@ class ZooCfgTest {
         c.fourLetterWords());
   }
 
-  private static Map<String, String> more(String... pairs) {
+  private static Map<String, String> minimalWith(String... pairs) {
     Map<String, String> entries = new TreeMap<>(Map.of("dataDir", "/data", "clientPort", "2181"));
     for (int i = 0; i < pairs.length; i += 2) {
       entries.put(pairs[i], pairs[i + 1]);
@@ -452,7 +458,7 @@ class ZooCfgTest {
   }
 
   private static ZooCfg with(Map<String, String> lines, String... properties) {
-    Map<String, String> entries = more();
+    Map<String, String> entries = minimalWith();
     entries.putAll(lines);
     Map<String, String> system = new TreeMap<>();
     for (int i = 0; i < properties.length; i += 2) {
@@ -461,7 +467,7 @@ class ZooCfgTest {
     return ZooCfg.of(entries, system);
   }
 
-  private static String refusal(Map<String, String> entries) {
+  private static String errorMessage(Map<String, String> entries) {
     return String.valueOf(
         assertThrows(ConfigException.class, () -> ZooCfg.of(entries, Map.of())).getMessage());
   }

@@ -94,7 +94,7 @@ class DerivedStoreTest {
     // Simulates a kill in the middle of the second commit.
     System.arraycopy(before, before.length / 2, after, before.length / 2, before.length / 2);
     Files.write(file, after);
-    Files.delete(directory.resolve("store" + MapDbStore.WHOLE));
+    Files.delete(directory.resolve("store" + MapDbStore.COMMIT_MARKER_SUFFIX));
     try (DerivedStore store = DerivedStores.open(file)) {
       assertNull(store.map("m").get(bytes("key 1")));
     }
@@ -110,7 +110,7 @@ class DerivedStoreTest {
     } finally {
       assertTrue(Thread.interrupted());
     }
-    assertFalse(Files.exists(directory.resolve("store" + MapDbStore.WHOLE)));
+    assertFalse(Files.exists(directory.resolve("store" + MapDbStore.COMMIT_MARKER_SUFFIX)));
   }
 
   private static byte[] commit(Path file, String value) throws IOException {

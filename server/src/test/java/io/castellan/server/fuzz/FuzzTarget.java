@@ -44,12 +44,12 @@ public interface FuzzTarget {
   @Test
   @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   default void acceptsSeedsAndSurvivesMutations(@TempDir Path directory) throws Exception {
-    try (FuzzRun run = new FuzzRun(this, directory, 0)) {
+    try (FuzzRunner run = new FuzzRunner(this, directory, 0)) {
       List<byte[]> seeds = run.seeds();
       for (int i = 0; i < seeds.size(); i++) {
         assertTrue(accepts(run, seeds.get(i)), "seed " + i + " was rejected");
       }
-      Mutator mutator = new Mutator(seeds);
+      FuzzInputMutator mutator = new FuzzInputMutator(seeds);
       boolean allAccepted = true;
       for (int i = 0; i < mutations(); i++) {
         allAccepted &= accepts(run, mutator.next());
@@ -58,7 +58,7 @@ public interface FuzzTarget {
     }
   }
 
-  private static boolean accepts(FuzzRun run, byte[] input) {
+  private static boolean accepts(FuzzRunner run, byte[] input) {
     try {
       return run.accepts(input);
     } catch (Exception | AssertionError e) {

@@ -17,7 +17,7 @@ public final class JazzerEntryPoint {
   /** Jazzer's hooks on string comparisons and map lookups allocate too. */
   private static final int HOOK_BYTES_PER_BYTE = 16 * 1024;
 
-  private static @Nullable FuzzRun run;
+  private static @Nullable FuzzRunner run;
 
   private JazzerEntryPoint() {}
 
@@ -31,7 +31,7 @@ public final class JazzerEntryPoint {
     constructor.setAccessible(true);
     Path scratch = Files.createTempDirectory("castellan-fuzz");
     scratch.toFile().deleteOnExit();
-    run = new FuzzRun((FuzzTarget) constructor.newInstance(), scratch, HOOK_BYTES_PER_BYTE);
+    run = new FuzzRunner((FuzzTarget) constructor.newInstance(), scratch, HOOK_BYTES_PER_BYTE);
     Path corpus = Files.createDirectories(Path.of(args[0]));
     List<byte[]> seeds = run.seeds();
     for (int i = 0; i < seeds.size(); i++) {

@@ -17,9 +17,9 @@ import io.castellan.kafka.protocol.net.UnfinishedFrames;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.auth.Principal;
-import io.castellan.server.kafka.quota.ClientQuotas;
+import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.net.Framing;
+import io.castellan.server.net.RequestFraming;
 import io.castellan.server.net.RequestGate;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -46,46 +46,46 @@ class KafkaConnectionTest {
   private final MockTicker time = Ticker.newMockTicker();
   private final EmbeddedChannel connection = EmbeddedChannel.builder().ticker(time).build();
   private final Codecs codecs = Codecs.interpreted();
-  private final Opening opening = new Opening();
-  private final List<Answer<JoinGroup.Response>> joins = new ArrayList<>();
-  private final List<Answer<SyncGroup.Response>> syncs = new ArrayList<>();
+  private final StartupGate startupGate = new StartupGate();
+  private final List<KafkaResponder<JoinGroup.Response>> joins = new ArrayList<>();
+  private final List<KafkaResponder<SyncGroup.Response>> syncs = new ArrayList<>();
 
   KafkaConnectionTest() {
-    ApiTable table = new ApiTable();
-    table.<JoinGroup.Request, JoinGroup.Response>serve(
-        JoinGroup.Request.class, (context, request, answer) -> joins.add(answer));
-    table.<SyncGroup.Request, SyncGroup.Response>serve(
-        SyncGroup.Request.class, (context, request, answer) -> syncs.add(answer));
+    ApiHandlerRegistry handlers = new ApiHandlerRegistry();
+    handlers.<JoinGroup.Request, JoinGroup.Response>register(
+        JoinGroup.Request.class, (context, request, responder) -> joins.add(responder));
+    handlers.<SyncGroup.Request, SyncGroup.Response>register(
+        SyncGroup.Request.class, (context, request, responder) -> syncs.add(responder));
     ConnectionIdentity identity =
         new ConnectionIdentity(
             "PLAINTEXT",
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
             Principal.ANONYMOUS);
-    Reception reception =
-        new Reception(
-            ConnectionLimits.none(),
-            RequestBudget.unbounded(),
+    ListenerContext listenerContext =
+        new ListenerContext(
+            ConnectionQuotas.none(),
+            ProduceRequestBudget.unbounded(),
             UnfinishedFrames.unbounded(),
-            new ClientCensus(),
-            new AdvertisedWatch(),
-            opening,
-            Authorizer.OPEN,
-            ClientQuotas.none());
-    RequestGate gate = new RequestGate(connection, Framing.lengthPrefixed(1));
+            new ClientConnectionCounts(),
+            new AdvertisedListenerChecker(),
+            startupGate,
+            Authorizer.ALLOW_ALL,
+            ClientQuotaManager.none());
+    RequestGate gate = new RequestGate(connection, RequestFraming.lengthPrefixed(1));
     connection
         .pipeline()
         .addLast(
-            new IdleTimer(MAX_IDLE_MS),
+            new IdleConnectionTimer(MAX_IDLE_MS),
             gate,
             new KafkaFrameDecoder(1000),
             new KafkaFrameEncoder(),
             new KafkaConnection(
-                table,
+                handlers,
                 codecs,
-                new Authentication(identity, null, Clock.SYSTEM),
+                new ConnectionAuthenticator(identity, null, Clock.SYSTEM),
                 gate,
                 connection.eventLoop(),
-                reception));
+                listenerContext));
   }
 
   @AfterEach
@@ -95,14 +95,14 @@ class KafkaConnectionTest {
 
   @Test
   void servesRequestsQueuedDuringStartupAfterHalfClose() {
-    sync();
-    endInput();
+    sendSyncGroup();
+    halfClose();
     assertTrue(connection.isOpen());
 
-    opening.open();
-    pass(0);
-    syncs.get(0).send(synced(0));
-    pass(0);
+    startupGate.open();
+    advanceTime(0);
+    syncs.get(0).send(syncResponse(0));
+    advanceTime(0);
 
     assertEquals(0, receive(SyncGroup.Response.class).errorCode());
     assertFalse(connection.isOpen());
@@ -110,22 +110,22 @@ class KafkaConnectionTest {
 
   @Test
   void respondsWithRebalanceInProgressAfterHalfCloseGracePeriod() {
-    opening.open();
-    sync();
+    startupGate.open();
+    sendSyncGroup();
     send(
         ApiKey.JOIN_GROUP,
         JoinGroup.Request.class,
         new JoinGroup.Request(
             "group", 10_000, 300_000, "member", null, "consumer", List.of(), null));
-    sync();
-    endInput();
-    pass(RebalanceWaits.GRACE_MS - 1);
-    syncs.get(0).send(synced(0));
-    pass(0);
+    sendSyncGroup();
+    halfClose();
+    advanceTime(HalfClosedRebalanceTimeouts.GRACE_MS - 1);
+    syncs.get(0).send(syncResponse(0));
+    advanceTime(0);
     assertEquals(0, receive(SyncGroup.Response.class).errorCode());
     assertNull(connection.readOutbound());
 
-    pass(1);
+    advanceTime(1);
 
     JoinGroup.Response joined = receive(JoinGroup.Response.class);
     assertEquals(ErrorCode.REBALANCE_IN_PROGRESS.code(), joined.errorCode());
@@ -137,7 +137,7 @@ class KafkaConnectionTest {
 
   @Test
   void closesConnectionAsIdleWhenClientStopsReading() {
-    opening.open();
+    startupGate.open();
     connection
         .pipeline()
         .addFirst(
@@ -145,21 +145,21 @@ class KafkaConnectionTest {
               @Override
               public void flush(ChannelHandlerContext ctx) {}
             });
-    sync();
-    sync();
-    syncs.forEach(sync -> sync.send(synced(500_000)));
-    pass(0);
+    sendSyncGroup();
+    sendSyncGroup();
+    syncs.forEach(sync -> sync.send(syncResponse(500_000)));
+    advanceTime(0);
 
-    pass(MAX_IDLE_MS);
+    advanceTime(MAX_IDLE_MS);
 
     assertFalse(connection.isOpen());
   }
 
-  private static SyncGroup.Response synced(int assignmentBytes) {
+  private static SyncGroup.Response syncResponse(int assignmentBytes) {
     return new SyncGroup.Response(0, (short) 0, null, null, Bytes.wrap(new byte[assignmentBytes]));
   }
 
-  private void sync() {
+  private void sendSyncGroup() {
     send(
         ApiKey.SYNC_GROUP,
         SyncGroup.Request.class,
@@ -182,12 +182,12 @@ class KafkaConnectionTest {
     }
   }
 
-  private void endInput() {
+  private void halfClose() {
     connection.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
-    pass(0);
+    advanceTime(0);
   }
 
-  private void pass(long ms) {
+  private void advanceTime(long ms) {
     time.advanceMillis(ms);
     do {
       connection.runPendingTasks();

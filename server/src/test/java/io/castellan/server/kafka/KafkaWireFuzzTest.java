@@ -132,9 +132,9 @@ class KafkaWireFuzzTest implements FuzzTarget {
     } catch (DecodeException rejected) {
       return false;
     }
-    ByteBuf headerAgain = Unpooled.buffer();
-    header.write(headerAgain);
-    assertEquals(header, RequestHeader.read(headerAgain));
+    ByteBuf reencodedHeader = Unpooled.buffer();
+    header.write(reencodedHeader);
+    assertEquals(header, RequestHeader.read(reencodedHeader));
     short version = header.apiVersion();
     if (!header.apiKey().serves(version)) {
       return false;
@@ -155,9 +155,9 @@ class KafkaWireFuzzTest implements FuzzTarget {
     ApiMessageType apache = ApiMessageType.fromApiKey(header.apiKey().id());
     if (version >= apache.lowestSupportedVersion()
         && version <= apache.highestSupportedVersion(true)) {
-      ApiMessage theirs = response ? apache.newResponse() : apache.newRequest();
-      theirs.read(new ByteBufferAccessor(ByteBuffer.wrap(encoded)), version);
-      byte[] reencoded = MessageUtil.toByteBufferAccessor(theirs, version).buffer().array();
+      ApiMessage apacheMessage = response ? apache.newResponse() : apache.newRequest();
+      apacheMessage.read(new ByteBufferAccessor(ByteBuffer.wrap(encoded)), version);
+      byte[] reencoded = MessageUtil.toByteBufferAccessor(apacheMessage, version).buffer().array();
       assertEquals(message, decode(interpreted, type, version, reencoded));
     }
     return true;

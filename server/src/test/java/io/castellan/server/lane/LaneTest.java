@@ -22,7 +22,7 @@ class LaneTest {
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
   private Lane lane(int capacity) {
-    return new Lane("test", capacity, clock, (lane, broken) -> failure.complete(broken));
+    return new Lane("test", capacity, clock, (lane, cause) -> failure.complete(cause));
   }
 
   @Test
@@ -48,7 +48,7 @@ class LaneTest {
     assertFalse(lane.tryExecute(() -> {}));
     lane.execute(() -> {});
 
-    assertEquals(1, lane.refusedCount());
+    assertEquals(1, lane.rejectedCount());
     assertEquals(2, lane.depth());
   }
 
@@ -73,7 +73,7 @@ class LaneTest {
 
   @Test
   void losesNoTasksFromConcurrentProducers() throws Exception {
-    Lane lane = new Lane("test", 1_000_000, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
+    Lane lane = new Lane("test", 1_000_000, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     int perThread = 20_000;
     CountDownLatch ran = new CountDownLatch(4 * perThread);
@@ -99,7 +99,7 @@ class LaneTest {
 
   @Test
   void runsEnqueuedTasksAfterWake() throws Exception {
-    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
+    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     for (int round = 0; round < 1000; round++) {
       CountDownLatch ran = new CountDownLatch(3);
@@ -114,7 +114,7 @@ class LaneTest {
 
   @Test
   void runsQueuedTasksBeforeClosing() throws Exception {
-    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
+    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     CountDownLatch ran = new CountDownLatch(1);
     lane.start();
     lane.execute(ran::countDown);
@@ -125,7 +125,7 @@ class LaneTest {
 
   @Test
   void stopsAndReportsFailureWhenTaskThrows() throws Exception {
-    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
+    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     lane.execute(
         () -> {
@@ -137,7 +137,7 @@ class LaneTest {
 
   @Test
   void assertOwnerThrowsOnOtherThread() {
-    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
+    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     assertThrows(IllegalStateException.class, lane::assertOwner);
     lane.close();
@@ -145,15 +145,15 @@ class LaneTest {
 
   @Test
   void runsTaskInlineWhenIdle() throws Exception {
-    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
+    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
     List<String> ran = new ArrayList<>();
-    lane.executeHere(
+    lane.executeInline(
         () -> {
           lane.assertOwner();
           ran.add(Thread.currentThread().getName());
-          lane.executeHere(() -> ran.add("queued behind"));
+          lane.executeInline(() -> ran.add("queued behind"));
           ran.add("first to its end");
         });
     assertEquals(
@@ -165,14 +165,14 @@ class LaneTest {
 
   @Test
   void blockingTaskAndLaterTasksRunOnLaneThread() throws Exception {
-    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
+    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
     List<String> ran = new ArrayList<>();
-    lane.executeHere(
+    lane.executeInline(
         () -> {
-          lane.executeUnlent(() -> ran.add("waits on " + Thread.currentThread().getName()));
-          lane.executeHere(() -> ran.add("follows on " + Thread.currentThread().getName()));
+          lane.executeOnLaneThread(() -> ran.add("waits on " + Thread.currentThread().getName()));
+          lane.executeInline(() -> ran.add("follows on " + Thread.currentThread().getName()));
         });
     lane.close();
     assertEquals(List.of("waits on test", "follows on test"), ran);
@@ -180,7 +180,7 @@ class LaneTest {
 
   @Test
   void inlineAndQueuedTasksNeverRunConcurrently() throws Exception {
-    Lane lane = new Lane("test", 1_000_000, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
+    Lane lane = new Lane("test", 1_000_000, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     int perThread = 20_000;
     int threads = 4;
@@ -209,7 +209,7 @@ class LaneTest {
                   if (n % 3 == 0) {
                     lane.execute(task);
                   } else {
-                    lane.executeHere(task);
+                    lane.executeInline(task);
                   }
                 }
               });
@@ -228,24 +228,25 @@ class LaneTest {
 
   @Test
   void callerExecutorIsVisibleOnlyToThatCallersInlineTasks() throws Exception {
-    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
+    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
     Executor callerExecutor = Runnable::run;
-    List<Optional<Executor>> told = new ArrayList<>();
-    lane.executeHere(() -> told.add(Optional.ofNullable(lane.borrowerLater())), callerExecutor);
-    lane.executeHere(() -> told.add(Optional.ofNullable(lane.borrowerLater())));
-    assertEquals(List.of(Optional.of(callerExecutor), Optional.empty()), told);
-    CompletableFuture<Optional<Executor>> own = new CompletableFuture<>();
-    lane.execute(() -> own.complete(Optional.ofNullable(lane.borrowerLater())));
-    assertEquals(Optional.empty(), own.get(10, TimeUnit.SECONDS));
+    List<Optional<Executor>> seenExecutors = new ArrayList<>();
+    lane.executeInline(
+        () -> seenExecutors.add(Optional.ofNullable(lane.inlineCallerExecutor())), callerExecutor);
+    lane.executeInline(() -> seenExecutors.add(Optional.ofNullable(lane.inlineCallerExecutor())));
+    assertEquals(List.of(Optional.of(callerExecutor), Optional.empty()), seenExecutors);
+    CompletableFuture<Optional<Executor>> onLaneThread = new CompletableFuture<>();
+    lane.execute(() -> onLaneThread.complete(Optional.ofNullable(lane.inlineCallerExecutor())));
+    assertEquals(Optional.empty(), onLaneThread.get(10, TimeUnit.SECONDS));
     lane.close();
     assertFalse(failure.isDone());
   }
 
   @Test
   void inlineCallerAlsoRunsTasksQueuedMeanwhile() throws Exception {
-    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
+    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     List<String> ran = new ArrayList<>();
     lane.onDrained(
         () -> {
@@ -255,7 +256,7 @@ class LaneTest {
         });
     lane.start();
     awaitIdle(lane);
-    lane.executeHere(() -> ran.add(Thread.currentThread().getName()));
+    lane.executeInline(() -> ran.add(Thread.currentThread().getName()));
     assertEquals(Collections.nCopies(3, Thread.currentThread().getName()), ran);
     lane.close();
     assertFalse(failure.isDone());
@@ -263,7 +264,7 @@ class LaneTest {
 
   @Test
   void lingerBatchesLaterTasksIntoSameDrain() throws Exception {
-    Lane lane = new Lane("test", 8, Clock.SYSTEM, (which, cause) -> {});
+    Lane lane = new Lane("test", 8, Clock.SYSTEM, (failedLane, cause) -> {});
     AtomicInteger drained = new AtomicInteger();
     lane.onDrained(drained::incrementAndGet);
     CountDownLatch begun = new CountDownLatch(1);
@@ -288,13 +289,14 @@ class LaneTest {
 
   @Test
   void timerScheduledInlineFiresOnLaneThread() throws Exception {
-    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
+    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     CompletableFuture<String> far = new CompletableFuture<>();
     CompletableFuture<String> near = new CompletableFuture<>();
     lane.execute(() -> lane.schedule(3_600_000, () -> far.complete("too early")));
     awaitIdle(lane);
-    lane.executeHere(() -> lane.schedule(1, () -> near.complete(Thread.currentThread().getName())));
+    lane.executeInline(
+        () -> lane.schedule(1, () -> near.complete(Thread.currentThread().getName())));
     assertEquals("test", near.get(10, TimeUnit.SECONDS));
     assertFalse(far.isDone());
     lane.close();
@@ -302,17 +304,17 @@ class LaneTest {
 
   @Test
   void inlineTaskFailureStopsLaneWithoutThrowingToCaller() throws Exception {
-    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, broken) -> failure.complete(broken));
+    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
-    lane.executeHere(
+    lane.executeInline(
         () -> {
           throw new IllegalStateException("broken");
         });
     assertInstanceOf(IllegalStateException.class, failure.get(10, TimeUnit.SECONDS));
     assertFalse(lane.tryExecute(() -> {}));
     List<String> ran = new ArrayList<>();
-    lane.executeHere(() -> ran.add("after the failure"));
+    lane.executeInline(() -> ran.add("after the failure"));
     lane.close();
     assertEquals(List.of(), ran);
   }

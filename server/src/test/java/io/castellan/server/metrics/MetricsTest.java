@@ -14,12 +14,12 @@ class MetricsTest {
   @Test
   void summaryReportsCountSumExtremesAndPercentiles() {
     Summary summary = registry.summary("latency", Summary.Detail.ADVANCED);
-    assertEquals(SummaryReading.NONE, summary.read());
+    assertEquals(SummarySnapshot.NONE, summary.read());
     for (int value = 1; value <= 10; value++) {
       summary.add(value);
     }
     summary.add(1, 4);
-    SummaryReading reading = summary.read();
+    SummarySnapshot reading = summary.read();
     assertEquals(14, reading.count());
     assertEquals(59, reading.sum());
     assertEquals(1, reading.min());
@@ -40,28 +40,28 @@ class MetricsTest {
       summary.add(values[i]);
     }
     Arrays.sort(values);
-    SummaryReading reading = summary.read();
+    SummarySnapshot reading = summary.read();
     assertEquals(values[0], reading.min());
     assertEquals(values[values.length - 1], reading.max());
-    for (double share : new double[] {0.01, 0.5, 0.9, 0.95, 0.99, 0.999}) {
-      long exact = values[(int) Math.ceil(values.length * share) - 1];
-      long told = reading.percentile(share);
+    for (double quantile : new double[] {0.01, 0.5, 0.9, 0.95, 0.99, 0.999}) {
+      long exact = values[(int) Math.ceil(values.length * quantile) - 1];
+      long reported = reading.percentile(quantile);
       assertTrue(
-          told >= exact && told <= exact + exact / 16,
-          "seed=" + seed + " quantile=" + share + " exact=" + exact + " reported=" + told);
+          reported >= exact && reported <= exact + exact / 16,
+          "seed=" + seed + " quantile=" + quantile + " exact=" + exact + " reported=" + reported);
     }
   }
 
   @Test
   void bucketsAreContiguous() {
-    for (int i = 0; i < Buckets.COUNT; i++) {
-      assertEquals(i, Buckets.indexOf(Buckets.lastOf(i)));
-      if (i + 1 < Buckets.COUNT) {
-        assertEquals(i + 1, Buckets.indexOf(Buckets.lastOf(i) + 1));
+    for (int i = 0; i < HistogramBuckets.COUNT; i++) {
+      assertEquals(i, HistogramBuckets.indexOf(HistogramBuckets.upperBound(i)));
+      if (i + 1 < HistogramBuckets.COUNT) {
+        assertEquals(i + 1, HistogramBuckets.indexOf(HistogramBuckets.upperBound(i) + 1));
       }
     }
-    assertEquals(0, Buckets.indexOf(-5));
-    assertEquals(Buckets.COUNT - 1, Buckets.indexOf(Long.MAX_VALUE));
+    assertEquals(0, HistogramBuckets.indexOf(-5));
+    assertEquals(HistogramBuckets.COUNT - 1, HistogramBuckets.indexOf(Long.MAX_VALUE));
   }
 
   @Test
@@ -85,7 +85,7 @@ class MetricsTest {
     assertEquals(1, counter.value());
     assertEquals(1, shared.value());
     assertEquals(2, summary.read().max());
-    assertTrue(registry.read().values().contains(new MetricReading.CounterValue("derived", 1)));
+    assertTrue(registry.read().values().contains(new MetricsSnapshot.CounterValue("derived", 1)));
   }
 
   @Test
@@ -98,7 +98,7 @@ class MetricsTest {
       }
     }
     assertEquals(2, set.read().size());
-    SummaryReading first = set.read().get("a");
+    SummarySnapshot first = set.read().get("a");
     assertTrue(first != null && first.count() == 2);
   }
 
@@ -144,6 +144,6 @@ class MetricsTest {
         readlatency_count 1.0
         readlatency_sum 2.0
         """,
-        new PrometheusText().add(registry.read()).toString());
+        new PrometheusTextWriter().add(registry.read()).toString());
   }
 }

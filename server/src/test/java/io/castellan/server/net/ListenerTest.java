@@ -22,7 +22,7 @@ class ListenerTest {
     List<Socket> clients = new ArrayList<>();
     AtomicInteger accepted = new AtomicInteger();
     CompletableFuture<Integer> inFirstTurn = new CompletableFuture<>();
-    try (Transport transport = Transport.open("accept-test", 1)) {
+    try (NetworkTransport transport = NetworkTransport.open("accept-test", 1)) {
       AcceptGate counting =
           connection -> {
             accepted.incrementAndGet();
@@ -30,10 +30,10 @@ class ListenerTest {
             return 0;
           };
       try (Listener listener =
-          Listener.bindWaiting(
+          Listener.bindPaused(
               transport,
               new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-              Listener.Settings.DEFAULT,
+              Listener.SocketOptions.DEFAULT,
               counting,
               new ChannelInitializer<>() {
                 @Override

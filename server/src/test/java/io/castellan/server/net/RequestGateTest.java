@@ -29,8 +29,8 @@ class RequestGateTest {
   private static final int MIB = 1 << 20;
 
   private final MockTicker time = Ticker.newMockTicker();
-  private final BufferBudget budget = new BufferBudget(5L * MIB);
-  private final List<Connection> connections = new ArrayList<>();
+  private final ConnectionBufferBudget budget = new ConnectionBufferBudget(5L * MIB);
+  private final List<TestConnection> connections = new ArrayList<>();
 
   @AfterEach
   void close() {
@@ -39,7 +39,7 @@ class RequestGateTest {
 
   @Test
   void doesNotDispatchBeyondOutstandingLimit() {
-    Connection connection = new Connection(3);
+    TestConnection connection = new TestConnection(3);
     connection.receive(10);
     assertEquals(3, connection.requests.size());
     assertFalse(connection.channel.config().isAutoRead());
@@ -58,9 +58,9 @@ class RequestGateTest {
 
   @Test
   void resumesDispatchWhenHalfOfOutstandingRequestsComplete() {
-    Connection connection = new Connection(8);
+    TestConnection connection = new TestConnection(8);
     connection.receive(20);
-    connection.requests.subList(0, 3).forEach(Reply::skip);
+    connection.requests.subList(0, 3).forEach(ResponseSlot::skip);
     connection.runTasks();
     assertEquals(8, connection.requests.size());
 
@@ -71,7 +71,7 @@ class RequestGateTest {
 
   @Test
   void stopsDispatchingWhilePeerDoesNotRead() {
-    Connection connection = new Connection(100);
+    TestConnection connection = new TestConnection(100);
     connection.stopReading();
     connection.onRequest = reply -> reply.send(Unpooled.wrappedBuffer(new byte[MIB]));
     connection.receive(50);
@@ -80,7 +80,7 @@ class RequestGateTest {
 
   @Test
   void largeResponsesBehindPendingRequestPauseInput() {
-    Connection connection = new Connection(100);
+    TestConnection connection = new TestConnection(100);
     connection.receive(1);
     connection.onRequest = reply -> reply.send(Unpooled.wrappedBuffer(new byte[MIB / 2]));
     connection.receive(6);
@@ -93,7 +93,7 @@ class RequestGateTest {
 
   @Test
   void turnEndsAtChunkLimit() {
-    Connection connection = new Connection(Integer.MAX_VALUE);
+    TestConnection connection = new TestConnection(Integer.MAX_VALUE);
     int turn = RequestGate.MAX_TURN_CHUNKS;
     connection.receive(2 * turn + 1);
     assertEquals(List.of(turn, 2 * turn, 2 * turn + 1), connection.turnEnds);
@@ -101,7 +101,7 @@ class RequestGateTest {
 
   @Test
   void turnEndsEarlyWhenRequestsAreSlow() {
-    Connection connection = new Connection(Integer.MAX_VALUE);
+    TestConnection connection = new TestConnection(Integer.MAX_VALUE);
     connection.onRequest = reply -> time.advance(600, TimeUnit.MICROSECONDS);
     connection.receive(5);
     assertEquals(List.of(2, 4, 5), connection.turnEnds);
@@ -109,14 +109,14 @@ class RequestGateTest {
 
   @Test
   void halfCloseIsSignaledImmediatelyAndClosesAfterLastResponse() {
-    Connection connection = new Connection(1);
+    TestConnection connection = new TestConnection(1);
     connection.receive(2);
     connection.endInput();
-    assertEquals(List.of(InputEvent.CLOSED), connection.events);
+    assertEquals(List.of(InputShutdownEvent.CLOSED), connection.events);
 
     connection.requests.get(0).send("first");
     connection.runTasks();
-    assertEquals(List.of(InputEvent.CLOSED, InputEvent.DRAINED), connection.events);
+    assertEquals(List.of(InputShutdownEvent.CLOSED, InputShutdownEvent.DRAINED), connection.events);
     assertTrue(connection.channel.isOpen());
 
     connection.requests.get(1).send("second");
@@ -128,7 +128,7 @@ class RequestGateTest {
 
   @Test
   void pausedConnectionWithoutPendingResponsesClosesAtEndOfInput() {
-    Connection connection = new Connection(1);
+    TestConnection connection = new TestConnection(1);
     connection.replies.pause(true);
     connection.endInput();
     assertFalse(connection.channel.isOpen());
@@ -136,7 +136,7 @@ class RequestGateTest {
 
   @Test
   void releasesHeldInputOnClose() {
-    Connection connection = new Connection(1);
+    TestConnection connection = new TestConnection(1);
     ByteBuf input = connection.receive(5);
     assertEquals(1, input.refCnt());
     connection.channel.close();
@@ -145,23 +145,23 @@ class RequestGateTest {
 
   @Test
   void closesHalfClosedPeerThatDoesNotReadAfterOnePeriod() {
-    Connection connection = backedUp(1);
+    TestConnection connection = stalledConnection(1);
     connection.replies.next(); // so that nothing more is written
     connection.endInput();
-    connection.pass(StallTimer.PERIOD_MS - 1);
+    connection.advanceMs(StalledConnectionTimer.PERIOD_MS - 1);
     assertTrue(connection.channel.isOpen());
-    connection.pass(1);
+    connection.advanceMs(1);
     assertFalse(connection.channel.isOpen());
   }
 
   @Test
   void closesHalfClosedConnectionWhoseResponseNeverCompletes() {
-    Connection connection = new Connection(1);
+    TestConnection connection = new TestConnection(1);
     connection.receive(1);
     connection.endInput();
-    for (int i = 0; i < StallTimer.MAX_SILENT_PERIODS; i++) {
+    for (int i = 0; i < StalledConnectionTimer.MAX_SILENT_PERIODS; i++) {
       assertTrue(connection.channel.isOpen());
-      connection.pass(StallTimer.PERIOD_MS);
+      connection.advanceMs(StalledConnectionTimer.PERIOD_MS);
     }
     assertFalse(connection.channel.isOpen());
   }
@@ -169,37 +169,37 @@ class RequestGateTest {
   @Test
   void closesLongestStalledConnectionsWhenOverBudget() {
     for (int i = 0; i < 4; i++) {
-      backedUp(2);
+      stalledConnection(2);
     }
     assertEquals(List.of(false, false, true, true), openConnections());
   }
 
   @Test
   void doesNotCloseConnectionThatHasCaughtUp() {
-    backedUp(2).channel.unsafe().flush(); // as when the socket becomes writable
+    stalledConnection(2).channel.unsafe().flush(); // as when the socket becomes writable
     for (int i = 0; i < 3; i++) {
-      backedUp(2);
+      stalledConnection(2);
     }
     assertEquals(List.of(true, false, true, true), openConnections());
   }
 
   @Test
   void closedConnectionReleasesItsShareOfBudget() {
-    backedUp(2);
-    backedUp(2).channel.close();
-    backedUp(2);
+    stalledConnection(2);
+    stalledConnection(2).channel.close();
+    stalledConnection(2);
     assertEquals(List.of(true, false, true), openConnections());
   }
 
   @Test
   void singleResponseMayExceedBudget() {
-    assertTrue(backedUp(6).channel.isOpen());
+    assertTrue(stalledConnection(6).channel.isOpen());
   }
 
   @Test
   void unreadPushedEventsCountTowardsBudget() {
-    Connection watcher = backedUp(1);
-    backedUp(1);
+    TestConnection watcher = stalledConnection(1);
+    stalledConnection(1);
     for (int i = 0; i < 4; i++) {
       watcher.replies.push(Unpooled.wrappedBuffer(new byte[MIB]));
       watcher.runTasks();
@@ -209,16 +209,16 @@ class RequestGateTest {
 
   @Test
   void incompleteRequestsCountTowardsBudget() {
-    sendingAllButOneByte().channel.writeInbound(Unpooled.buffer().writeZero(1));
+    connectionWithIncompleteRequest().channel.writeInbound(Unpooled.buffer().writeZero(1));
     for (int i = 0; i < 3; i++) {
-      sendingAllButOneByte();
+      connectionWithIncompleteRequest();
     }
     assertEquals(List.of(true, false, true, true), openConnections());
   }
 
   @Test
   void slowLargeRequestDelaysNextLargeRequestButNotSmallOnes() {
-    Connection connection = new Connection(10);
+    TestConnection connection = new TestConnection(10);
     List<Integer> chunkBytes = new ArrayList<>();
     connection
         .channel
@@ -244,12 +244,12 @@ class RequestGateTest {
     }
     assertEquals(List.of(4, large, 8, 4), chunkBytes);
 
-    connection.pass(TimeUnit.NANOSECONDS.toMillis(LargeRequestPacer.PAUSE_NANOS));
+    connection.advanceMs(TimeUnit.NANOSECONDS.toMillis(LargeRequestPacer.PAUSE_NANOS));
     assertEquals(List.of(4, large, 8, 4, large, 8), chunkBytes);
   }
 
-  private Connection sendingAllButOneByte() {
-    Connection connection = new Connection(10);
+  private TestConnection connectionWithIncompleteRequest() {
+    TestConnection connection = new TestConnection(10);
     connection.gate.countIncompleteRequest();
     connection.channel.pipeline().remove(connection);
     connection.channel.writeInbound(Unpooled.buffer().writeInt(MIB + 1).writeZero(MIB));
@@ -265,7 +265,7 @@ class RequestGateTest {
     for (int length : new int[] {3, 0, 1, 300, 0, 0, 9}) {
       ends.add(stream.writeInt(length).writeZero(length).writerIndex());
     }
-    Framing framing = Framing.lengthPrefixed(1);
+    RequestFraming framing = RequestFraming.lengthPrefixed(1);
     int position = 0;
     while (stream.isReadable()) {
       ByteBuf read = stream.readSlice(Math.min(readBytes, stream.readableBytes()));
@@ -284,8 +284,8 @@ class RequestGateTest {
     return connections.stream().map(connection -> connection.channel.isOpen()).toList();
   }
 
-  private Connection backedUp(int mib) {
-    Connection connection = new Connection(10);
+  private TestConnection stalledConnection(int mib) {
+    TestConnection connection = new TestConnection(10);
     connection.stopReading();
     connection.onRequest = reply -> reply.send(Unpooled.wrappedBuffer(new byte[mib * MIB]));
     connection.receive(1);
@@ -293,20 +293,20 @@ class RequestGateTest {
   }
 
   /** A server pipeline for requests that consist of one number. */
-  private final class Connection extends ChannelInboundHandlerAdapter {
+  private final class TestConnection extends ChannelInboundHandlerAdapter {
     final EmbeddedChannel channel = EmbeddedChannel.builder().ticker(time).build();
     final RequestGate gate;
-    final ReplyQueue replies;
-    final List<Reply> requests = new ArrayList<>();
+    final ResponseQueue replies;
+    final List<ResponseSlot> requests = new ArrayList<>();
     final List<Integer> ids = new ArrayList<>();
     final List<Integer> turnEnds = new ArrayList<>();
     final List<Object> events = new ArrayList<>();
-    Consumer<Reply> onRequest = reply -> {};
+    Consumer<ResponseSlot> onRequest = reply -> {};
 
-    Connection(int maxOutstanding) {
-      gate = new RequestGate(channel, Framing.lengthPrefixed(1), budget);
+    TestConnection(int maxOutstanding) {
+      gate = new RequestGate(channel, RequestFraming.lengthPrefixed(1), budget);
       replies =
-          new ReplyQueue(
+          new ResponseQueue(
               gate,
               maxOutstanding,
               Long.MAX_VALUE,
@@ -346,7 +346,7 @@ class RequestGateTest {
               });
     }
 
-    void pass(long ms) {
+    void advanceMs(long ms) {
       time.advanceMillis(ms);
       runTasks();
     }
@@ -362,7 +362,7 @@ class RequestGateTest {
       ByteBuf frame = (ByteBuf) message;
       ids.add(frame.skipBytes(Integer.BYTES).readInt());
       frame.release();
-      Reply reply = replies.next();
+      ResponseSlot reply = replies.next();
       requests.add(reply);
       onRequest.accept(reply);
     }
@@ -381,7 +381,7 @@ class RequestGateTest {
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
       events.add(event);
-      if (event == InputEvent.DRAINED) {
+      if (event == InputShutdownEvent.DRAINED) {
         replies.onInputDrained();
       }
     }

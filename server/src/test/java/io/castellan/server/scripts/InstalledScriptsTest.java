@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.scripts.Script.Outcome;
+import io.castellan.server.scripts.ScriptRunner.ScriptResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ class InstalledScriptsTest {
   void install() throws IOException {
     home = dir.resolve("castellan");
     java = dir.resolve("java");
-    Path project = Script.projectBin().resolveSibling("");
+    Path project = ScriptRunner.projectBin().resolveSibling("");
     for (String name : List.of("bin", "config")) {
       Files.createDirectories(home.resolve(name));
       try (Stream<Path> files = Files.list(project.resolve(name))) {
@@ -71,7 +71,7 @@ class InstalledScriptsTest {
   }
 
   @AfterEach
-  void end() throws IOException {
+  void killDaemon() throws IOException {
     Path pid = java.resolve("pid");
     if (Files.exists(pid)) {
       ProcessHandle.of(Long.parseLong(Files.readString(pid).strip()))
@@ -85,22 +85,22 @@ class InstalledScriptsTest {
    */
   @Test
   void zkScriptsDoNotFallBackToSampleConfig() throws Exception {
-    for (List<String> words :
+    for (List<String> args :
         List.of(
             List.of("zkServer.sh", "start"),
             List.of("zkServer.sh", "start-foreground"),
             List.of("zkServer.sh", "status"),
             List.of("zkCleanup.sh", "-n", "3"))) {
-      Outcome outcome = run(Map.of(), words.toArray(new String[0]));
+      ScriptResult outcome = run(Map.of(), args.toArray(new String[0]));
 
-      assertEquals(2, outcome.code(), words.toString());
+      assertEquals(2, outcome.exitCode(), args.toString());
       assertTrue(outcome.err().contains("/conf/zoo.cfg: cannot be read (expected: "));
     }
     assertFalse(Files.exists(home.resolve("data")));
     assertFalse(Files.exists(java.resolve("arguments")));
 
     Path conf = write(home.resolve("conf/zoo.cfg"), "dataDir=" + dir + "\n");
-    assertEquals(0, run(Map.of(), "zkServer.sh", "start-foreground").code());
+    assertEquals(0, run(Map.of(), "zkServer.sh", "start-foreground").exitCode());
     assertTrue(arguments().endsWith(" " + conf.toRealPath()), arguments());
   }
 
@@ -109,7 +109,7 @@ class InstalledScriptsTest {
     Path cfg = write(dir.resolve("etc/zoo.cfg"), "dataDir=" + dir + "\n");
     write(dir.resolve("etc/java.env"), "JVMFLAGS=\"-Xmx3g $JVMFLAGS\"\n");
 
-    assertEquals(0, run(Map.of(), "zkServer.sh", "start-foreground", cfg.toString()).code());
+    assertEquals(0, run(Map.of(), "zkServer.sh", "start-foreground", cfg.toString()).exitCode());
 
     assertTrue(arguments().contains(" -Xmx3g "), arguments());
     assertFalse(arguments().contains(" -Xmx1000m "), arguments());
@@ -123,9 +123,9 @@ class InstalledScriptsTest {
     Files.setLastModifiedTime(
         home.resolve("pom.xml"), FileTime.from(Instant.now().plusSeconds(3600)));
 
-    Outcome outcome = run(Map.of(), "castellan", "run");
+    ScriptResult outcome = run(Map.of(), "castellan", "run");
 
-    assertEquals(0, outcome.code(), outcome.err());
+    assertEquals(0, outcome.exitCode(), outcome.err());
     assertEquals(
         "castellan: the sources are newer than this build (bin/castellan build builds them)\n",
         outcome.err());
@@ -148,14 +148,14 @@ class InstalledScriptsTest {
     Map<String, String> environment = Map.of("PATH", tools + ":/usr/bin:/bin");
     Path source = write(home.resolve("server/src/main/java/A.java"), "");
 
-    assertEquals(0, run(environment, "castellan", "build").code());
+    assertEquals(0, run(environment, "castellan", "build").exitCode());
     String first = Files.readString(target.resolve("dist/current"));
-    assertEquals(0, run(environment, "castellan", "build").code());
+    assertEquals(0, run(environment, "castellan", "build").exitCode());
     assertEquals(1, Files.size(target.resolve("built")));
     assertEquals(first, Files.readString(target.resolve("dist/current")));
 
     Files.setLastModifiedTime(source, FileTime.from(Instant.now().plusSeconds(3600)));
-    assertEquals(0, run(environment, "castellan", "build").code());
+    assertEquals(0, run(environment, "castellan", "build").exitCode());
     assertEquals(2, Files.size(target.resolve("built")));
     assertNotEquals(first, Files.readString(target.resolve("dist/current")));
     assertTrue(
@@ -168,25 +168,25 @@ class InstalledScriptsTest {
     Path cfg = write(dir.resolve("zoo.cfg"), "dataDir=" + dir + "\n");
     Path daemon = dir.resolve("castellan.pid");
     Map<String, String> environment = Map.of("CASTELLAN_PID_FILE", daemon.toString());
-    Process stranger = new ProcessBuilder("sleep", "100").start();
+    Process unrelatedProcess = new ProcessBuilder("sleep", "100").start();
     try {
       for (Path file : List.of(daemon, dir.resolve("zookeeper_server.pid"))) {
-        write(file, stranger.pid() + "\n");
+        write(file, unrelatedProcess.pid() + "\n");
       }
-      assertEquals(1, run(environment, "castellan", "status").code());
-      assertEquals(0, run(environment, "castellan", "stop").code());
-      assertEquals(0, run(Map.of(), "zkServer.sh", "stop", cfg.toString()).code());
-      assertTrue(stranger.isAlive());
+      assertEquals(1, run(environment, "castellan", "status").exitCode());
+      assertEquals(0, run(environment, "castellan", "stop").exitCode());
+      assertEquals(0, run(Map.of(), "zkServer.sh", "stop", cfg.toString()).exitCode());
+      assertTrue(unrelatedProcess.isAlive());
 
-      write(dir.resolve("zookeeper_server.pid"), stranger.pid() + "\n");
-      Outcome start = run(Map.of(), "zkServer.sh", "start", cfg.toString());
-      Outcome again = run(Map.of(), "zkServer.sh", "start", cfg.toString());
+      write(dir.resolve("zookeeper_server.pid"), unrelatedProcess.pid() + "\n");
+      ScriptResult start = run(Map.of(), "zkServer.sh", "start", cfg.toString());
+      ScriptResult again = run(Map.of(), "zkServer.sh", "start", cfg.toString());
 
       assertEquals("Starting zookeeper ... STARTED\n", start.out(), start.err());
       assertTrue(again.out().contains(" already running as process "), again.out());
-      assertTrue(stranger.isAlive());
+      assertTrue(unrelatedProcess.isAlive());
     } finally {
-      stranger.destroyForcibly();
+      unrelatedProcess.destroyForcibly();
     }
   }
 
@@ -202,22 +202,22 @@ class InstalledScriptsTest {
     String g1 = "-XX:+UseG1GC";
     String serial = "-XX:+UseSerialGC";
 
-    assertEquals(List.of(serial, "-Xmx1g"), memory(Map.of(), both));
-    assertEquals(List.of(g1, "-Xmx4g"), memory(Map.of("CASTELLAN_OPTS", "-Xmx4g"), both));
-    assertEquals(List.of(percent), memory(Map.of("CASTELLAN_OPTS", percent), both));
-    assertEquals(List.of(), memory(Map.of("JAVA_TOOL_OPTIONS", percent), both));
-    assertEquals(List.of("-Xmx1g"), memory(Map.of("JDK_JAVA_OPTIONS", g1), both));
-    assertEquals(List.of(serial, "-Xmx1g"), memory(Map.of(), broker));
-    assertEquals(List.of(percent), memory(Map.of("KAFKA_HEAP_OPTS", percent), broker));
-    assertEquals(List.of("-Xmx256m", g1), memory(Map.of("JVMFLAGS", g1), tool));
-    assertEquals(List.of("-Xmx256m", g1), memory(Map.of("CASTELLAN_OPTS", g1), lag));
+    assertEquals(List.of(serial, "-Xmx1g"), memoryFlags(Map.of(), both));
+    assertEquals(List.of(g1, "-Xmx4g"), memoryFlags(Map.of("CASTELLAN_OPTS", "-Xmx4g"), both));
+    assertEquals(List.of(percent), memoryFlags(Map.of("CASTELLAN_OPTS", percent), both));
+    assertEquals(List.of(), memoryFlags(Map.of("JAVA_TOOL_OPTIONS", percent), both));
+    assertEquals(List.of("-Xmx1g"), memoryFlags(Map.of("JDK_JAVA_OPTIONS", g1), both));
+    assertEquals(List.of(serial, "-Xmx1g"), memoryFlags(Map.of(), broker));
+    assertEquals(List.of(percent), memoryFlags(Map.of("KAFKA_HEAP_OPTS", percent), broker));
+    assertEquals(List.of("-Xmx256m", g1), memoryFlags(Map.of("JVMFLAGS", g1), tool));
+    assertEquals(List.of("-Xmx256m", g1), memoryFlags(Map.of("CASTELLAN_OPTS", g1), lag));
   }
 
   @Test
   void commandLineNamesTheRunningServers() throws Exception {
     Path file = home.resolve("config/server.properties");
 
-    assertEquals(0, run(Map.of(), "castellan", "run").code());
+    assertEquals(0, run(Map.of(), "castellan", "run").exitCode());
     assertTrue(arguments().contains(".QuorumPeerMain "), arguments());
     assertTrue(arguments().contains(" kafka.Kafka "), arguments());
 
@@ -252,13 +252,13 @@ class InstalledScriptsTest {
     Path notDirectory = write(dir.resolve("file"), "");
     Map<String, String> environment = Map.of("LOG_DIR", notDirectory + "/log");
 
-    Outcome foreground = run(environment, "kafka-server-start.sh", "-loggc", file);
-    assertEquals(0, foreground.code(), foreground.err());
+    ScriptResult foreground = run(environment, "kafka-server-start.sh", "-loggc", file);
+    assertEquals(0, foreground.exitCode(), foreground.err());
     assertTrue(foreground.err().contains("castellan: no log files in " + notDirectory + "/log"));
     assertFalse(arguments().contains(notDirectory.toString()), arguments());
     assertFalse(arguments().contains("-Dcastellan.log."), arguments());
 
-    assertEquals(1, run(environment, "kafka-server-start.sh", "-daemon", file).code());
+    assertEquals(1, run(environment, "kafka-server-start.sh", "-daemon", file).exitCode());
   }
 
   @Test
@@ -266,10 +266,10 @@ class InstalledScriptsTest {
     Path file = write(dir.resolve("zookeeper.properties"), "dataDir=" + dir + "\n");
     Map<String, String> environment = Map.of("LOG_DIR", dir + "/log");
 
-    Outcome outcome =
+    ScriptResult outcome =
         run(environment, "zookeeper-server-start.sh", "-daemon", "-loggc", file.toString());
 
-    assertEquals(0, outcome.code(), outcome.err());
+    assertEquals(0, outcome.exitCode(), outcome.err());
     assertTrue(
         arguments()
             .endsWith(
@@ -282,11 +282,11 @@ class InstalledScriptsTest {
     assertTrue(arguments().contains(" -Xmx512m "), arguments());
   }
 
-  private Outcome run(Map<String, String> environment, String... words) throws Exception {
+  private ScriptResult run(Map<String, String> environment, String... args) throws Exception {
     Map<String, String> all = new HashMap<>(environment);
     all.put("JAVA_HOME", java.toString());
     all.putIfAbsent("PATH", "/usr/bin:/bin"); // a PATH that may lack Maven
-    return new Script(home.resolve("bin"), dir).run(all, words);
+    return new ScriptRunner(home.resolve("bin"), dir).run(all, args);
   }
 
   /** Returns the arguments that the script passed to java, on one line as in the process table. */
@@ -295,8 +295,9 @@ class InstalledScriptsTest {
   }
 
   /** Runs a script and returns the heap limit and collector flags that it passed to java. */
-  private List<String> memory(Map<String, String> environment, String... words) throws Exception {
-    assertEquals(0, run(environment, words).code());
+  private List<String> memoryFlags(Map<String, String> environment, String... args)
+      throws Exception {
+    assertEquals(0, run(environment, args).exitCode());
     return Files.readAllLines(java.resolve("arguments")).stream()
         .filter(word -> word.matches("-Xmx.*|-XX:(\\+Use.*GC|MaxRAM.*)"))
         .toList();

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.Ports;
-import io.castellan.server.scripts.Script.Outcome;
+import io.castellan.server.FreePorts;
+import io.castellan.server.scripts.ScriptRunner.ScriptResult;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -68,7 +68,7 @@ class ScriptEnvironmentTest {
     java = dir.resolve("my java");
     zooCfg = write(dir.resolve("my conf/zoo.cfg"), "dataDir=" + dir + "/my data\nclientPort=1\n");
     Files.createDirectories(home.resolve("bin"));
-    try (Stream<Path> files = Files.list(Script.projectBin())) {
+    try (Stream<Path> files = Files.list(ScriptRunner.projectBin())) {
       for (Path file : files.toList()) {
         Files.copy(file, home.resolve("bin").resolve(file.getFileName()));
       }
@@ -84,12 +84,12 @@ class ScriptEnvironmentTest {
   void pathsWithSpacesStayOneArgument() throws Exception {
     Path logs = dir.resolve("my logs");
     Map<String, String> environment = Map.of("LOG_DIR", logs.toString());
-    for (String[] words :
+    for (String[] args :
         List.of(
             new String[] {"castellan", "run", "--zoo-cfg", zooCfg.toString()},
             new String[] {"zkServer.sh", "start-foreground", zooCfg.toString()},
             new String[] {"kafka-server-start.sh", "-loggc", zooCfg.toString()})) {
-      succeed(environment, words);
+      succeed(environment, args);
 
       assertTrue(arguments().contains(archiveFlag()), arguments()::toString);
       assertTrue(arguments().contains(zooCfg.toString()), arguments()::toString);
@@ -103,11 +103,11 @@ class ScriptEnvironmentTest {
     Path links = Files.createDirectory(dir.resolve("my links"));
     Files.createSymbolicLink(links.resolve("zk"), Path.of("../my castellan/bin/zkServer.sh"));
 
-    Outcome outcome =
-        new Script(links, dir)
+    ScriptResult outcome =
+        new ScriptRunner(links, dir)
             .run(environment(Map.of()), "zk", "start-foreground", zooCfg.toString());
 
-    assertEquals(0, outcome.code(), outcome.err());
+    assertEquals(0, outcome.exitCode(), outcome.err());
     assertTrue(arguments().contains(archiveFlag()), arguments()::toString);
   }
 
@@ -144,8 +144,8 @@ class ScriptEnvironmentTest {
     assertEquals(
         1, Files.size(java.resolve("calls")), "the flags are probed once, not at every start");
 
-    Outcome typo = run(Map.of("CASTELLAN_OPTS", "-XX:+Typo"), run);
-    assertEquals(1, typo.code());
+    ScriptResult typo = run(Map.of("CASTELLAN_OPTS", "-XX:+Typo"), run);
+    assertEquals(1, typo.exitCode());
     assertTrue(typo.err().contains("-XX:+Typo"), typo.err());
   }
 
@@ -171,9 +171,9 @@ class ScriptEnvironmentTest {
     assertEquals(dir.resolve("zk # data"), pidDirectory("dataDir=@/zk # data\n"));
 
     write(zooCfg, "dataDir=~/zk\n");
-    Outcome refused = run(Map.of(), "zkServer.sh", "start", zooCfg.toString());
-    assertEquals(2, refused.code());
-    assertTrue(refused.err().contains("line 1: dataDir starts with ~"), refused.err());
+    ScriptResult rejected = run(Map.of(), "zkServer.sh", "start", zooCfg.toString());
+    assertEquals(2, rejected.exitCode());
+    assertTrue(rejected.err().contains("line 1: dataDir starts with ~"), rejected.err());
   }
 
   @Test
@@ -195,7 +195,7 @@ class ScriptEnvironmentTest {
       for (Map.Entry<String, String> address : addresses.entrySet()) {
         write(dynamic, "server.2=b:1:2;" + address.getKey() + "\nserver.21=a:1:2;a:3\n");
 
-        Outcome outcome = run(Map.of(), "zkServer.sh", "status", zooCfg.toString());
+        ScriptResult outcome = run(Map.of(), "zkServer.sh", "status", zooCfg.toString());
 
         String expected = "Client port found: " + port + ". Client address: " + address.getValue();
         assertTrue(outcome.out().startsWith(expected + ". "), outcome.toString());
@@ -208,9 +208,10 @@ class ScriptEnvironmentTest {
     int offset = freeOffset(2181, 2888, 3888, 9092);
     try (ServerSocket taken =
         new ServerSocket(9092 + offset, 1, InetAddress.getLoopbackAddress())) {
-      Outcome outcome = run(Map.of(), "castellan", "run", "--cluster=1", "--port-offset=" + offset);
+      ScriptResult outcome =
+          run(Map.of(), "castellan", "run", "--cluster=1", "--port-offset=" + offset);
 
-      assertEquals(1, outcome.code());
+      assertEquals(1, outcome.exitCode());
       assertTrue(outcome.err().contains("port " + taken.getLocalPort() + ", which server 1 needs"));
       assertFalse(Files.exists(home.resolve("data")));
     }
@@ -220,9 +221,10 @@ class ScriptEnvironmentTest {
   void failedMemberStartStopsOtherMembers() throws Exception {
     int offset = freeOffset(2181, 2182, 2888, 2889, 3888, 3889);
 
-    Outcome outcome = run(Map.of(), "castellan", "run", "--ensemble=2", "--port-offset=" + offset);
+    ScriptResult outcome =
+        run(Map.of(), "castellan", "run", "--ensemble=2", "--port-offset=" + offset);
 
-    assertEquals(1, outcome.code());
+    assertEquals(1, outcome.exitCode());
     assertTrue(outcome.err().contains("disk full\ncastellan: server 2 failed"), outcome.err());
     long first = Long.parseLong(Files.readString(java.resolve("member")).strip());
     assertFalse(ProcessHandle.of(first).isPresent());
@@ -231,7 +233,7 @@ class ScriptEnvironmentTest {
   /** Returns an offset at which all of these ports are free. */
   private static int freeOffset(int... ports) {
     while (true) {
-      int offset = Ports.free() - ports[ports.length - 1];
+      int offset = FreePorts.free() - ports[ports.length - 1];
       if (IntStream.of(ports).allMatch(port -> isFree(port + offset))) {
         return offset;
       }
@@ -290,14 +292,14 @@ class ScriptEnvironmentTest {
     }
   }
 
-  private Outcome succeed(Map<String, String> environment, String... words) throws Exception {
-    Outcome outcome = run(environment, words);
-    assertEquals(0, outcome.code(), outcome.err());
+  private ScriptResult succeed(Map<String, String> environment, String... args) throws Exception {
+    ScriptResult outcome = run(environment, args);
+    assertEquals(0, outcome.exitCode(), outcome.err());
     return outcome;
   }
 
-  private Outcome run(Map<String, String> environment, String... words) throws Exception {
-    return new Script(home.resolve("bin"), dir).run(environment(environment), words);
+  private ScriptResult run(Map<String, String> environment, String... args) throws Exception {
+    return new ScriptRunner(home.resolve("bin"), dir).run(environment(environment), args);
   }
 
   private Map<String, String> environment(Map<String, String> more) throws IOException {

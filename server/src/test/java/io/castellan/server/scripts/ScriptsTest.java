@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.Ports;
-import io.castellan.server.scripts.Script.Outcome;
+import io.castellan.server.FreePorts;
+import io.castellan.server.scripts.ScriptRunner.ScriptResult;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -31,7 +31,7 @@ class ScriptsTest {
 
   @Test
   void everyScriptPrintsUsageForHelp() throws Exception {
-    for (List<String> words :
+    for (List<String> args :
         List.of(
             List.of("castellan", "--help"),
             List.of("castellan", "run", "--help"),
@@ -48,58 +48,59 @@ class ScriptsTest {
             List.of("kafka-server-stop.sh", "--help"),
             List.of("zookeeper-server-start.sh", "--help"),
             List.of("zookeeper-server-stop.sh", "--help"))) {
-      Outcome outcome = run(Map.of(), words.toArray(new String[0]));
+      ScriptResult outcome = run(Map.of(), args.toArray(new String[0]));
 
-      assertEquals(0, outcome.code(), words.toString());
-      assertTrue(outcome.out().toLowerCase(Locale.ROOT).contains("usage"), words.toString());
+      assertEquals(0, outcome.exitCode(), args.toString());
+      assertTrue(outcome.out().toLowerCase(Locale.ROOT).contains("usage"), args.toString());
     }
   }
 
   @Test
   void rejectsUnknownCommandsAndOptions() throws Exception {
-    assertEquals(2, run(Map.of(), "castellan", "jump").code());
-    assertEquals(2, run(Map.of(), "castellan", "run", "--fast").code());
-    assertEquals(2, run(Map.of(), "castellan", "run", "--zoo-cfg").code());
-    assertEquals(2, run(Map.of(), "castellan", "run", "--cluster").code());
-    assertEquals(2, run(Map.of(), "castellan", "run", "--cluster", "3", "--fast").code());
-    assertEquals(2, run(Map.of(), "castellan", "run", "--cluster=3", "--port-offset=1e4").code());
-    assertEquals(1, run(Map.of(), "zkServer.sh", "jump").code());
-    assertEquals(1, run(Map.of(), "zkServer.sh", "--config", dir + "/none", "status").code());
-    assertEquals(1, run(Map.of(), "zkCleanup.sh", "--config", dir + "/none", "-n", "3").code());
-    assertEquals(2, run(Map.of("ZOOCFGDIR", dir.toString()), "zkCleanup.sh", "-n", "3").code());
-    assertEquals(1, run(Map.of(), "kafka-server-start.sh").code());
+    assertEquals(2, run(Map.of(), "castellan", "jump").exitCode());
+    assertEquals(2, run(Map.of(), "castellan", "run", "--fast").exitCode());
+    assertEquals(2, run(Map.of(), "castellan", "run", "--zoo-cfg").exitCode());
+    assertEquals(2, run(Map.of(), "castellan", "run", "--cluster").exitCode());
+    assertEquals(2, run(Map.of(), "castellan", "run", "--cluster", "3", "--fast").exitCode());
+    assertEquals(
+        2, run(Map.of(), "castellan", "run", "--cluster=3", "--port-offset=1e4").exitCode());
+    assertEquals(1, run(Map.of(), "zkServer.sh", "jump").exitCode());
+    assertEquals(1, run(Map.of(), "zkServer.sh", "--config", dir + "/none", "status").exitCode());
+    assertEquals(1, run(Map.of(), "zkCleanup.sh", "--config", dir + "/none", "-n", "3").exitCode());
+    assertEquals(2, run(Map.of("ZOOCFGDIR", dir.toString()), "zkCleanup.sh", "-n", "3").exitCode());
+    assertEquals(1, run(Map.of(), "kafka-server-start.sh").exitCode());
   }
 
   @Test
   void statusExitCodesFollowLinuxStandardBase() throws Exception {
     Path pidFile = dir.resolve("castellan.pid");
     Map<String, String> environment = Map.of("CASTELLAN_PID_FILE", pidFile.toString());
-    assertEquals(3, run(environment, "castellan", "status").code());
+    assertEquals(3, run(environment, "castellan", "status").exitCode());
 
-    Process running = Script.server();
+    Process running = ScriptRunner.startFakeServer();
     try {
       Files.writeString(pidFile, running.pid() + "\n");
-      assertEquals(0, run(environment, "castellan", "status").code());
-      assertEquals(0, run(environment, "castellan", "stop").code());
-      assertTrue(running.waitFor(Script.DEADLINE_S, TimeUnit.SECONDS));
+      assertEquals(0, run(environment, "castellan", "status").exitCode());
+      assertEquals(0, run(environment, "castellan", "stop").exitCode());
+      assertTrue(running.waitFor(ScriptRunner.DEADLINE_S, TimeUnit.SECONDS));
       assertFalse(Files.exists(pidFile));
     } finally {
       running.destroyForcibly();
     }
     Files.writeString(pidFile, running.pid() + "\n");
-    assertEquals(1, run(environment, "castellan", "status").code());
+    assertEquals(1, run(environment, "castellan", "status").exitCode());
   }
 
   @Test
   void zkServerStatusQueriesConfiguredPort() throws Exception {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      CompletableFuture<String> word = CompletableFuture.supplyAsync(() -> answer(server));
+      CompletableFuture<String> word = CompletableFuture.supplyAsync(() -> respondToSrvr(server));
       Path cfg = zooCfg(server.getLocalPort());
 
-      Outcome outcome = run(Map.of(), "zkServer.sh", "status", cfg.toString());
+      ScriptResult outcome = run(Map.of(), "zkServer.sh", "status", cfg.toString());
 
-      assertEquals("srvr", word.get(Script.DEADLINE_S, TimeUnit.SECONDS));
-      assertEquals(0, outcome.code(), outcome.err());
+      assertEquals("srvr", word.get(ScriptRunner.DEADLINE_S, TimeUnit.SECONDS));
+      assertEquals(0, outcome.exitCode(), outcome.err());
       assertEquals(
           List.of(
               "Client port found: "
@@ -115,12 +116,12 @@ class ScriptsTest {
 
   @Test
   void zkServerStatusReportsUnreachableServer() throws Exception {
-    int port = Ports.free();
+    int port = FreePorts.free();
     zooCfg(port);
 
-    Outcome outcome = run(Map.of(), "zkServer.sh", "--config", dir.toString(), "status");
+    ScriptResult outcome = run(Map.of(), "zkServer.sh", "--config", dir.toString(), "status");
 
-    assertEquals(1, outcome.code());
+    assertEquals(1, outcome.exitCode());
     assertTrue(
         outcome.out().endsWith("Error contacting service. It is probably not running.\n"),
         outcome.out());
@@ -134,19 +135,19 @@ class ScriptsTest {
             + dir
             + "/zookeeper_server.pid)\n",
         run(Map.of(), "zkServer.sh", "stop", cfg.toString()).out());
-    Process running = Script.server();
+    Process running = ScriptRunner.startFakeServer();
     try {
       Files.writeString(dir.resolve("zookeeper_server.pid"), Long.toString(running.pid()));
 
-      Outcome start = run(Map.of(), "zkServer.sh", "start", cfg.toString());
-      Outcome stop = run(Map.of(), "zkServer.sh", "stop", cfg.toString());
+      ScriptResult start = run(Map.of(), "zkServer.sh", "start", cfg.toString());
+      ScriptResult stop = run(Map.of(), "zkServer.sh", "stop", cfg.toString());
 
       assertEquals(
           "Starting zookeeper ... already running as process " + running.pid() + ".\n",
           start.out());
-      assertEquals(1, start.code());
+      assertEquals(1, start.exitCode());
       assertEquals("Stopping zookeeper ... STOPPED\n", stop.out());
-      assertTrue(running.waitFor(Script.DEADLINE_S, TimeUnit.SECONDS));
+      assertTrue(running.waitFor(ScriptRunner.DEADLINE_S, TimeUnit.SECONDS));
     } finally {
       running.destroyForcibly();
     }
@@ -157,16 +158,16 @@ class ScriptsTest {
     Path cfg = zooCfg(1);
     Files.writeString(cfg, "dataLogDir=" + dir + "/log\n", StandardOpenOption.APPEND);
 
-    Outcome first = run(Map.of(), "zkServer-initialize.sh", "--configfile=" + cfg, "--myid=7");
+    ScriptResult first = run(Map.of(), "zkServer-initialize.sh", "--configfile=" + cfg, "--myid=7");
     Path old = Files.writeString(dir.resolve("version-2/snapshot.1"), "");
-    Outcome second = run(Map.of(), "zkServer-initialize.sh", "--configfile", cfg.toString());
+    ScriptResult second = run(Map.of(), "zkServer-initialize.sh", "--configfile", cfg.toString());
 
     assertEquals("Using myid of 7\n", first.out());
-    assertEquals(0, first.code(), first.err());
+    assertEquals(0, first.exitCode(), first.err());
     assertEquals("7\n", Files.readString(dir.resolve("myid")));
     assertTrue(Files.exists(dir.resolve("initialize")));
     assertTrue(Files.isDirectory(dir.resolve("log/version-2")));
-    assertEquals(1, second.code());
+    assertEquals(1, second.exitCode());
     assertEquals(
         "ZooKeeper data directory already exists at "
             + dir
@@ -174,15 +175,15 @@ class ScriptsTest {
         second.out());
     assertTrue(Files.exists(old));
 
-    Process running = Script.server();
+    Process running = ScriptRunner.startFakeServer();
     try {
       Path pid = dir.resolve("zookeeper_server.pid");
       Files.writeString(pid, Long.toString(running.pid()));
       String[] force = {"zkServer-initialize.sh", "--configfile=" + cfg, "--force"};
-      assertEquals(1, run(Map.of(), force).code(), "the server is still running");
+      assertEquals(1, run(Map.of(), force).exitCode(), "the server is still running");
       assertTrue(Files.exists(old));
       Files.delete(pid);
-      assertEquals(0, run(Map.of(), force).code());
+      assertEquals(0, run(Map.of(), force).exitCode());
       assertFalse(Files.exists(old));
       assertFalse(Files.exists(dir.resolve("myid")));
     } finally {
@@ -205,17 +206,17 @@ class ScriptsTest {
         Path table = dir.resolve("ps.table");
         Files.writeString(table, "    1 ? Ss 0:01 /sbin/init\n");
 
-        Outcome none = run(environment, script);
+        ScriptResult none = run(environment, script);
         Files.writeString(
             table,
             "    1 ? Ss 0:01 /sbin/init\n %d ? Sl 0:09 java -cp x.jar %s a.properties\n"
                 .formatted(running.pid(), name.getValue()));
-        Outcome one = run(environment, script);
+        ScriptResult one = run(environment, script);
 
         assertEquals("No " + name.getKey() + " server to stop\n", none.out());
-        assertEquals(1, none.code());
-        assertEquals(0, one.code(), one.err());
-        assertTrue(running.waitFor(Script.DEADLINE_S, TimeUnit.SECONDS));
+        assertEquals(1, none.exitCode());
+        assertEquals(0, one.exitCode(), one.err());
+        assertTrue(running.waitFor(ScriptRunner.DEADLINE_S, TimeUnit.SECONDS));
       } finally {
         running.destroyForcibly();
       }
@@ -233,7 +234,7 @@ class ScriptsTest {
   }
 
   /** Accepts one connection and responds to its four-letter word like a standalone server. */
-  private static String answer(ServerSocket server) {
+  private static String respondToSrvr(ServerSocket server) {
     try (Socket socket = server.accept()) {
       byte[] word = socket.getInputStream().readNBytes(4);
       socket
@@ -247,7 +248,7 @@ class ScriptsTest {
     }
   }
 
-  private Outcome run(Map<String, String> environment, String... words) throws Exception {
-    return new Script(Script.projectBin(), dir).run(environment, words);
+  private ScriptResult run(Map<String, String> environment, String... args) throws Exception {
+    return new ScriptRunner(ScriptRunner.projectBin(), dir).run(environment, args);
   }
 }

@@ -18,7 +18,7 @@ public final class Simulation {
   private final long seed;
   private final Random random;
   private final PriorityQueue<Event> events = new PriorityQueue<>();
-  private final List<Invariant> invariants = new ArrayList<>();
+  private final List<SimulationInvariant> invariants = new ArrayList<>();
   private final Deque<String> trace = new ArrayDeque<>();
   private long nowMs;
   private long eventCount;
@@ -63,7 +63,7 @@ public final class Simulation {
   }
 
   /** Registers an invariant to check after every event. */
-  public void check(Invariant invariant) {
+  public void addInvariant(SimulationInvariant invariant) {
     invariants.add(invariant);
   }
 
@@ -94,12 +94,13 @@ public final class Simulation {
    *
    * @throws AssertionError if it does not hold within {@code limitMs}
    */
-  public void runUntil(String what, long limitMs, BooleanSupplier condition) {
+  public void runUntil(String description, long limitMs, BooleanSupplier condition) {
     long untilMs = nowMs + limitMs;
     while (!condition.getAsBoolean()) {
       if (events.isEmpty() || events.peek().atMs > untilMs) {
         throw failure(
-            new AssertionError("condition not met within " + limitMs + " virtual ms: " + what));
+            new AssertionError(
+                "condition not met within " + limitMs + " virtual ms: " + description));
       }
       step();
     }
@@ -110,7 +111,7 @@ public final class Simulation {
     nowMs = event.atMs;
     try {
       event.action.run();
-      invariants.forEach(Invariant::check);
+      invariants.forEach(SimulationInvariant::check);
     } catch (AssertionError | RuntimeException e) {
       throw failure(e);
     }

@@ -4,11 +4,12 @@
  * Everything derives from one seed, so any failure can be reproduced.
  *
  * <p>{@link io.castellan.server.simulation.Simulation} owns the clock and the event queue, and
- * checks every {@link io.castellan.server.simulation.Invariant} after each event. {@link
- * io.castellan.server.simulation.Links} carries messages between {@link
- * io.castellan.server.simulation.Host}s, {@link io.castellan.server.simulation.Disk} holds the
- * state that survives a crash, and {@link io.castellan.server.simulation.Nemesis} injects faults.
- * None of them depends on the system under test.
+ * checks every {@link io.castellan.server.simulation.SimulationInvariant} after each event. {@link
+ * io.castellan.server.simulation.SimulatedNetwork} carries messages between {@link
+ * io.castellan.server.simulation.SimulatedHost}s, {@link
+ * io.castellan.server.simulation.SimulatedDisk} holds the state that survives a crash, and {@link
+ * io.castellan.server.simulation.FaultInjector} injects faults. None of them depends on the system
+ * under test.
  */
 @NullMarked
 package io.castellan.server.simulation;

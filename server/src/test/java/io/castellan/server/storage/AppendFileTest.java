@@ -33,7 +33,7 @@ class AppendFileTest {
       file.append(single);
       file.append(composite);
       file.append(ByteBuffer.wrap(new byte[] {'g'}), ByteBuffer.wrap(new byte[] {'h', 'i'}));
-      file.force(false);
+      file.fsync(false);
       assertEquals(9, file.position());
       assertEquals(0, composite.readableBytes());
     } finally {
@@ -47,9 +47,9 @@ class AppendFileTest {
   void appendsIntoPreallocatedSpace() throws Exception {
     Path path = directory.resolve("log");
     try (AppendFile file = AppendFile.create(path)) {
-      file.extend(6);
+      file.preallocate(6);
       file.append(ByteBuffer.wrap(new byte[] {1, 2}));
-      file.extend(4);
+      file.preallocate(4);
       assertEquals(6, file.size());
     }
     assertArrayEquals(new byte[] {1, 2, 0, 0, 0, 0}, Files.readAllBytes(path));
@@ -89,7 +89,7 @@ class AppendFileTest {
       assertEquals("cannot append to /dev/full: No space left on device", first.getMessage());
       assertSame(
           first, assertThrows(StorageException.class, () -> file.append(ByteBuffer.allocate(0))));
-      assertSame(first, assertThrows(StorageException.class, () -> file.force(false)));
+      assertSame(first, assertThrows(StorageException.class, () -> file.fsync(false)));
       assertEquals(0, file.position());
     }
   }
@@ -135,7 +135,7 @@ class AppendFileTest {
   void positionalReadPastEndNamesThePosition() throws Exception {
     Path path = directory.resolve("log");
     Files.writeString(path, "abcdef");
-    try (PositionedFile file = PositionedFile.open(path)) {
+    try (PositionalFileReader file = PositionalFileReader.open(path)) {
       ByteBuffer two = ByteBuffer.allocate(2);
       file.readFully(two, 3);
       assertArrayEquals(new byte[] {'d', 'e'}, two.array());
@@ -163,18 +163,18 @@ class AppendFileTest {
     Path path = disk.root().resolve("log");
     try (AppendFile file = AppendFile.create(path)) {
       file.append(ByteBuffer.wrap(new byte[] {1, 2}));
-      disk.leaveRoom(1);
+      disk.setFreeSpace(1);
       assertThrows(
           StorageException.class, () -> file.append(ByteBuffer.wrap(new byte[] {3, 4, 5})));
       disk.heal();
       assertThrows(StorageException.class, () -> file.append(ByteBuffer.wrap(new byte[] {6})));
-      file.unstage();
+      file.discardStaged();
       file.append(ByteBuffer.wrap(new byte[] {7}));
       assertArrayEquals(new byte[] {1, 2, 7}, Files.readAllBytes(path));
-      disk.failNth(1, FileOperation.of(FileOperation.Kind.FORCE), FaultyDisk.NO_SPACE);
-      StorageException forced = assertThrows(StorageException.class, () -> file.force(true));
+      disk.failNth(1, FileOperation.of(FileOperation.Kind.FSYNC), FaultyDisk.NO_SPACE);
+      StorageException forced = assertThrows(StorageException.class, () -> file.fsync(true));
       assertFalse(forced.isFull(), "data written before a failed fsync may be lost");
-      assertThrows(StorageException.class, file::unstage, "a failed fsync cannot be undone");
+      assertThrows(StorageException.class, file::discardStaged, "a failed fsync cannot be undone");
     }
   }
 }

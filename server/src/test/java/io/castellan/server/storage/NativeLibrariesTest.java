@@ -90,7 +90,7 @@ class NativeLibrariesTest {
                 "-Djava.io.tmpdir=" + Files.createFile(root.resolve("file")).resolve("tmp"),
                 "-cp",
                 System.getProperty("java.class.path"),
-                RoundTrips.class.getName(),
+                CodecRoundTripMain.class.getName(),
                 data.toString())
             .redirectErrorStream(true)
             .start();
@@ -109,9 +109,9 @@ class NativeLibrariesTest {
     }
   }
 
-  static final class RoundTrips {
+  static final class CodecRoundTripMain {
     public static void main(String[] arguments) throws IOException {
-      NativeLibraries.fallBackTo(List.of(Path.of(arguments[0])));
+      NativeLibraries.setFallbackDirectories(List.of(Path.of(arguments[0])));
       NativeLibraries.loadNetty(Epoll::isAvailable);
       NativeLibraries.requireSnappy();
       NativeLibraries.requireZstd();

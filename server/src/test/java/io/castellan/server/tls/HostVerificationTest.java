@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.config.AllowedCertificateChanges;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.CertificateChanges;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.TlsStore;
@@ -63,9 +63,9 @@ class HostVerificationTest {
   /** Connects to a server whose certificate is the one that the client trusts. */
   private static boolean accepts(TlsSettings client, String host) {
     TlsSettings server = kafka(client.trust().location());
-    return Handshakes.agree(
-        Tls.open(server).accepted(new EmbeddedChannel()).engine(),
-        Tls.open(client).connecting(host, 1).engine());
+    return InMemoryTlsHandshake.succeeds(
+        TlsContext.open(server).newServerHandler(new EmbeddedChannel()).engine(),
+        TlsContext.open(client).newClientHandler(host, 1).engine());
   }
 
   @Test
@@ -106,12 +106,12 @@ class HostVerificationTest {
 
   @Test
   void zooKeeperWildcardsMatchWithinOneLabel() {
-    assertTrue(HostNames.matchesName("*.local", "ZK.local."));
-    assertTrue(HostNames.matchesName("zk-*.a.b", "zk-1.a.b"));
-    assertTrue(HostNames.matchesName("zk.*.b", "zk.a.b"));
-    assertFalse(HostNames.matchesName("*.b", "zk.a.b"));
-    assertFalse(HostNames.matchesName("*.a.b", "a.b"));
-    assertFalse(HostNames.matchesName("ab*bc.d", "abc.d"));
+    assertTrue(ZkHostnameVerifier.matchesName("*.local", "ZK.local."));
+    assertTrue(ZkHostnameVerifier.matchesName("zk-*.a.b", "zk-1.a.b"));
+    assertTrue(ZkHostnameVerifier.matchesName("zk.*.b", "zk.a.b"));
+    assertFalse(ZkHostnameVerifier.matchesName("*.b", "zk.a.b"));
+    assertFalse(ZkHostnameVerifier.matchesName("*.a.b", "a.b"));
+    assertFalse(ZkHostnameVerifier.matchesName("ab*bc.d", "abc.d"));
   }
 
   @Test
@@ -127,12 +127,13 @@ class HostVerificationTest {
           assertTrue(accepts(kafka("dns", key, value), "localhost"), key);
           assertFalse(accepts(kafka("dns", key, value), "kafka.invalid"), key);
           TlsSettings unknown = kafka("dns", "listener.name.ssl." + key, "Spiffe");
-          String message = "" + assertThrows(ConfigException.class, () -> Tls.open(unknown));
+          String message = "" + assertThrows(ConfigException.class, () -> TlsContext.open(unknown));
           assertTrue(message.contains(key + " is set to Spiffe"), message);
         });
     TlsSettings old = kafka("dns", "ssl.protocol", "TLSv1.2", "ssl.enabled.protocols", "");
     List<String> enabled =
-        List.of(Tls.open(old).connecting("localhost", 1).engine().getEnabledProtocols());
+        List.of(
+            TlsContext.open(old).newClientHandler("localhost", 1).engine().getEnabledProtocols());
     assertEquals(List.of("TLSv1.2"), enabled);
   }
 
@@ -140,19 +141,23 @@ class HostVerificationTest {
   void keystoreUpdateMustKeepSubjectAndSansUnlessAllowed() {
     TlsStore ip = kafka("ip").keys();
     TlsStore dns = kafka("dns").keys();
-    KeystoreUpdate.check(ip, ip, new CertificateChanges(false, false));
-    KeystoreUpdate.check(ip, dns, new CertificateChanges(true, true));
+    KeystoreUpdateValidator.check(ip, ip, new AllowedCertificateChanges(false, false));
+    KeystoreUpdateValidator.check(ip, dns, new AllowedCertificateChanges(true, true));
     String dn =
         ""
             + assertThrows(
                 ConfigException.class,
-                () -> KeystoreUpdate.check(ip, dns, new CertificateChanges(false, true)));
+                () ->
+                    KeystoreUpdateValidator.check(
+                        ip, dns, new AllowedCertificateChanges(false, true)));
     assertTrue(dn.contains("ssl.allow.dn.changes"), dn);
     String san =
         ""
             + assertThrows(
                 ConfigException.class,
-                () -> KeystoreUpdate.check(ip, dns, new CertificateChanges(true, false)));
+                () ->
+                    KeystoreUpdateValidator.check(
+                        ip, dns, new AllowedCertificateChanges(true, false)));
     assertTrue(san.contains("ssl.allow.san.changes"), san);
   }
 }

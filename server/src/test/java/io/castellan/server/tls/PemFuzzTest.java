@@ -22,8 +22,8 @@ import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.PBEParameterSpec;
 
 /**
- * Fuzzes the PEM parser, which may throw only checked exceptions because {@link Stores} turns only
- * those into config errors.
+ * Fuzzes the PEM parser, which may throw only checked exceptions because {@link KeyStoreLoader}
+ * turns only those into config errors.
  *
  * <p>The input is PEM text, or a byte that selects a label followed by the DER bytes of that block.
  */
@@ -90,7 +90,7 @@ class PemFuzzTest implements FuzzTarget {
       throws GeneralSecurityException, IOException {
     List<X509Certificate> certificates;
     try {
-      certificates = PemText.certificates(text);
+      certificates = PemParser.certificates(text);
     } catch (IOException | GeneralSecurityException rejected) {
       return false;
     }
@@ -98,18 +98,18 @@ class PemFuzzTest implements FuzzTarget {
     for (X509Certificate certificate : certificates) {
       again.append(block(LABELS.get(0), certificate.getEncoded()));
     }
-    assertEquals(certificates, PemText.certificates(again.toString()));
+    assertEquals(certificates, PemParser.certificates(again.toString()));
     return true;
   }
 
   private static boolean checkKey(String text) throws GeneralSecurityException, IOException {
     PrivateKey key;
     try {
-      key = PemText.privateKey(text, Keytool.PASSWORD);
+      key = PemParser.privateKey(text, Keytool.PASSWORD);
     } catch (IOException | GeneralSecurityException rejected) {
       return false;
     }
-    assertEquals(key, PemText.privateKey(block(LABELS.get(1), key.getEncoded()), ""));
+    assertEquals(key, PemParser.privateKey(block(LABELS.get(1), key.getEncoded()), ""));
     return true;
   }
 }

@@ -55,17 +55,18 @@ class AdminServerTest {
 
   @Test
   void opensNoPortUnlessAnAdminKeyIsSet() throws Exception {
-    try (TestServer server = TestServer.start(directory)) {
+    try (TestZkServer server = TestZkServer.start(directory)) {
       assertNull(server.adminAddress());
     }
-    try (TestServer server = TestServer.start(directory, Map.of("admin.enableServer", "false"))) {
+    try (TestZkServer server =
+        TestZkServer.start(directory, Map.of("admin.enableServer", "false"))) {
       assertNull(server.adminAddress());
     }
   }
 
   @Test
   void listsCommandsAsLinks() throws Exception {
-    try (TestServer server = TestServer.start(directory, ADMIN)) {
+    try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
       HttpResponse<String> listing = get(server, "/commands");
       assertEquals(200, listing.statusCode());
       assertTrue(
@@ -79,7 +80,7 @@ class AdminServerTest {
 
   @Test
   void formatsJsonLikeApacheZooKeeper() throws Exception {
-    try (TestServer server = TestServer.start(directory, ADMIN)) {
+    try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
       HttpResponse<String> ruok = get(server, "/commands/ruok");
       assertEquals("application/json", ruok.headers().firstValue("Content-Type").orElse(""));
       assertEquals("{\n  \"command\" : \"ruok\",\n  \"error\" : null\n}", ruok.body());
@@ -99,7 +100,7 @@ class AdminServerTest {
 
   @Test
   void respondsToEveryListedCommand() throws Exception {
-    try (TestServer server = TestServer.start(directory, ADMIN)) {
+    try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
       Matcher link =
           Pattern.compile("\"(/commands/\\w+)\"").matcher(get(server, "/commands").body());
       while (link.find()) {
@@ -117,7 +118,7 @@ class AdminServerTest {
 
   @Test
   void reportsConnectionsSessionsAndWatches() throws Exception {
-    try (TestServer server = TestServer.start(directory, ADMIN)) {
+    try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
       client.create("/e", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
       client.getData("/e", true, null);
@@ -135,7 +136,7 @@ class AdminServerTest {
 
   @Test
   void rejectsUnsupportedHttpMethods() throws Exception {
-    try (TestServer server = TestServer.start(directory, ADMIN)) {
+    try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
       assertEquals(403, send(server, "TRACE", "/commands/ruok").statusCode());
       assertEquals(405, send(server, "PUT", "/commands/ruok").statusCode());
       assertEquals(405, send(server, "POST", "/commands/ruok").statusCode());
@@ -146,7 +147,7 @@ class AdminServerTest {
 
   @Test
   void snapshotCommandRequiresAllPermissionsOnRoot() throws Exception {
-    try (TestServer server = TestServer.start(directory, ADMIN)) {
+    try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
       Id admin = new Id("digest", "admin:" + sha1("admin:secret"));
       client.setACL(
@@ -157,33 +158,34 @@ class AdminServerTest {
           -1);
       client.close();
       assertEquals(401, get(server, "/commands/snapshot").statusCode());
-      assertEquals(401, privileged(server, "nosuch admin:secret").statusCode());
-      assertEquals(401, privileged(server, "digest").statusCode());
-      assertEquals(403, privileged(server, "digest admin:wrong").statusCode());
-      HttpResponse<byte[]> given = privileged(server, CREDENTIALS);
-      assertEquals(200, given.statusCode());
+      assertEquals(401, getSnapshot(server, "nosuch admin:secret").statusCode());
+      assertEquals(401, getSnapshot(server, "digest").statusCode());
+      assertEquals(403, getSnapshot(server, "digest admin:wrong").statusCode());
+      HttpResponse<byte[]> download = getSnapshot(server, CREDENTIALS);
+      assertEquals(200, download.statusCode());
       assertEquals(
-          String.valueOf(given.body().length),
-          given.headers().firstValue("snapshot_size").orElse(""));
-      assertTrue(given.headers().firstValue("last_zxid").orElse("").startsWith("0x"));
-      assertArrayEquals("ZKSN".getBytes(StandardCharsets.US_ASCII), Arrays.copyOf(given.body(), 4));
-      HttpResponse<String> silent =
+          String.valueOf(download.body().length),
+          download.headers().firstValue("snapshot_size").orElse(""));
+      assertTrue(download.headers().firstValue("last_zxid").orElse("").startsWith("0x"));
+      assertArrayEquals(
+          "ZKSN".getBytes(StandardCharsets.US_ASCII), Arrays.copyOf(download.body(), 4));
+      HttpResponse<String> nonStreaming =
           http.send(
               request(server, "/commands/snapshot?streaming=false")
                   .header("Authorization", CREDENTIALS)
                   .build(),
               HttpResponse.BodyHandlers.ofString());
-      assertEquals("{\n  \"command\" : \"snapshot\",\n  \"error\" : null\n}", silent.body());
+      assertEquals("{\n  \"command\" : \"snapshot\",\n  \"error\" : null\n}", nonStreaming.body());
     }
   }
 
   @Test
   void restoredSnapshotSurvivesRestart() throws Exception {
     byte[] snapshot;
-    try (TestServer server = TestServer.start(directory, ADMIN)) {
+    try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
       client.create("/kept", new byte[] {7}, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
-      snapshot = privileged(server, CREDENTIALS).body();
+      snapshot = getSnapshot(server, CREDENTIALS).body();
       client.create("/later", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       client.close();
       HttpResponse<String> restored = restore(server, snapshot);
@@ -195,7 +197,7 @@ class AdminServerTest {
       after.create("/new", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       after.close();
     }
-    try (TestServer server = TestServer.start(directory, ADMIN)) {
+    try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
       assertArrayEquals(new byte[] {7}, client.getData("/kept", false, null));
       assertNull(client.exists("/later", false));
@@ -206,9 +208,9 @@ class AdminServerTest {
 
   @Test
   void restoreClosesConnectionsAndExpiresSessionsNotInSnapshot() throws Exception {
-    try (TestServer server = TestServer.start(directory, ADMIN)) {
-      byte[] snapshot = privileged(server, CREDENTIALS).body();
-      TestServer.Events events = new TestServer.Events();
+    try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
+      byte[] snapshot = getSnapshot(server, CREDENTIALS).body();
+      TestZkServer.EventRecorder events = new TestZkServer.EventRecorder();
       ZooKeeper client = server.client(events);
       client.create("/mine", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
       assertEquals(200, restore(server, snapshot).statusCode());
@@ -222,10 +224,10 @@ class AdminServerTest {
 
   @Test
   void restoreOfCorruptSnapshotLeavesTreeUnchanged() throws Exception {
-    try (TestServer server = TestServer.start(directory, ADMIN)) {
+    try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
       client.create("/kept", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
-      byte[] snapshot = privileged(server, CREDENTIALS).body();
+      byte[] snapshot = getSnapshot(server, CREDENTIALS).body();
       snapshot[snapshot.length / 2] ^= 1;
       assertEquals(500, restore(server, snapshot).statusCode());
       assertEquals(500, restore(server, new byte[] {1, 2, 3}).statusCode());
@@ -240,9 +242,9 @@ class AdminServerTest {
   void rateLimitsSnapshotAndRestore() throws Exception {
     Map<String, String> settings =
         Map.of("admin.serverPort", "0", "admin.rateLimiterIntervalInMS", "3600000000");
-    try (TestServer server = TestServer.start(directory, settings)) {
-      byte[] snapshot = privileged(server, CREDENTIALS).body();
-      assertEquals(429, privileged(server, CREDENTIALS).statusCode());
+    try (TestZkServer server = TestZkServer.start(directory, settings)) {
+      byte[] snapshot = getSnapshot(server, CREDENTIALS).body();
+      assertEquals(429, getSnapshot(server, CREDENTIALS).statusCode());
       assertEquals(200, restore(server, snapshot).statusCode());
       assertEquals(429, restore(server, snapshot).statusCode());
       String metrics = get(server, "/commands/monitor").body();
@@ -253,19 +255,19 @@ class AdminServerTest {
 
   @Test
   void rejectsSnapshotAndRestoreWhenDisabled() throws Exception {
-    Map<String, String> off =
+    Map<String, String> disabled =
         Map.of(
             "admin.serverPort", "0",
             "admin.snapshot.enabled", "false",
             "admin.restore.enabled", "false");
-    try (TestServer server = TestServer.start(directory, off)) {
-      assertEquals(503, privileged(server, CREDENTIALS).statusCode());
+    try (TestZkServer server = TestZkServer.start(directory, disabled)) {
+      assertEquals(503, getSnapshot(server, CREDENTIALS).statusCode());
       assertEquals(503, restore(server, new byte[] {1}).statusCode());
     }
     Map<String, String> withoutZxid =
         Map.of("admin.serverPort", "0", "serializeLastProcessedZxid.enabled", "false");
-    try (TestServer server = TestServer.start(directory, withoutZxid)) {
-      assertEquals(500, privileged(server, CREDENTIALS).statusCode());
+    try (TestZkServer server = TestZkServer.start(directory, withoutZxid)) {
+      assertEquals(500, getSnapshot(server, CREDENTIALS).statusCode());
       assertEquals(500, restore(server, new byte[] {1}).statusCode());
     }
   }
@@ -278,7 +280,7 @@ class AdminServerTest {
             "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
             "metricsProvider.httpPort",
             "0");
-    try (TestServer server = TestServer.start(directory, settings)) {
+    try (TestZkServer server = TestZkServer.start(directory, settings)) {
       URI uri = URI.create("http://127.0.0.1:" + server.prometheusPort() + "/metrics");
       HttpResponse<String> scrape =
           http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
@@ -293,30 +295,30 @@ class AdminServerTest {
 
   @Test
   void authenticatesWithIpScheme() throws Exception {
-    try (TestServer server = TestServer.start(directory, ADMIN)) {
+    try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
       // Apache's client calls contains(null) on the list
-      List<ACL> local = new ArrayList<>();
-      local.add(new ACL(ZooDefs.Perms.ALL, new Id("ip", "127.0.0.1")));
-      client.setACL("/", local, -1);
+      List<ACL> localAcl = new ArrayList<>();
+      localAcl.add(new ACL(ZooDefs.Perms.ALL, new Id("ip", "127.0.0.1")));
+      client.setACL("/", localAcl, -1);
       client.close();
-      assertEquals(200, privileged(server, "ip").statusCode());
-      assertEquals(401, privileged(server, "digest").statusCode());
+      assertEquals(200, getSnapshot(server, "ip").statusCode());
+      assertEquals(401, getSnapshot(server, "digest").statusCode());
     }
   }
 
   @Test
   void trustsXForwardedForOnlyWhenConfigured() throws Exception {
-    for (boolean told : new boolean[] {false, true}) {
+    for (boolean trustsProxy : new boolean[] {false, true}) {
       Map<String, String> settings = new TreeMap<>(ADMIN);
-      settings.put("IPAuthenticationProvider.usexforwardedfor", Boolean.toString(told));
+      settings.put("IPAuthenticationProvider.usexforwardedfor", Boolean.toString(trustsProxy));
       settings.put("admin.rateLimiterIntervalInMS", "0");
-      Path own = Files.createDirectory(directory.resolve("told-" + told));
-      try (TestServer server = TestServer.start(own, settings)) {
+      Path dataDir = Files.createDirectory(directory.resolve("told-" + trustsProxy));
+      try (TestZkServer server = TestZkServer.start(dataDir, settings)) {
         ZooKeeper client = server.client();
-        List<ACL> far = new ArrayList<>();
-        far.add(new ACL(ZooDefs.Perms.ALL, new Id("ip", "10.1.2.0/24")));
-        client.setACL("/", far, -1);
+        List<ACL> remoteAcl = new ArrayList<>();
+        remoteAcl.add(new ACL(ZooDefs.Perms.ALL, new Id("ip", "10.1.2.0/24")));
+        client.setACL("/", remoteAcl, -1);
         client.close();
         HttpRequest forwarded =
             request(server, "/commands/snapshot")
@@ -324,8 +326,8 @@ class AdminServerTest {
                 .header("X-Forwarded-For", "10.1.2.3, 127.0.0.1")
                 .build();
         int status = http.send(forwarded, HttpResponse.BodyHandlers.discarding()).statusCode();
-        assertEquals(told ? 200 : 403, status);
-        assertEquals(403, privileged(server, "ip").statusCode());
+        assertEquals(trustsProxy ? 200 : 403, status);
+        assertEquals(403, getSnapshot(server, "ip").statusCode());
       }
     }
   }
@@ -335,8 +337,8 @@ class AdminServerTest {
     Map<String, String> settings = new TreeMap<>(ADMIN);
     settings.put(
         "authProvider.ensemble", "org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider");
-    try (TestServer server = TestServer.start(directory, settings)) {
-      assertEquals(401, privileged(server, "ensemble any").statusCode());
+    try (TestZkServer server = TestZkServer.start(directory, settings)) {
+      assertEquals(401, getSnapshot(server, "ensemble any").statusCode());
     }
   }
 
@@ -345,8 +347,8 @@ class AdminServerTest {
     Map<String, String> settings = new TreeMap<>(ADMIN);
     settings.put("digest.enabled", "false");
     settings.put("admin.rateLimiterIntervalInMS", "0");
-    try (TestServer server = TestServer.start(directory, settings)) {
-      HttpResponse<byte[]> snapshot = privileged(server, CREDENTIALS);
+    try (TestZkServer server = TestZkServer.start(directory, settings)) {
+      HttpResponse<byte[]> snapshot = getSnapshot(server, CREDENTIALS);
       assertEquals(200, snapshot.statusCode());
       HttpResponse<String> restored = restore(server, snapshot.body());
       assertEquals(200, restored.statusCode(), restored.body());
@@ -357,13 +359,13 @@ class AdminServerTest {
   void limitsConcurrentLargeResponsesAndTimesOutUnreadOnes() throws Exception {
     Map<String, String> settings = new TreeMap<>(ADMIN);
     settings.put("admin.idleTimeout", "12000");
-    try (TestServer server = TestServer.start(directory, settings)) {
-      try (RawClient watching = server.raw()) {
-        watching.connect(0, new byte[16], 20 * TestServer.TICK_MS);
-        watch(watching, 20, 5_000);
+    try (TestZkServer server = TestZkServer.start(directory, settings)) {
+      try (RawZkClient watching = server.rawClient()) {
+        watching.connect(0, new byte[16], 20 * TestZkServer.TICK_MS);
+        addWatches(watching, 20, 5_000);
         List<Socket> unread = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-          unread.add(askWithoutReading(server, "/commands/watches"));
+          unread.add(sendWithoutReading(server, "/commands/watches"));
         }
         HttpResponse<String> fifth = get(server, "/commands/watches");
         assertEquals(503, fifth.statusCode());
@@ -382,10 +384,11 @@ class AdminServerTest {
   }
 
   /** Adds enough watches that the watches command's response does not fit in the socket buffers. */
-  private static void watch(RawClient client, int frames, int each) throws Exception {
+  private static void addWatches(RawZkClient client, int frames, int watchesPerFrame)
+      throws Exception {
     for (int frame = 0; frame < frames; frame++) {
       List<String> paths = new ArrayList<>();
-      for (int i = 0; i < each; i++) {
+      for (int i = 0; i < watchesPerFrame; i++) {
         paths.add("/" + "long-name-".repeat(10) + frame + "-" + i);
       }
       int xid = frame + 1;
@@ -399,7 +402,7 @@ class AdminServerTest {
   }
 
   /** Sends a GET request and returns after reading only the first byte of the response. */
-  private static Socket askWithoutReading(TestServer server, String path) throws Exception {
+  private static Socket sendWithoutReading(TestZkServer server, String path) throws Exception {
     Socket socket = new Socket();
     socket.setReceiveBufferSize(4096);
     socket.connect(
@@ -418,30 +421,31 @@ class AdminServerTest {
     return Base64.getEncoder().encodeToString(hash);
   }
 
-  private HttpRequest.Builder request(TestServer server, String path) {
+  private HttpRequest.Builder request(TestZkServer server, String path) {
     assertNotNull(server.adminAddress());
     return HttpRequest.newBuilder(
         URI.create("http://127.0.0.1:" + server.adminAddress().getPort() + path));
   }
 
-  private HttpResponse<String> get(TestServer server, String path) throws Exception {
+  private HttpResponse<String> get(TestZkServer server, String path) throws Exception {
     return send(server, "GET", path);
   }
 
-  private HttpResponse<String> send(TestServer server, String method, String path)
+  private HttpResponse<String> send(TestZkServer server, String method, String path)
       throws Exception {
     return http.send(
         request(server, path).method(method, HttpRequest.BodyPublishers.noBody()).build(),
         HttpResponse.BodyHandlers.ofString());
   }
 
-  private HttpResponse<byte[]> privileged(TestServer server, String credentials) throws Exception {
+  private HttpResponse<byte[]> getSnapshot(TestZkServer server, String authorization)
+      throws Exception {
     return http.send(
-        request(server, "/commands/snapshot").header("Authorization", credentials).build(),
+        request(server, "/commands/snapshot").header("Authorization", authorization).build(),
         HttpResponse.BodyHandlers.ofByteArray());
   }
 
-  private HttpResponse<String> restore(TestServer server, byte[] snapshot) throws Exception {
+  private HttpResponse<String> restore(TestZkServer server, byte[] snapshot) throws Exception {
     return http.send(
         request(server, "/commands/restore")
             .header("Authorization", CREDENTIALS)

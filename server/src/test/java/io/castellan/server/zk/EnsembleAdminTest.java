@@ -20,39 +20,45 @@ class EnsembleAdminTest {
       ensemble.startAll();
       long leader = ensemble.awaitLeader();
       long follower = leader == 1 ? 2 : 1;
-      has(ensemble, leader, "leader", "\"is_leader\" : true", "\"leader_id\" : " + leader);
-      has(ensemble, follower, "lead", "\"is_leader\" : false", "\"leader_ip\" : \"127.0.0.1\"");
-      has(ensemble, leader, "observers", "\"synced_observers\" : 1", "\"sid\" : 4");
-      has(ensemble, follower, "observers", "\"synced_observers\" : 0");
-      has(
+      assertCommandContains(
+          ensemble, leader, "leader", "\"is_leader\" : true", "\"leader_id\" : " + leader);
+      assertCommandContains(
+          ensemble, follower, "lead", "\"is_leader\" : false", "\"leader_ip\" : \"127.0.0.1\"");
+      assertCommandContains(
+          ensemble, leader, "observers", "\"synced_observers\" : 1", "\"sid\" : 4");
+      assertCommandContains(ensemble, follower, "observers", "\"synced_observers\" : 0");
+      assertCommandContains(
           ensemble,
           4,
           "voting_view",
           "\"server_addresses\" : [ \"127.0.0.1:" + ensemble.quorumPort(3) + "\" ]",
           "\"learner_type\" : \"participant\"");
-      has(ensemble, 4, "zabstate", "\"voting\" : false", "\"zabstate\" : \"broadcast\"");
-      has(ensemble, follower, "zabstate", "\"voting\" : true", "\"myid\" : " + follower);
-      tells(ensemble.word(follower, "mntr"), "zk_peer_state\tfollowing - broadcast\n");
+      assertCommandContains(
+          ensemble, 4, "zabstate", "\"voting\" : false", "\"zabstate\" : \"broadcast\"");
+      assertCommandContains(
+          ensemble, follower, "zabstate", "\"voting\" : true", "\"myid\" : " + follower);
+      assertContains(
+          ensemble.fourLetterWord(follower, "mntr"), "zk_peer_state\tfollowing - broadcast\n");
       assertEquals(1, ensemble.metric(follower, "cnt_follower_sync_time"));
       assertEquals(1, ensemble.metric(4, "cnt_observer_sync_time"));
       assertEquals(
           ensemble.metric(leader, "diff_count") + ensemble.metric(leader, "snap_count"),
           ensemble.metric(leader, "cnt_inflight_diff_count")
               + ensemble.metric(leader, "cnt_inflight_snap_count"));
-      tells(
-          ensemble.word(follower, "conf"),
+      assertContains(
+          ensemble.fourLetterWord(follower, "conf"),
           "\nelectionPort=" + ensemble.electionPort(follower) + "\n",
           "\npeerType=0\nmembership: \nserver.1=127.0.0.1:",
           "\nversion=0");
     }
   }
 
-  private static void has(TestEnsemble ensemble, long id, String command, String... parts)
-      throws IOException {
-    tells(ensemble.admin(id, command), parts);
+  private static void assertCommandContains(
+      TestEnsemble ensemble, long id, String command, String... parts) throws IOException {
+    assertContains(ensemble.adminCommand(id, command), parts);
   }
 
-  private static void tells(String text, String... parts) {
+  private static void assertContains(String text, String... parts) {
     for (String part : parts) {
       assertTrue(text.contains(part), () -> part + " is not in " + text);
     }

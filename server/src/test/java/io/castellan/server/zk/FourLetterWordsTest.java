@@ -22,8 +22,8 @@ class FourLetterWordsTest {
 
   @Test
   void outputMatchesApacheZooKeeperFormat() throws Exception {
-    try (TestServer server = TestServer.start(directory);
-        RawClient client = server.raw()) {
+    try (TestZkServer server = TestZkServer.start(directory);
+        RawZkClient client = server.rawClient()) {
       long session = client.connect(0, new byte[16], 4000).sessionId();
       client.send(1, OpCode.CREATE, new Create.Request("/e", null, Acl.OPEN, 1)::write);
       client.receive();
@@ -34,7 +34,7 @@ class FourLetterWordsTest {
       String id = "0x" + Long.toHexString(session);
       String date = "\\w{3} \\w{3} \\d\\d \\d\\d:\\d\\d:\\d\\d \\w+ \\d{4}";
 
-      awaitForm(
+      awaitOutputMatches(
           server,
           "stat",
           "Zookeeper version: 3\\.9\\.6-castellan[^,\\n]*, built on .*\\n"
@@ -45,7 +45,7 @@ class FourLetterWordsTest {
               + "Latency min/avg/max: \\d+/\\d+\\.\\d+/\\d+\\n"
               + "Received: \\d+\\nSent: \\d+\\nConnections: 2\\nOutstanding: \\d+\\n"
               + "Zxid: 0x2\\nMode: standalone\\nNode count: 6\\n");
-      awaitForm(
+      awaitOutputMatches(
           server,
           "cons",
           " /127\\.0\\.0\\.1:\\d+\\[1\\]\\(queued=0,recved=4,sent=4,sid="
@@ -53,7 +53,7 @@ class FourLetterWordsTest {
               + ",lop=GETD,est=\\d+,to=4000,lcxid=0x3,lzxid=0x2,lresp=\\d+,llat=\\d+,minlat=\\d+,"
               + "avglat=\\d+,maxlat=\\d+\\)\\n"
               + " /127\\.0\\.0\\.1:\\d+\\[0\\]\\(queued=0,recved=1,sent=0\\)\\n\\n");
-      awaitForm(
+      awaitOutputMatches(
           server,
           "dump",
           "SessionTracker dump:\\nSession Sets \\(1\\)/\\(1\\):\\n1 expire at "
@@ -63,21 +63,24 @@ class FourLetterWordsTest {
               + "\\nephemeral nodes dump:\\nSessions with Ephemerals \\(1\\):\\n"
               + id
               + ":\\n\\t/e\\nConnections dump:\\nConnections Sets \\(2\\)/\\(2\\):\\n(?s:.*)");
-      assertEquals("1 connections watching 2 paths\nTotal watches:2\n", ask(server, "wchs"));
-      awaitForm(server, "wchc", id + "\\n\\t/[ew]\\n\\t/[ew]\\n\\n");
-      awaitForm(server, "wchp", "/[ew]\\n\\t" + id + "\\n/[ew]\\n\\t" + id + "\\n\\n");
-      assertEquals("rw", ask(server, "isro"));
-      awaitForm(server, "dirs", "datadir_size: \\d+\\nlogdir_size: \\d+\\n");
-      String config = ask(server, "conf");
-      assertTrue(config.contains("tickTime=" + TestServer.TICK_MS + "\n"), config);
+      assertEquals(
+          "1 connections watching 2 paths\nTotal watches:2\n", sendCommand(server, "wchs"));
+      awaitOutputMatches(server, "wchc", id + "\\n\\t/[ew]\\n\\t/[ew]\\n\\n");
+      awaitOutputMatches(server, "wchp", "/[ew]\\n\\t" + id + "\\n/[ew]\\n\\t" + id + "\\n\\n");
+      assertEquals("rw", sendCommand(server, "isro"));
+      awaitOutputMatches(server, "dirs", "datadir_size: \\d+\\nlogdir_size: \\d+\\n");
+      String config = sendCommand(server, "conf");
+      assertTrue(config.contains("tickTime=" + TestZkServer.TICK_MS + "\n"), config);
       assertTrue(config.contains("clientPortListenBacklog=-1\nserverId=0\n"), config);
-      String metrics = ask(server, "mntr");
+      String metrics = sendCommand(server, "mntr");
       assertTrue(metrics.contains("zk_server_state\tstandalone\n"), metrics);
       assertTrue(metrics.contains("zk_znode_count\t6\n"), metrics);
       assertTrue(metrics.contains("zk_approximate_data_size\t46\n"), metrics);
-      assertEquals("Connection stats reset.\n", ask(server, "crst"));
-      assertEquals("Server stats reset.\n", ask(server, "srst"));
-      assertTrue(ask(server, "envi").startsWith("Environment:\nzookeeper.version=3.9.6-castellan"));
+      assertEquals("Connection stats reset.\n", sendCommand(server, "crst"));
+      assertEquals("Server stats reset.\n", sendCommand(server, "srst"));
+      assertTrue(
+          sendCommand(server, "envi")
+              .startsWith("Environment:\nzookeeper.version=3.9.6-castellan"));
     }
   }
 
@@ -85,18 +88,19 @@ class FourLetterWordsTest {
    * Repeats the command until its output matches, because the previous command's connection may
    * still be listed.
    */
-  private static void awaitForm(TestServer server, String word, String form) throws IOException {
+  private static void awaitOutputMatches(TestZkServer server, String word, String regex)
+      throws IOException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    String text = ask(server, word);
-    while (!Pattern.matches(form, text) && System.nanoTime() < deadline) {
-      text = ask(server, word);
+    String text = sendCommand(server, word);
+    while (!Pattern.matches(regex, text) && System.nanoTime() < deadline) {
+      text = sendCommand(server, word);
     }
-    assertTrue(Pattern.matches(form, text), text);
+    assertTrue(Pattern.matches(regex, text), text);
   }
 
   /** Sends a four-letter word on a new connection and reads until the server closes it. */
-  private static String ask(TestServer server, String word) throws IOException {
-    try (RawClient client = server.raw()) {
+  private static String sendCommand(TestZkServer server, String word) throws IOException {
+    try (RawZkClient client = server.rawClient()) {
       client.sendBytes(word.getBytes(StandardCharsets.US_ASCII));
       return new String(client.receiveAll(), StandardCharsets.UTF_8);
     }

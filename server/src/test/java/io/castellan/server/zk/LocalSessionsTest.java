@@ -28,8 +28,8 @@ class LocalSessionsTest {
     return ensemble;
   }
 
-  private static long sessions(TestEnsemble ensemble, long id, String which) {
-    return ensemble.metric(id, which + "_sessions");
+  private static long sessions(TestEnsemble ensemble, long id, String sessionType) {
+    return ensemble.metric(id, sessionType + "_sessions");
   }
 
   @Test
@@ -58,15 +58,15 @@ class LocalSessionsTest {
         String path = "/mine-" + id;
         long other = id % 3 + 1;
         try (ZooKeeper client = ensemble.client(id);
-            ZooKeeper witness = ensemble.client(other)) {
+            ZooKeeper otherClient = ensemble.client(other)) {
           client.create(path, null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
-          witness.sync("/", (code, synced, context) -> {}, null);
-          assertEquals(client.getSessionId(), witness.exists(path, false).getEphemeralOwner());
+          otherClient.sync("/", (code, synced, context) -> {}, null);
+          assertEquals(client.getSessionId(), otherClient.exists(path, false).getEphemeralOwner());
           assertEquals(1, sessions(ensemble, id, "global"));
           assertEquals(0, sessions(ensemble, id, "local"));
           client.close();
-          witness.sync("/", (code, synced, context) -> {}, null);
-          assertNull(witness.exists(path, false));
+          otherClient.sync("/", (code, synced, context) -> {}, null);
+          assertNull(otherClient.exists(path, false));
         }
       }
       assertNull(ensemble.failure.get());
@@ -77,10 +77,10 @@ class LocalSessionsTest {
   void localSessionExpiresWithoutHeartbeats() throws Exception {
     try (TestEnsemble ensemble = start(false)) {
       for (long id = 1; id <= 3; id++) {
-        try (RawClient silent = new RawClient(ensemble.port(id))) {
+        try (RawZkClient silent = new RawZkClient(ensemble.port(id))) {
           silent.connect(0, new byte[16], TestEnsemble.TICK_MS * 2);
           assertEquals(1, sessions(ensemble, id, "local"));
-          silent.awaitEnd();
+          silent.awaitClose();
           assertEquals(0, sessions(ensemble, id, "local"));
         }
       }

@@ -46,13 +46,13 @@ class MonitoringOutputTest {
 
   @Test
   void watchPathCannotInjectLinesIntoWchcOrWchp() throws Exception {
-    try (TestServer server = TestServer.start(directory);
-        RawClient client = server.raw()) {
+    try (TestZkServer server = TestZkServer.start(directory);
+        RawZkClient client = server.rawClient()) {
       client.connect(0, new byte[16], 4_000);
       client.send(1, OpCode.EXISTS, new Exists.Request("/real\n/forged", true)::write);
       client.receive();
       for (String word : List.of("wchc", "wchp")) {
-        try (RawClient admin = server.raw()) {
+        try (RawZkClient admin = server.rawClient()) {
           admin.sendBytes(word.getBytes(StandardCharsets.UTF_8));
           String text = new String(admin.receiveAll(), StandardCharsets.UTF_8);
           assertEquals(

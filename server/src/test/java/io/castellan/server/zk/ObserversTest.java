@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.castellan.server.Ports;
+import io.castellan.server.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,12 +30,12 @@ class ObserversTest {
   void observerSyncsFromFollowerWhenObserverMasterPortIsSet() throws Exception {
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 3, 1)
-            .apart()
-            .with("observerMasterPort", Integer.toString(Ports.free()))) {
+            .withDistinctAddresses()
+            .with("observerMasterPort", Integer.toString(FreePorts.free()))) {
       ensemble.startAll();
       long leader = ensemble.awaitLeader();
       assertEquals(0, ensemble.metric(leader, "synced_observers"));
-      long first = master(ensemble, leader);
+      long first = awaitObserverMaster(ensemble, leader);
       assertEquals(first, ensemble.metric(OBSERVER, "observer_master_id"));
       try (ZooKeeper client = ensemble.client(OBSERVER);
           ZooKeeper other = ensemble.client(leader)) {
@@ -45,17 +45,17 @@ class ObserversTest {
         client.sync("/", (code, path, context) -> {}, null);
         assertNotNull(client.exists("/back", false));
         ensemble.stop(first);
-        long second = master(ensemble, ensemble.awaitLeader());
+        long second = awaitObserverMaster(ensemble, ensemble.awaitLeader());
         assertEquals(6 - leader - first, second);
         ensemble.await("the client to reconnect", () -> client.getState().isConnected());
         ensemble.await(
-            "the session's ephemeral znode to be readable", () -> isThere(client, "/through"));
+            "the session's ephemeral znode to be readable", () -> exists(client, "/through"));
       }
       assertNull(ensemble.failure.get());
     }
   }
 
-  private static boolean isThere(ZooKeeper client, String path) {
+  private static boolean exists(ZooKeeper client, String path) {
     try {
       return client.exists(path, false) != null;
     } catch (Exception notConnected) {
@@ -64,7 +64,8 @@ class ObserversTest {
   }
 
   /** Waits until a follower is the observer's master and returns its id. */
-  private static long master(TestEnsemble ensemble, long leader) throws InterruptedException {
+  private static long awaitObserverMaster(TestEnsemble ensemble, long leader)
+      throws InterruptedException {
     List<Long> followers = LongStream.of(1, 2, 3).filter(id -> id != leader).boxed().toList();
     ensemble.await(
         "a follower to become observer master",
@@ -85,7 +86,7 @@ class ObserversTest {
           client.create(path, null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         }
         ensemble.stop(OBSERVER);
-        try (Stream<Path> files = Files.list(ensemble.data(OBSERVER).resolve("version-2"))) {
+        try (Stream<Path> files = Files.list(ensemble.dataDir(OBSERVER).resolve("version-2"))) {
           assertEquals(List.of(), files.filter(file -> file.toString().contains("log.")).toList());
         }
         ensemble.start(OBSERVER);
@@ -116,13 +117,13 @@ class ObserversTest {
       }
       try (ZooKeeperAdmin admin =
           new ZooKeeperAdmin("127.0.0.1:" + ensemble.port(1), 20_000, event -> {})) {
-        String places =
+        String addresses =
             ensemble.quorumPort(OBSERVER)
                 + ":"
                 + ensemble.electionPort(OBSERVER)
                 + ":participant;127.0.0.1:"
                 + ensemble.port(OBSERVER);
-        admin.reconfigure("server.4=127.0.0.1:" + places, null, null, -1, null);
+        admin.reconfigure("server.4=127.0.0.1:" + addresses, null, null, -1, null);
         ensemble.await(
             "the observer to become a follower", () -> ensemble.mode(OBSERVER).equals("follower"));
         admin.create("/after", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);

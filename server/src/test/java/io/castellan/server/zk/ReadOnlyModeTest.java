@@ -30,17 +30,18 @@ class ReadOnlyModeTest {
       try (ZooKeeper client = ensemble.client(1)) {
         client.create("/kept", new byte[] {1}, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       }
-      assertEquals("rw", ensemble.word(1, "isro"));
+      assertEquals("rw", ensemble.fourLetterWord(1, "isro"));
       ensemble.stop(2);
       ensemble.stop(3);
-      ensemble.await("read-only mode", () -> ensemble.word(1, "isro").equals("ro"));
+      ensemble.await("read-only mode", () -> ensemble.fourLetterWord(1, "isro").equals("ro"));
       assertEquals("read-only", ensemble.mode(1));
-      assertTrue(ensemble.word(1, "srvr").contains("READ-ONLY mode; serving only read-only"));
-      try (ZooKeeper reader = reader(ensemble)) {
+      assertTrue(
+          ensemble.fourLetterWord(1, "srvr").contains("READ-ONLY mode; serving only read-only"));
+      try (ZooKeeper reader = readOnlyClient(ensemble)) {
         ensemble.await(
             "the client to connect read-only", () -> reader.getState() == States.CONNECTEDREADONLY);
         assertArrayEquals(new byte[] {1}, reader.getData("/kept", false, null));
-        refusesToChange(reader);
+        assertWritesRejected(reader);
         ensemble.start(2);
         ensemble.awaitLeader();
         ensemble.await(
@@ -52,11 +53,11 @@ class ReadOnlyModeTest {
     }
   }
 
-  private static ZooKeeper reader(TestEnsemble ensemble) throws Exception {
+  private static ZooKeeper readOnlyClient(TestEnsemble ensemble) throws Exception {
     return new ZooKeeper("127.0.0.1:" + ensemble.port(1), 10_000, event -> {}, true);
   }
 
-  private static void refusesToChange(ZooKeeper reader) {
+  private static void assertWritesRejected(ZooKeeper reader) {
     assertThrows(
         NotReadOnlyException.class,
         () -> reader.create("/no", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT));

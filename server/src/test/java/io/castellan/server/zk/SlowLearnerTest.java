@@ -28,13 +28,15 @@ class SlowLearnerTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void slowSyncCompletesDespiteExceedingInitAndSyncLimits(boolean wholeState) throws Exception {
-    TestEnsemble made = new TestEnsemble(directory, 3, 0);
-    try (SlowWire wire = new SlowWire(made.quorumPort(2), BYTES_PER_SECOND);
+  void slowSyncCompletesDespiteExceedingInitAndSyncLimits(boolean forceSnapshotSync)
+      throws Exception {
+    TestEnsemble unconfigured = new TestEnsemble(directory, 3, 0);
+    try (ThrottlingProxy proxy = new ThrottlingProxy(unconfigured.quorumPort(2), BYTES_PER_SECOND);
         TestEnsemble ensemble =
-            made.with("initLimit", "10")
+            unconfigured
+                .with("initLimit", "10")
                 .with("syncLimit", "15")
-                .withProperty("zookeeper.forceSnapshotSync", Boolean.toString(wholeState))) {
+                .withProperty("zookeeper.forceSnapshotSync", Boolean.toString(forceSnapshotSync))) {
       ensemble.start(1);
       ensemble.start(2);
       ensemble.awaitLeader();
@@ -49,9 +51,9 @@ class SlowLearnerTest {
           client.create("/n" + i, new byte[NODE_BYTES], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         }
       }
-      String syncs = wholeState ? "snap_count" : "diff_count";
+      String syncs = forceSnapshotSync ? "snap_count" : "diff_count";
       long before = ensemble.metric(2, syncs);
-      ensemble.behind(2, wire.port()).start(3);
+      ensemble.withQuorumProxy(2, proxy.port()).start(3);
       assertEquals(2, ensemble.awaitLeader());
       assertEquals(before + 1, ensemble.metric(2, syncs));
       try (ZooKeeper client = ensemble.client(3)) {
@@ -68,8 +70,8 @@ class SlowLearnerTest {
   @Test
   void leaderStopsWaitingForLearnerThatHangsAfterNewLeader() throws Exception {
     try (TestEnsemble ensemble = new TestEnsemble(directory, 2, 0);
-        PlayedFollower follower = new PlayedFollower(ensemble, 1, 2)) {
-      follower.takeHistory();
+        ScriptedFollower follower = new ScriptedFollower(ensemble, 1, 2)) {
+      follower.syncUntilNewLeader();
       follower.awaitNextElection();
       assertNull(ensemble.failure.get());
     }

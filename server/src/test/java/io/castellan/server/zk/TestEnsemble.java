@@ -2,10 +2,10 @@ package io.castellan.server.zk;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.castellan.server.Ports;
+import io.castellan.server.FreePorts;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.net.Transport;
+import io.castellan.server.net.NetworkTransport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -32,29 +32,29 @@ import org.jspecify.annotations.Nullable;
 /** An in-process ensemble of Castellan ZooKeeper servers on free ports. */
 final class TestEnsemble implements AutoCloseable {
   static final int TICK_MS = 200;
-  private static final long LIMIT_MS = 30_000;
+  private static final long TIMEOUT_MS = 30_000;
 
   final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private final Path directory;
   private final Map<Long, Integer> clientPorts = new TreeMap<>();
-  private final Map<String, String> lines = new HashMap<>();
+  private final Map<String, String> zooCfg = new HashMap<>();
   private final Map<String, String> properties = new HashMap<>();
   private boolean deadAddresses;
-  private final Map<Long, Integer> detours = new HashMap<>();
-  private final Map<Long, Transport> transports = new TreeMap<>();
+  private final Map<Long, Integer> proxyPorts = new HashMap<>();
+  private final Map<Long, NetworkTransport> transports = new TreeMap<>();
   private final Map<Long, ZooKeeperServer> servers = new TreeMap<>();
 
   /** Configures an ensemble without starting any server. */
   TestEnsemble(Path directory, int voters, int observers) throws IOException {
     this.directory = directory;
     int count = voters + observers;
-    List<Integer> ports = Stream.generate(Ports::free).limit(3L * count).toList();
+    List<Integer> ports = Stream.generate(FreePorts::free).limit(3L * count).toList();
     for (int id = 1; id <= count; id++) {
       int at = 3 * (id - 1);
       clientPorts.put((long) id, ports.get(at));
       String role = id > voters ? ":observer" : "";
-      lines.put("server." + id, "127.0.0.1:" + ports.get(at + 1) + ":" + ports.get(at + 2) + role);
-      Path data = Files.createDirectories(data(id));
+      zooCfg.put("server." + id, "127.0.0.1:" + ports.get(at + 1) + ":" + ports.get(at + 2) + role);
+      Path data = Files.createDirectories(dataDir(id));
       Files.writeString(data.resolve("myid"), Integer.toString(id));
     }
   }
@@ -62,8 +62,8 @@ final class TestEnsemble implements AutoCloseable {
   /**
    * Gives each server its own loopback address, so that all servers can use the same port number.
    */
-  TestEnsemble apart() {
-    lines.replaceAll(
+  TestEnsemble withDistinctAddresses() {
+    zooCfg.replaceAll(
         (key, value) ->
             key.startsWith("server.")
                 ? value.replaceFirst("127.0.0.1", "127.0.0." + key.substring("server.".length()))
@@ -72,7 +72,7 @@ final class TestEnsemble implements AutoCloseable {
   }
 
   /** Runs an AdminServer command on a server and returns the response body. */
-  String admin(long id, String command) throws IOException {
+  String adminCommand(long id, String command) throws IOException {
     InetSocketAddress address =
         Objects.requireNonNull(Objects.requireNonNull(servers.get(id)).adminAddress());
     URI uri = URI.create("http://127.0.0.1:" + address.getPort() + "/commands/" + command);
@@ -93,7 +93,7 @@ final class TestEnsemble implements AutoCloseable {
 
   /** Returns the value of an {@code mntr} metric, or 0 if it is not reported. */
   long metric(long id, String name) {
-    return word(id, "mntr")
+    return fourLetterWord(id, "mntr")
         .lines()
         .filter(line -> line.startsWith("zk_" + name + "\t"))
         .mapToLong(line -> Long.parseLong(line.substring(line.indexOf('\t') + 1)))
@@ -102,7 +102,7 @@ final class TestEnsemble implements AutoCloseable {
 
   /** Sets a zoo.cfg key on every server. */
   TestEnsemble with(String key, String value) {
-    lines.put(key, value);
+    zooCfg.put(key, value);
     return this;
   }
 
@@ -119,8 +119,8 @@ final class TestEnsemble implements AutoCloseable {
   }
 
   /** Makes learners connect to the given port instead of the server's quorum port. */
-  TestEnsemble behind(long id, int port) {
-    detours.put(id, port);
+  TestEnsemble withQuorumProxy(long id, int port) {
+    proxyPorts.put(id, port);
     return this;
   }
 
@@ -128,12 +128,12 @@ final class TestEnsemble implements AutoCloseable {
     return line.replace("127.0.0.1", "127.0.0.9") + "|" + line;
   }
 
-  Path data(long id) {
+  Path dataDir(long id) {
     return directory.resolve("server" + id);
   }
 
   void start(long id) throws IOException {
-    Map<String, String> config = new HashMap<>(lines);
+    Map<String, String> config = new HashMap<>(zooCfg);
     if (deadAddresses) {
       config.replaceAll(
           (key, value) ->
@@ -141,16 +141,16 @@ final class TestEnsemble implements AutoCloseable {
                   ? withDeadAddress(value)
                   : value);
     }
-    detours.forEach(
+    proxyPorts.forEach(
         (server, port) -> {
           if (server != id) {
             config.computeIfPresent(
                 "server." + server, (key, line) -> line.replaceFirst(":\\d+", ":" + port));
           }
         });
-    Map<String, String> usual =
+    Map<String, String> defaults =
         Map.of(
-            "dataDir", data(id).toString(),
+            "dataDir", dataDir(id).toString(),
             "clientPort", String.valueOf(clientPorts.get(id)),
             "clientPortAddress", "127.0.0.1",
             "tickTime", String.valueOf(TICK_MS),
@@ -159,8 +159,8 @@ final class TestEnsemble implements AutoCloseable {
             "preAllocSize", "64",
             "maxClientCnxns", "0",
             "4lw.commands.whitelist", "*");
-    usual.forEach(config::putIfAbsent);
-    Transport transport = Transport.open("test-io-" + id, 1);
+    defaults.forEach(config::putIfAbsent);
+    NetworkTransport transport = NetworkTransport.open("test-io-" + id, 1);
     transports.put(id, transport);
     servers.put(
         id,
@@ -185,7 +185,7 @@ final class TestEnsemble implements AutoCloseable {
     if (server != null) {
       server.close();
     }
-    Transport transport = transports.remove(id);
+    NetworkTransport transport = transports.remove(id);
     if (transport != null) {
       transport.close();
     }
@@ -202,7 +202,8 @@ final class TestEnsemble implements AutoCloseable {
   }
 
   private int peerPort(long id, int part) {
-    return Integer.parseInt(Objects.requireNonNull(lines.get("server." + id)).split(":", -1)[part]);
+    return Integer.parseInt(
+        Objects.requireNonNull(zooCfg.get("server." + id)).split(":", -1)[part]);
   }
 
   int port(long id) {
@@ -219,7 +220,7 @@ final class TestEnsemble implements AutoCloseable {
    * Returns the mode that {@code srvr} reports, or an empty string if the server is not serving.
    */
   String mode(long id) {
-    for (String line : word(id, "srvr").split("\n", -1)) {
+    for (String line : fourLetterWord(id, "srvr").split("\n", -1)) {
       if (line.startsWith("Mode: ")) {
         return line.substring("Mode: ".length());
       }
@@ -227,9 +228,9 @@ final class TestEnsemble implements AutoCloseable {
     return "";
   }
 
-  String word(long id, String word) {
+  String fourLetterWord(long id, String word) {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port(id))) {
-      socket.setSoTimeout((int) LIMIT_MS);
+      socket.setSoTimeout((int) TIMEOUT_MS);
       socket.getOutputStream().write(word.getBytes(StandardCharsets.UTF_8));
       return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
@@ -267,11 +268,12 @@ final class TestEnsemble implements AutoCloseable {
     return leader();
   }
 
-  void await(String what, BooleanSupplier condition) throws InterruptedException {
-    long untilNanos = System.nanoTime() + LIMIT_MS * 1_000_000;
+  void await(String description, BooleanSupplier condition) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + TIMEOUT_MS * 1_000_000;
     while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - untilNanos > 0) {
-        throw new AssertionError("Timed out after " + LIMIT_MS + " ms waiting for " + what);
+      if (System.nanoTime() - deadlineNanos > 0) {
+        throw new AssertionError(
+            "Timed out after " + TIMEOUT_MS + " ms waiting for " + description);
       }
       pause(20);
     }

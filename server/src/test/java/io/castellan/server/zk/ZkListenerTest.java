@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.net.Listener;
-import io.castellan.server.net.Transport;
+import io.castellan.server.net.NetworkTransport;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,51 +22,47 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the startup order: bind the ports, open the data files, then serve clients.
- */
+/** Tests the startup order: bind the ports, open the data files, then serve clients. */
 @SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
 class ZkListenerTest {
-  private static final byte[] HEAD_OF_A_LOG = {
+  private static final byte[] TXN_LOG_HEADER = {
     'Z', 'K', 'L', 'G', 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0
   };
 
-  /**
-   * The port may belong to a server that is still shutting down and writing to the same log.
-   */
+  /** The port may belong to a server that is still shutting down and writing to the same log. */
   @Test
   void doesNotTouchTxnLogWhenPortIsInUse(@TempDir Path directory) throws Exception {
-    try (TestServer server = TestServer.start(directory);
+    try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper client = server.client()) {
       client.create("/a", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
     }
-    Path justBegun = directory.resolve("version-2/log.100");
-    Files.write(justBegun, HEAD_OF_A_LOG);
+    Path emptyLog = directory.resolve("version-2/log.100");
+    Files.write(emptyLog, TXN_LOG_HEADER);
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Map<String, String> samePort = Map.of("clientPort", "" + other.getLocalPort());
-      IOException refused =
-          assertThrows(IOException.class, () -> TestServer.start(directory, samePort));
+      IOException error =
+          assertThrows(IOException.class, () -> TestZkServer.start(directory, samePort));
       assertTrue(
-          String.valueOf(refused.getMessage())
+          String.valueOf(error.getMessage())
               .startsWith("Cannot listen on 127.0.0.1:" + other.getLocalPort()),
-          refused.getMessage());
+          error.getMessage());
     }
-    assertArrayEquals(HEAD_OF_A_LOG, Files.readAllBytes(justBegun));
-    TestServer.start(directory).close();
-    assertFalse(Files.exists(justBegun), "a successful start should remove the empty log, or this test proves nothing");
+    assertArrayEquals(TXN_LOG_HEADER, Files.readAllBytes(emptyLog));
+    TestZkServer.start(directory).close();
+    assertFalse(
+        Files.exists(emptyLog),
+        "a successful start should remove the empty log, or this test proves nothing");
   }
 
-  /**
-   * Clients then try the next server instead of waiting for this one to replay a large log.
-   */
+  /** Clients then try the next server instead of waiting for this one to replay a large log. */
   @Test
   void closesConnectionsBeforeServingStarts() throws Exception {
-    ClientPorts ports =
-        new ClientPorts(
+    ClientPortConfig ports =
+        new ClientPortConfig(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, null, null);
-    try (Transport transport = Transport.open("test-io", 1);
+    try (NetworkTransport transport = NetworkTransport.open("test-io", 1);
         ZkListener listener =
-            ZkListener.bind(transport, ports, Listener.Settings.DEFAULT, 1 << 20);
+            ZkListener.bind(transport, ports, Listener.SocketOptions.DEFAULT, 1 << 20);
         Socket client =
             new Socket(InetAddress.getLoopbackAddress(), listener.address().getPort())) {
       client.setSoTimeout(60_000);

@@ -39,7 +39,7 @@ class ZooKeeperServerTest {
 
   @Test
   void createsReadsUpdatesAndDeletesZnode() throws Exception {
-    try (TestServer server = TestServer.start(directory);
+    try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper client = server.client()) {
       Stat created = new Stat();
       client.create("/a", DATA, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT, created);
@@ -60,22 +60,22 @@ class ZooKeeperServerTest {
 
   @Test
   void sequenceNumbersAreNotReused() throws Exception {
-    try (TestServer server = TestServer.start(directory);
+    try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper client = server.client()) {
-      assertEquals("/s-0000000000", sequential(client, "/s-"));
+      assertEquals("/s-0000000000", createSequential(client, "/s-"));
       client.delete("/s-0000000000", -1);
-      assertEquals("/s-0000000001", sequential(client, "/s-"));
-      assertEquals("/0000000002", sequential(client, "/"));
+      assertEquals("/s-0000000001", createSequential(client, "/s-"));
+      assertEquals("/0000000002", createSequential(client, "/"));
     }
   }
 
-  private static String sequential(ZooKeeper client, String path) throws Exception {
+  private static String createSequential(ZooKeeper client, String path) throws Exception {
     return client.create(path, null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_SEQUENTIAL);
   }
 
   @Test
   void multiIsAtomic() throws Exception {
-    try (TestServer server = TestServer.start(directory);
+    try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper client = server.client()) {
       List<OpResult> done =
           client.multi(
@@ -109,7 +109,7 @@ class ZooKeeperServerTest {
 
   @Test
   void multiReadOperationsFailIndependently() throws Exception {
-    try (TestServer server = TestServer.start(directory);
+    try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper client = server.client()) {
       client.create("/r", DATA, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       List<OpResult> results =
@@ -122,8 +122,8 @@ class ZooKeeperServerTest {
 
   @Test
   void oneTimeWatchesFireOnceForMatchingEvent() throws Exception {
-    TestServer.Events events = new TestServer.Events();
-    try (TestServer server = TestServer.start(directory);
+    TestZkServer.EventRecorder events = new TestZkServer.EventRecorder();
+    try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper watcher = server.client(events);
         ZooKeeper writer = server.client()) {
       watcher.exists("/w", true);
@@ -148,8 +148,8 @@ class ZooKeeperServerTest {
 
   @Test
   void persistentRecursiveWatchFiresForWholeSubtree() throws Exception {
-    TestServer.Events events = new TestServer.Events();
-    try (TestServer server = TestServer.start(directory);
+    TestZkServer.EventRecorder events = new TestZkServer.EventRecorder();
+    try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper watcher = server.client(events);
         ZooKeeper writer = server.client()) {
       watcher.addWatch("/p", AddWatchMode.PERSISTENT_RECURSIVE);
@@ -166,8 +166,8 @@ class ZooKeeperServerTest {
 
   @Test
   void closingSessionDeletesItsEphemerals() throws Exception {
-    TestServer.Events events = new TestServer.Events();
-    try (TestServer server = TestServer.start(directory);
+    TestZkServer.EventRecorder events = new TestZkServer.EventRecorder();
+    try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper watcher = server.client(events)) {
       ZooKeeper owner = server.client();
       owner.create("/e", DATA, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
@@ -183,12 +183,12 @@ class ZooKeeperServerTest {
 
   @Test
   void idleSessionExpiresAndItsConnectionIsClosed() throws Exception {
-    TestServer.Events events = new TestServer.Events();
-    try (TestServer server = TestServer.start(directory);
+    TestZkServer.EventRecorder events = new TestZkServer.EventRecorder();
+    try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper watcher = server.client(events);
-        RawClient silent = server.raw()) {
-      var session = silent.connect(0, new byte[16], 2 * TestServer.TICK_MS);
-      assertEquals(2 * TestServer.TICK_MS, session.timeoutMs());
+        RawZkClient silent = server.rawClient()) {
+      var session = silent.connect(0, new byte[16], 2 * TestZkServer.TICK_MS);
+      assertEquals(2 * TestZkServer.TICK_MS, session.timeoutMs());
       silent.send(1, OpCode.CREATE, new Create.Request("/silent", null, Acl.OPEN, 1)::write);
       assertEquals(0, silent.receive().header().err());
       assertNotNull(watcher.exists("/silent", true));
@@ -199,10 +199,10 @@ class ZooKeeperServerTest {
 
   @Test
   void reconnectMovesSessionOnlyWithCorrectPassword() throws Exception {
-    try (TestServer server = TestServer.start(directory);
-        RawClient first = server.raw();
-        RawClient second = server.raw();
-        RawClient thief = server.raw()) {
+    try (TestZkServer server = TestZkServer.start(directory);
+        RawZkClient first = server.rawClient();
+        RawZkClient second = server.rawClient();
+        RawZkClient wrongPasswordClient = server.rawClient()) {
       var session = first.connect(0, new byte[16], 10_000);
       assertNotEquals(0, session.sessionId());
       var moved = second.connect(session.sessionId(), session.password(), 10_000);
@@ -210,10 +210,10 @@ class ZooKeeperServerTest {
       assertEquals(0, first.receiveAll().length, "the old connection is closed");
       byte[] wrong = Arrays.copyOf(session.password(), 16);
       wrong[0]++;
-      var refused = thief.connect(session.sessionId(), wrong, 10_000);
+      var refused = wrongPasswordClient.connect(session.sessionId(), wrong, 10_000);
       assertEquals(0, refused.sessionId());
       assertEquals(0, refused.timeoutMs());
-      assertEquals(0, thief.receiveAll().length);
+      assertEquals(0, wrongPasswordClient.receiveAll().length);
     }
   }
 
@@ -223,16 +223,16 @@ class ZooKeeperServerTest {
     Stat before;
     long session;
     byte[] password;
-    try (TestServer server = TestServer.start(directory)) {
+    try (TestZkServer server = TestZkServer.start(directory)) {
       try (ZooKeeper client = server.client()) {
         for (int i = 0; i < 100; i++) {
-          paths.add(sequential(client, "/k-"));
+          paths.add(createSequential(client, "/k-"));
         }
         client.addAuthInfo("digest", "u:p".getBytes(StandardCharsets.UTF_8));
         client.create("/mine", DATA, ZooDefs.Ids.CREATOR_ALL_ACL, CreateMode.PERSISTENT);
         before = client.setData("/mine", DATA, 0);
       }
-      try (RawClient raw = server.raw()) {
+      try (RawZkClient raw = server.rawClient()) {
         var connected = raw.connect(0, new byte[16], 10_000);
         session = connected.sessionId();
         password = connected.password();
@@ -240,9 +240,9 @@ class ZooKeeperServerTest {
         assertEquals(0, raw.receive().header().err());
       }
     }
-    try (TestServer server = TestServer.start(directory);
+    try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper client = server.client();
-        RawClient raw = server.raw()) {
+        RawZkClient raw = server.rawClient()) {
       for (String path : paths) {
         assertNotNull(client.exists(path, false), path);
       }
@@ -259,39 +259,41 @@ class ZooKeeperServerTest {
 
   @Test
   void setWatchesRestoresWatchesOfOldClientAfterReconnect() throws Exception {
-    try (TestServer server = TestServer.start(directory);
+    try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper writer = server.client();
-        RawClient first = server.raw();
-        RawClient again = server.raw()) {
+        RawZkClient first = server.rawClient();
+        RawZkClient reconnected = server.rawClient()) {
       writer.create("/gone", DATA, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       writer.create("/kept", DATA, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       var session = first.connect(0, new byte[16], 10_000);
       first.close();
-      long seen = writer.exists("/kept", false).getCzxid() + 1;
+      long lastSeenZxid = writer.exists("/kept", false).getCzxid() + 1;
       writer.delete("/gone", -1);
       writer.create("/new", DATA, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       // Clients before 3.4 and some third-party clients omit the read-only flag.
       var connected =
-          again.connect(
-              new Connect.Request(0, seen, 10_000, session.sessionId(), session.password(), null));
+          reconnected.connect(
+              new Connect.Request(
+                  0, lastSeenZxid, 10_000, session.sessionId(), session.password(), null));
       assertNull(connected.readOnly());
-      again.send(
+      reconnected.send(
           -8,
           OpCode.SET_WATCHES,
-          new SetWatches.Request(seen, List.of("/gone", "/kept"), List.of("/new"), List.of("/kept"))
+          new SetWatches.Request(
+                  lastSeenZxid, List.of("/gone", "/kept"), List.of("/new"), List.of("/kept"))
               ::write);
-      assertEquals("2 /gone", again.receive().event());
-      assertEquals("1 /new", again.receive().event());
-      assertEquals(-8, again.receive().header().xid());
+      assertEquals("2 /gone", reconnected.receive().event());
+      assertEquals("1 /new", reconnected.receive().event());
+      assertEquals(-8, reconnected.receive().header().xid());
       writer.setData("/kept", DATA, -1);
-      assertEquals("3 /kept", again.receive().event());
+      assertEquals("3 /kept", reconnected.receive().event());
     }
   }
 
   @Test
   void rejectsClientThatHasSeenHigherZxid() throws Exception {
-    try (TestServer server = TestServer.start(directory);
-        RawClient client = server.raw()) {
+    try (TestZkServer server = TestZkServer.start(directory);
+        RawZkClient client = server.rawClient()) {
       client.send(new Connect.Request(0, 1L << 40, 10_000, 0, new byte[16], false)::write);
       assertEquals(0, client.receiveAll().length);
     }
@@ -299,11 +301,11 @@ class ZooKeeperServerTest {
 
   @Test
   void servesOnlyWhitelistedFourLetterWords() throws Exception {
-    try (TestServer server =
-            TestServer.start(directory, Map.of("4lw.commands.whitelist", "ruok, srvr"));
-        RawClient ruok = server.raw();
-        RawClient srvr = server.raw();
-        RawClient dump = server.raw()) {
+    try (TestZkServer server =
+            TestZkServer.start(directory, Map.of("4lw.commands.whitelist", "ruok, srvr"));
+        RawZkClient ruok = server.rawClient();
+        RawZkClient srvr = server.rawClient();
+        RawZkClient dump = server.rawClient()) {
       ruok.sendBytes("ruok".getBytes(StandardCharsets.US_ASCII));
       assertEquals("imok", text(ruok));
       srvr.sendBytes("srvr\n".getBytes(StandardCharsets.US_ASCII));
@@ -313,16 +315,16 @@ class ZooKeeperServerTest {
     }
   }
 
-  private static String text(RawClient client) throws Exception {
+  private static String text(RawZkClient client) throws Exception {
     return new String(client.receiveAll(), StandardCharsets.UTF_8);
   }
 
   @Test
   void deletesEmptyContainersAndExpiredTtlZnodes() throws Exception {
-    Map<String, String> quick =
+    Map<String, String> config =
         Map.of("znode.container.checkIntervalMs", "50", "extendedTypesEnabled", "true");
-    TestServer.Events events = new TestServer.Events();
-    try (TestServer server = TestServer.start(directory, quick);
+    TestZkServer.EventRecorder events = new TestZkServer.EventRecorder();
+    try (TestZkServer server = TestZkServer.start(directory, config);
         ZooKeeper client = server.client(events)) {
       client.create("/box", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.CONTAINER);
       client.create("/box/c", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
@@ -334,7 +336,7 @@ class ZooKeeperServerTest {
       client.delete("/box/c", -1);
       assertEquals("NodeDeleted /box", events.next());
     }
-    try (TestServer server = TestServer.start(directory, Map.of());
+    try (TestZkServer server = TestZkServer.start(directory, Map.of());
         ZooKeeper client = server.client()) {
       assertThrows(
           KeeperException.UnimplementedException.class,
@@ -352,8 +354,8 @@ class ZooKeeperServerTest {
   @Test
   void recoversTransactionLargerThanMaxRequestSize() throws Exception {
     int count = 2500;
-    try (TestServer server = TestServer.start(directory);
-        RawClient raw = server.raw();
+    try (TestZkServer server = TestZkServer.start(directory);
+        RawZkClient raw = server.rawClient();
         ZooKeeper client = server.client()) {
       raw.connect(0, new byte[16], 10_000);
       for (int i = 0; i < count; i++) {
@@ -368,7 +370,7 @@ class ZooKeeperServerTest {
       assertEquals(0, raw.receive().header().err());
       client.create("/after", DATA, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
     }
-    try (TestServer server = TestServer.start(directory);
+    try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper client = server.client()) {
       assertNotNull(client.exists("/after", false));
       assertEquals(

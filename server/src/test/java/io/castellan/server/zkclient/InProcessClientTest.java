@@ -3,10 +3,10 @@ package io.castellan.server.zkclient;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
-import io.castellan.server.Ports;
+import io.castellan.server.FreePorts;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.net.Transport;
+import io.castellan.server.net.NetworkTransport;
 import io.castellan.server.zk.ZooKeeperServer;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
@@ -30,19 +30,19 @@ class InProcessClientTest implements SessionListener {
     Map<String, String> zooCfg =
         Map.of(
             "dataDir", dir.toString(),
-            "clientPort", String.valueOf(Ports.free()),
+            "clientPort", String.valueOf(FreePorts.free()),
             "clientPortAddress", "127.0.0.1",
             "maxSessionTimeout", String.valueOf(SESSION_TIMEOUT_MS));
-    ZkSettings settings = new ZkSettings("", SESSION_TIMEOUT_MS);
+    ZkClientSettings settings = new ZkClientSettings("", SESSION_TIMEOUT_MS);
     int requests = 5 * settings.maxInFlight();
     BlockingQueue<KeeperError> results = new LinkedBlockingQueue<>();
-    try (Transport transport = Transport.open("test", 1);
+    try (NetworkTransport transport = NetworkTransport.open("test", 1);
         ZooKeeperServer server =
             ZooKeeperServer.start(
                 ZooCfg.of(zooCfg, Map.of()), transport, Clock.SYSTEM, (lane, e) -> {});
         ZkClient client =
             ZkClient.start(
-                ZkServers.inProcess(server.localEventLoops(), server.localAddress()),
+                ZkEndpoints.inProcess(server.localEventLoops(), server.localAddress()),
                 settings,
                 Runnable::run,
                 this)) {
@@ -67,7 +67,7 @@ class InProcessClientTest implements SessionListener {
   }
 
   @Override
-  public void onConnected(SessionKey session) {}
+  public void onConnected(SessionCredentials session) {}
 
   @Override
   public void onDisconnected() {}

@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.auth.SaslLogin;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.Transport;
+import io.castellan.server.net.NetworkTransport;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
@@ -38,15 +38,15 @@ final class ZkClientTest {
 
   private final Lane lane =
       new Lane("test", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
-  private final Transport transport = Transport.open("test-io", 1);
-  private final Recorder recorder = new Recorder();
-  private StockZooKeeper server;
+  private final NetworkTransport transport = NetworkTransport.open("test-io", 1);
+  private final RecordingListener recorder = new RecordingListener();
+  private EmbeddedApacheZooKeeper server;
   private ZkClient client;
 
   @BeforeEach
   void start(@TempDir Path dir) throws Exception {
     lane.start();
-    server = new StockZooKeeper(dir);
+    server = new EmbeddedApacheZooKeeper(dir);
     client = open("");
   }
 
@@ -102,10 +102,10 @@ final class ZkClientTest {
     create(client, "/a", CreateMode.PERSISTENT);
     create(client, "/b", CreateMode.PERSISTENT);
     assertTrue(call(done -> client.setData("/b", bytes("2"), 0, done::accept)).isOk());
-    CompletableFuture<ZkResult<List<ZkResult<GetData.Response>>>> answer =
+    CompletableFuture<ZkResult<List<ZkResult<GetData.Response>>>> response =
         new CompletableFuture<>();
-    client.getData(List.of("/a", "/missing", "/b"), answer::complete);
-    List<ZkResult<GetData.Response>> read = answer.get(10, TimeUnit.SECONDS).get();
+    client.getData(List.of("/a", "/missing", "/b"), response::complete);
+    List<ZkResult<GetData.Response>> read = response.get(10, TimeUnit.SECONDS).get();
     assertEquals(
         List.of(KeeperError.OK, KeeperError.NO_NODE, KeeperError.OK),
         read.stream().map(ZkResult::error).toList());
@@ -187,8 +187,8 @@ final class ZkClientTest {
     create(client, "/e", CreateMode.EPHEMERAL);
     recorder.next("CONNECTED");
     CompletableFuture<KeeperError> late = new CompletableFuture<>();
-    CompletableFuture<Void> laneMayGoOn = new CompletableFuture<>();
-    lane.execute(laneMayGoOn::join);
+    CompletableFuture<Void> unblockLane = new CompletableFuture<>();
+    lane.execute(unblockLane::join);
     server.expire(client.sessionId());
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
     long old = client.sessionId();
@@ -198,7 +198,7 @@ final class ZkClientTest {
     }
     client.create(
         "/ghost", null, Acl.OPEN, CreateMode.EPHEMERAL, result -> late.complete(result.error()));
-    laneMayGoOn.complete(null);
+    unblockLane.complete(null);
     assertEquals(KeeperError.SESSION_EXPIRED, late.get(10, TimeUnit.SECONDS));
     recorder.next("EXPIRED");
     assertEquals(
@@ -224,25 +224,25 @@ final class ZkClientTest {
   void keepsConnectionAfterClientPause() throws Exception {
     recorder.next("CONNECTED");
     assertTrue(call(done -> client.exists("/", false, done::accept)).isOk());
-    CompletableFuture<Void> heldUp = new CompletableFuture<>();
+    CompletableFuture<Void> pause = new CompletableFuture<>();
     transport
         .eventLoops()
-        .execute(() -> heldUp.completeOnTimeout(null, SESSION_MS * 3 / 4, MILLISECONDS).join());
-    heldUp.get();
+        .execute(() -> pause.completeOnTimeout(null, SESSION_MS * 3 / 4, MILLISECONDS).join());
+    pause.get();
     CompletableFuture<Void> later = new CompletableFuture<>();
     later.completeOnTimeout(null, SESSION_MS / 4, MILLISECONDS).get();
     assertTrue(call(done -> client.exists("/", false, done::accept)).isOk());
-    assertEquals(List.of(), List.copyOf(recorder.told));
+    assertEquals(List.of(), List.copyOf(recorder.events));
   }
 
   @Test
   void authenticatesEveryConnection() throws Exception {
-    ZkSettings settings =
-        new ZkSettings("", SESSION_MS)
-            .withIdentities(List.of(new ZkSettings.Identity("digest", bytes("ann:secret"))));
+    ZkClientSettings settings =
+        new ZkClientSettings("", SESSION_MS)
+            .withIdentities(List.of(new ZkClientSettings.Identity("digest", bytes("ann:secret"))));
     try (ZkClient ann =
         ZkClient.start(
-            ZkServers.tcp(transport, List.of(server.address())), settings, lane, recorder)) {
+            ZkEndpoints.tcp(transport, List.of(server.address())), settings, lane, recorder)) {
       call(done -> ann.create("/own", null, Acl.CREATOR_ALL, CreateMode.PERSISTENT, done::accept));
       assertEquals(
           KeeperError.NO_AUTH, call(done -> client.getData("/own", false, done::accept)).error());
@@ -257,22 +257,22 @@ final class ZkClientTest {
    */
   @Test
   void retriesFailedLoginAfterEarlierSuccess() throws Exception {
-    PlainlyKnown login = new PlainlyKnown();
-    ZkSettings settings = new ZkSettings("", SESSION_MS).withLogin(login);
+    ScriptedSaslLogin login = new ScriptedSaslLogin();
+    ZkClientSettings settings = new ZkClientSettings("", SESSION_MS).withLogin(login);
     try (ZkClient ann =
         ZkClient.start(
-            ZkServers.tcp(transport, List.of(server.address())), settings, lane, recorder)) {
+            ZkEndpoints.tcp(transport, List.of(server.address())), settings, lane, recorder)) {
       assertTrue(call(done -> ann.exists("/", false, done::accept)).isOk());
-      login.refusals.set(2);
+      login.remainingFailures.set(2);
       server.dropConnections();
       assertTrue(call(done -> ann.exists("/", false, done::accept)).isOk());
-      assertEquals(0, login.refusals.get());
+      assertEquals(0, login.remainingFailures.get());
     }
   }
 
   /** A login for a server without SASL, which succeeds only if it is complete immediately. */
-  private static final class PlainlyKnown implements SaslLogin {
-    final AtomicInteger refusals = new AtomicInteger();
+  private static final class ScriptedSaslLogin implements SaslLogin {
+    final AtomicInteger remainingFailures = new AtomicInteger();
 
     @Override
     public String mechanism() {
@@ -280,11 +280,11 @@ final class ZkClientTest {
     }
 
     @Override
-    public Attempt begin(String host) {
-      boolean complete = refusals.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
-      return new Attempt() {
+    public ClientExchange newExchange(String host) {
+      boolean complete = remainingFailures.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
+      return new ClientExchange() {
         @Override
-        public byte[] answer(byte[] challenge) {
+        public byte[] evaluateChallenge(byte[] challenge) {
           return new byte[0];
         }
 
@@ -303,48 +303,48 @@ final class ZkClientTest {
   void closesPreviousProcessSessionFirst() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     recorder.next("CONNECTED");
-    SessionKey key = requireNonNull(SessionKey.fromLine(recorder.lastKey.toLine()));
-    ZkSettings settings = new ZkSettings("", SESSION_MS).withAbandoned(key);
-    try (ZkClient heir =
+    SessionCredentials key = requireNonNull(SessionCredentials.fromLine(recorder.lastKey.toLine()));
+    ZkClientSettings settings = new ZkClientSettings("", SESSION_MS).withAbandoned(key);
+    try (ZkClient successor =
         ZkClient.start(
-            ZkServers.tcp(transport, List.of(server.address())), settings, lane, recorder)) {
+            ZkEndpoints.tcp(transport, List.of(server.address())), settings, lane, recorder)) {
       assertEquals(
-          KeeperError.NO_NODE, call(done -> heir.exists("/e", false, done::accept)).error());
+          KeeperError.NO_NODE, call(done -> successor.exists("/e", false, done::accept)).error());
     }
-    SessionKey wrong = new SessionKey(key.sessionId() + 1, key.password());
-    try (ZkClient heir =
+    SessionCredentials wrong = new SessionCredentials(key.sessionId() + 1, key.password());
+    try (ZkClient successor =
         ZkClient.start(
-            ZkServers.tcp(transport, List.of(server.address())),
+            ZkEndpoints.tcp(transport, List.of(server.address())),
             settings.withAbandoned(wrong),
             lane,
             recorder)) {
-      assertTrue(call(done -> heir.exists("/", false, done::accept)).isOk());
+      assertTrue(call(done -> successor.exists("/", false, done::accept)).isOk());
     }
   }
 
   @Test
   void reportsWhetherServerConfirmedSessionClose() throws Exception {
-    ZkSettings settings = new ZkSettings("", SESSION_MS);
-    ZkServers servers = ZkServers.tcp(transport, List.of(server.address()));
+    ZkClientSettings settings = new ZkClientSettings("", SESSION_MS);
+    ZkEndpoints servers = ZkEndpoints.tcp(transport, List.of(server.address()));
     ZkClient other = ZkClient.start(servers, settings, lane, recorder);
     assertTrue(call(done -> other.exists("/", false, done::accept)).isOk());
-    assertTrue(other.end());
+    assertTrue(other.closeAndConfirm());
 
     assertTrue(call(done -> client.exists("/", false, done::accept)).isOk());
     server.close();
-    assertFalse(client.end());
+    assertFalse(client.closeAndConfirm());
   }
 
   @Test
   void rejectsMalformedSessionCredentials() {
     for (String bad : List.of("", "x y", "1234 00", "00000000000000000 " + "00".repeat(16))) {
-      assertNull(SessionKey.fromLine(bad), bad);
+      assertNull(SessionCredentials.fromLine(bad), bad);
     }
   }
 
   @Test
   void rejectsOversizedRequestWithoutSendingIt() throws Exception {
-    byte[] tooMuch = new byte[ZkSettings.DEFAULT_MAX_SENT_BYTES];
+    byte[] tooMuch = new byte[ZkClientSettings.DEFAULT_MAX_SENT_BYTES];
     assertEquals(
         KeeperError.MARSHALLING_ERROR,
         call(done -> client.setData("/", tooMuch, -1, done::accept)).error());
@@ -357,31 +357,31 @@ final class ZkClientTest {
 
   private ZkClient open(String chroot, int sessionMs) {
     return ZkClient.start(
-        ZkServers.tcp(transport, List.of(server.address())),
-        new ZkSettings(chroot, sessionMs),
+        ZkEndpoints.tcp(transport, List.of(server.address())),
+        new ZkClientSettings(chroot, sessionMs),
         lane,
         recorder);
   }
 
   private ZkResult<Create.Response> create(ZkClient on, String path, CreateMode mode)
       throws Exception {
-    CompletableFuture<ZkResult<Create.Response>> answer = new CompletableFuture<>();
-    on.create(path, bytes("x"), Acl.OPEN, mode, answer::complete);
-    return answer.get(10, TimeUnit.SECONDS);
+    CompletableFuture<ZkResult<Create.Response>> response = new CompletableFuture<>();
+    on.create(path, bytes("x"), Acl.OPEN, mode, response::complete);
+    return response.get(10, TimeUnit.SECONDS);
   }
 
   private List<String> children(String path) throws Exception {
-    CompletableFuture<List<String>> answer = new CompletableFuture<>();
-    client.getChildren(path, false, result -> answer.complete(result.get().children()));
-    return answer.get(10, TimeUnit.SECONDS);
+    CompletableFuture<List<String>> response = new CompletableFuture<>();
+    client.getChildren(path, false, result -> response.complete(result.get().children()));
+    return response.get(10, TimeUnit.SECONDS);
   }
 
   /** Runs an operation and returns its result, retrying on connection loss. */
   private static ZkResult<?> call(Consumer<Consumer<ZkResult<?>>> operation) throws Exception {
     while (true) {
-      CompletableFuture<ZkResult<?>> answer = new CompletableFuture<>();
-      operation.accept(answer::complete);
-      ZkResult<?> result = answer.get(10, TimeUnit.SECONDS);
+      CompletableFuture<ZkResult<?>> response = new CompletableFuture<>();
+      operation.accept(response::complete);
+      ZkResult<?> result = response.get(10, TimeUnit.SECONDS);
       if (result.error() != KeeperError.CONNECTION_LOSS) {
         return result;
       }
@@ -393,14 +393,14 @@ final class ZkClientTest {
   }
 
   /** Records the client's notifications in order. */
-  private final class Recorder implements SessionListener {
-    volatile SessionKey lastKey = new SessionKey(0, new byte[16]);
-    private final BlockingQueue<String> told = new ArrayBlockingQueue<>(1000);
+  private final class RecordingListener implements SessionListener {
+    volatile SessionCredentials lastKey = new SessionCredentials(0, new byte[16]);
+    private final BlockingQueue<String> events = new ArrayBlockingQueue<>(1000);
 
     /** Returns the next notification that starts with a prefix. */
     String next(String prefix) throws InterruptedException {
       while (true) {
-        String next = told.poll(10, TimeUnit.SECONDS);
+        String next = events.poll(10, TimeUnit.SECONDS);
         assertTrue(next != null, "no notification received: " + prefix);
         if (next.startsWith(prefix)) {
           return next;
@@ -409,34 +409,34 @@ final class ZkClientTest {
     }
 
     @Override
-    public void onConnected(SessionKey session) {
+    public void onConnected(SessionCredentials session) {
       lastKey = session;
-      tell("CONNECTED");
+      record("CONNECTED");
     }
 
     @Override
     public void onDisconnected() {
-      tell("DISCONNECTED");
+      record("DISCONNECTED");
     }
 
     @Override
     public void onExpired() {
-      tell("EXPIRED");
+      record("EXPIRED");
     }
 
     @Override
     public void onAuthFailed() {
-      tell("AUTH_FAILED");
+      record("AUTH_FAILED");
     }
 
     @Override
     public void onEvent(EventType type, String path) {
-      tell(type + " " + path);
+      record(type + " " + path);
     }
 
-    private void tell(String what) {
+    private void record(String event) {
       lane.assertOwner();
-      told.add(what);
+      events.add(event);
     }
   }
 }

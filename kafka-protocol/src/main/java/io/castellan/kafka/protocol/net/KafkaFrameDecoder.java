@@ -38,7 +38,7 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   /** The partially received frame, including its length prefix. */
   private @Nullable ByteBuf partial;
 
-  private boolean dead;
+  private boolean failed;
 
   /**
    * Creates a decoder with a fixed maximum frame size and no shared memory limit.
@@ -63,19 +63,19 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
     context = ctx;
-    unfinished.enter(this);
+    unfinished.register(this);
   }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     ByteBuf in = (ByteBuf) message;
-    if (isFrame(in)) {
+    if (isSingleCompleteFrame(in)) {
       ctx.fireChannelRead(in.skipBytes(LENGTH_BYTES));
       return;
     }
     try {
       completePartial(ctx, in);
-      while (!dead && in.readableBytes() >= LENGTH_BYTES) {
+      while (!failed && in.readableBytes() >= LENGTH_BYTES) {
         int length = checkedLength(in.getInt(in.readerIndex()));
         if (in.readableBytes() - LENGTH_BYTES < length) {
           break;
@@ -83,30 +83,30 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
         in.skipBytes(LENGTH_BYTES);
         ctx.fireChannelRead(in.readRetainedSlice(length));
       }
-      if (!dead && in.isReadable()) {
-        keep(ctx, in);
+      if (!failed && in.isReadable()) {
+        startPartialFrame(ctx, in);
       }
-    } catch (DecodeException bad) {
-      fail(ctx, bad);
+    } catch (DecodeException error) {
+      fail(ctx, error);
     } finally {
       in.release();
     }
   }
 
   /** Returns whether the buffer holds exactly one complete frame, which is the common case. */
-  private boolean isFrame(ByteBuf in) {
+  private boolean isSingleCompleteFrame(ByteBuf in) {
     int length = in.readableBytes() - LENGTH_BYTES;
     return length > 0
         && partial == null
-        && !dead
+        && !failed
         && in.getInt(in.readerIndex()) == length
         && length <= maxFrameBytes.getAsInt();
   }
 
-  private void fail(ChannelHandlerContext ctx, DecodeException bad) {
-    dead = true;
+  private void fail(ChannelHandlerContext ctx, DecodeException error) {
+    failed = true;
     releasePartial();
-    ctx.fireExceptionCaught(bad);
+    ctx.fireExceptionCaught(error);
   }
 
   private int checkedLength(int length) {
@@ -123,15 +123,15 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
    */
   private void completePartial(ChannelHandlerContext ctx, ByteBuf in) {
     while (partial != null && in.isReadable()) {
-      int wanted = wanted(partial);
-      int missing = wanted - partial.readableBytes();
+      int frameSize = expectedFrameSize(partial);
+      int missing = frameSize - partial.readableBytes();
       int moved = Math.min(missing, in.readableBytes());
-      makeRoom(partial, moved, wanted);
+      ensureCapacity(partial, moved, frameSize);
       partial.writeBytes(in, moved);
-      if (moved == missing && wanted > LENGTH_BYTES) {
+      if (moved == missing && frameSize > LENGTH_BYTES) {
         ByteBuf frame = partial.skipBytes(LENGTH_BYTES);
         partial = null;
-        hold(0);
+        updateHeldBytes(0);
         ctx.fireChannelRead(frame);
       }
     }
@@ -141,25 +141,26 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
    * Returns the frame's total size including the length prefix, or the prefix size if the length
    * has not fully arrived.
    */
-  private int wanted(ByteBuf begun) {
-    return begun.readableBytes() < LENGTH_BYTES
+  private int expectedFrameSize(ByteBuf partialFrame) {
+    return partialFrame.readableBytes() < LENGTH_BYTES
         ? LENGTH_BYTES
-        : LENGTH_BYTES + checkedLength(begun.getInt(begun.readerIndex()));
+        : LENGTH_BYTES + checkedLength(partialFrame.getInt(partialFrame.readerIndex()));
   }
 
   /** Grows the buffer by doubling, up to the size of the frame. */
-  private void makeRoom(ByteBuf begun, int more, int wanted) {
-    int needed = begun.readableBytes() + more;
-    if (needed > begun.capacity()) {
-      begun.capacity((int) Math.max(needed, Math.min(wanted, 2L * begun.capacity())));
-      hold(begun.capacity());
+  private void ensureCapacity(ByteBuf partialFrame, int additionalBytes, int frameSize) {
+    int needed = partialFrame.readableBytes() + additionalBytes;
+    if (needed > partialFrame.capacity()) {
+      partialFrame.capacity(
+          (int) Math.max(needed, Math.min(frameSize, 2L * partialFrame.capacity())));
+      updateHeldBytes(partialFrame.capacity());
     }
   }
 
-  private void hold(int capacity) {
-    int more = capacity - heldBytes;
+  private void updateHeldBytes(int capacity) {
+    int additionalBytes = capacity - heldBytes;
     heldBytes = capacity;
-    unfinished.add(more);
+    unfinished.add(additionalBytes);
   }
 
   /** Returns the memory used by the partial frame. May be called from any thread. */
@@ -173,7 +174,7 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
    *
    * @return false if the check could not be scheduled because the connection is gone
    */
-  boolean reconsider() {
+  boolean scheduleLimitCheck() {
     ChannelHandlerContext ctx = context;
     if (ctx == null) {
       return false;
@@ -184,12 +185,12 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
               () -> {
                 try {
                   unfinished.check(heldBytes);
-                } catch (DecodeException tooMuch) {
-                  fail(ctx, tooMuch);
+                } catch (DecodeException limitExceeded) {
+                  fail(ctx, limitExceeded);
                 }
               });
       return true;
-    } catch (RejectedExecutionException eventLoopEnded) {
+    } catch (RejectedExecutionException eventLoopShutDown) {
       return false;
     }
   }
@@ -198,13 +199,14 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
    * Buffers the start of a frame, allocating in proportion to the bytes received. Otherwise
    * connections that declare large frames and then stall could exhaust memory.
    */
-  private void keep(ChannelHandlerContext ctx, ByteBuf in) {
-    int have = in.readableBytes();
-    int wanted = have < LENGTH_BYTES ? LENGTH_BYTES : wanted(in);
-    int capacity = Math.max(have, (int) Math.min(wanted, Math.max(FIRST_CAPACITY, 2L * have)));
+  private void startPartialFrame(ChannelHandlerContext ctx, ByteBuf in) {
+    int received = in.readableBytes();
+    int frameSize = received < LENGTH_BYTES ? LENGTH_BYTES : expectedFrameSize(in);
+    int capacity =
+        Math.max(received, (int) Math.min(frameSize, Math.max(FIRST_CAPACITY, 2L * received)));
     partial = ctx.alloc().directBuffer(capacity);
     partial.writeBytes(in);
-    hold(capacity);
+    updateHeldBytes(capacity);
   }
 
   @Override
@@ -216,14 +218,14 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   @Override
   public void handlerRemoved(ChannelHandlerContext ctx) {
     releasePartial();
-    unfinished.leave(this);
+    unfinished.unregister(this);
   }
 
   private void releasePartial() {
     if (partial != null) {
       partial.release();
       partial = null;
-      hold(0);
+      updateHeldBytes(0);
     }
   }
 }

@@ -16,7 +16,7 @@ import java.util.List;
  */
 public final class KafkaFrameEncoder extends MessageToMessageEncoder<OutboundFrame> {
   private final boolean readsFiles;
-  private boolean streams;
+  private boolean streamWriterAdded;
 
   /** Creates an encoder for one connection that sends file regions with zero copy. */
   public KafkaFrameEncoder() {
@@ -52,10 +52,10 @@ public final class KafkaFrameEncoder extends MessageToMessageEncoder<OutboundFra
     if (readsFiles) {
       out.replaceAll(part -> part instanceof Streamable records ? records.stream() : part);
     }
-    if (!streams && hasStream(out)) {
+    if (!streamWriterAdded && hasStream(out)) {
       // Added lazily, because only old consumers, consumers catching up on a backlog and TLS
       // connections need a stream writer.
-      streams = true;
+      streamWriterAdded = true;
       ctx.pipeline().addBefore(ctx.name(), null, new RecordsStreamWriter());
     }
   }

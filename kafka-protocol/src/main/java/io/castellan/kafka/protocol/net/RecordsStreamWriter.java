@@ -26,75 +26,75 @@ final class RecordsStreamWriter extends ChannelDuplexHandler {
   /** The index of the user-defined writability flag that this handler uses. */
   private static final int WRITABILITY_FLAG = 1;
 
-  private record Held(Object message, ChannelPromise promise) {}
+  private record PendingWrite(Object message, ChannelPromise promise) {}
 
-  private final ArrayDeque<Held> held = new ArrayDeque<>();
+  private final ArrayDeque<PendingWrite> pendingWrites = new ArrayDeque<>();
   private @Nullable RecordsStream stream;
-  private int left;
-  private boolean awaiting;
-  private boolean gone;
+  private int remainingBytes;
+  private boolean awaitingPart;
+  private boolean closed;
 
   @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-    if (gone) {
+    if (closed) {
       discard(message);
       return;
     }
-    held.add(new Held(message, promise));
+    pendingWrites.add(new PendingWrite(message, promise));
     if (stream == null) {
-      writeHeld(ctx);
+      writePending(ctx);
     }
   }
 
-  private void writeHeld(ChannelHandlerContext ctx) {
-    Held next;
-    while (stream == null && (next = held.poll()) != null) {
-      if (next.message() instanceof RecordsStream begins) {
-        begin(ctx, begins);
+  private void writePending(ChannelHandlerContext ctx) {
+    PendingWrite next;
+    while (stream == null && (next = pendingWrites.poll()) != null) {
+      if (next.message() instanceof RecordsStream newStream) {
+        begin(ctx, newStream);
       } else {
         ctx.write(next.message(), next.promise());
       }
     }
   }
 
-  private void begin(ChannelHandlerContext ctx, RecordsStream begins) {
-    stream = begins;
-    left = begins.sizeInBytes();
+  private void begin(ChannelHandlerContext ctx, RecordsStream newStream) {
+    stream = newStream;
+    remainingBytes = newStream.sizeInBytes();
     setWritable(ctx, false);
-    await(ctx, begins);
+    requestNextPart(ctx, newStream);
   }
 
-  private void await(ChannelHandlerContext ctx, RecordsStream from) {
-    awaiting = true;
-    from.next(
+  private void requestNextPart(ChannelHandlerContext ctx, RecordsStream source) {
+    awaitingPart = true;
+    source.next(
         part -> {
           if (ctx.executor().inEventLoop()) {
-            onPart(ctx, from, part);
+            onPart(ctx, source, part);
             return;
           }
           try {
-            ctx.executor().execute(() -> onPart(ctx, from, part));
-          } catch (RejectedExecutionException eventLoopEnded) {
+            ctx.executor().execute(() -> onPart(ctx, source, part));
+          } catch (RejectedExecutionException eventLoopShutDown) {
             ReferenceCountUtil.release(part);
-            from.release();
+            source.release();
           }
         });
   }
 
-  private void onPart(ChannelHandlerContext ctx, RecordsStream from, @Nullable Object part) {
-    awaiting = false;
-    if (gone) {
+  private void onPart(ChannelHandlerContext ctx, RecordsStream source, @Nullable Object part) {
+    awaitingPart = false;
+    if (closed) {
       ReferenceCountUtil.release(part);
-      from.release();
+      source.release();
       return;
     }
-    if (part == null || sizeOf(part) > left) {
+    if (part == null || sizeOf(part) > remainingBytes) {
       ReferenceCountUtil.release(part);
       ctx.close();
       return;
     }
-    left -= sizeOf(part);
-    ctx.writeAndFlush(part).addListener((ChannelFuture sent) -> onSent(ctx, from, sent));
+    remainingBytes -= sizeOf(part);
+    ctx.writeAndFlush(part).addListener((ChannelFuture sent) -> onSent(ctx, source, sent));
   }
 
   private static int sizeOf(Object part) {
@@ -103,21 +103,21 @@ final class RecordsStreamWriter extends ChannelDuplexHandler {
         : ((ByteBuf) part).readableBytes();
   }
 
-  private void onSent(ChannelHandlerContext ctx, RecordsStream from, ChannelFuture sent) {
-    if (gone || stream != from) {
+  private void onSent(ChannelHandlerContext ctx, RecordsStream source, ChannelFuture sent) {
+    if (closed || stream != source) {
       return;
     }
     if (!sent.isSuccess()) {
       ctx.close();
       return;
     }
-    if (left > 0) {
-      await(ctx, from);
+    if (remainingBytes > 0) {
+      requestNextPart(ctx, source);
       return;
     }
     stream = null;
-    from.release();
-    writeHeld(ctx);
+    source.release();
+    writePending(ctx);
     if (stream == null) {
       setWritable(ctx, true);
     }
@@ -126,23 +126,23 @@ final class RecordsStreamWriter extends ChannelDuplexHandler {
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    letGo();
+    releaseAll();
     ctx.fireChannelInactive();
   }
 
   @Override
   public void handlerRemoved(ChannelHandlerContext ctx) {
-    letGo();
+    releaseAll();
   }
 
-  private void letGo() {
-    gone = true;
-    if (stream != null && !awaiting) {
+  private void releaseAll() {
+    closed = true;
+    if (stream != null && !awaitingPart) {
       stream.release(); // otherwise onPart releases it when the pending part arrives
     }
     stream = null;
-    Held next;
-    while ((next = held.poll()) != null) {
+    PendingWrite next;
+    while ((next = pendingWrites.poll()) != null) {
       discard(next.message());
     }
   }

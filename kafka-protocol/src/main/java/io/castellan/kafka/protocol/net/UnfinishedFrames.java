@@ -21,7 +21,7 @@ public final class UnfinishedFrames {
   private final Set<KafkaFrameDecoder> decoders = ConcurrentHashMap.newKeySet();
 
   /** Whether a connection has been selected for closing and its limit check has not run yet. */
-  private final AtomicBoolean choosing = new AtomicBoolean();
+  private final AtomicBoolean checkPending = new AtomicBoolean();
 
   /**
    * Creates a limit to share between connections.
@@ -42,11 +42,11 @@ public final class UnfinishedFrames {
     return bytes.get();
   }
 
-  void enter(KafkaFrameDecoder decoder) {
+  void register(KafkaFrameDecoder decoder) {
     decoders.add(decoder);
   }
 
-  void leave(KafkaFrameDecoder decoder) {
+  void unregister(KafkaFrameDecoder decoder) {
     decoders.remove(decoder);
   }
 
@@ -54,16 +54,18 @@ public final class UnfinishedFrames {
    * Records a change in the size of a partial frame's buffer (negative when it is released). If the
    * limit is exceeded, schedules a check on the connection that holds the most memory.
    */
-  void add(int more) {
-    if (bytes.addAndGet(more) > maxBytes && more > 0 && choosing.compareAndSet(false, true)) {
+  void add(int deltaBytes) {
+    if (bytes.addAndGet(deltaBytes) > maxBytes
+        && deltaBytes > 0
+        && checkPending.compareAndSet(false, true)) {
       KafkaFrameDecoder largest = null;
       for (KafkaFrameDecoder decoder : decoders) {
         if (largest == null || decoder.heldBytes() > largest.heldBytes()) {
           largest = decoder;
         }
       }
-      if (largest == null || !largest.reconsider()) {
-        choosing.set(false);
+      if (largest == null || !largest.scheduleLimitCheck()) {
+        checkPending.set(false);
       }
     }
   }
@@ -75,12 +77,12 @@ public final class UnfinishedFrames {
    * @throws DecodeException if the connection must be closed
    */
   void check(int heldBytes) {
-    choosing.set(false);
-    long all = bytes.get();
-    if (all > maxBytes && heldBytes > 0) {
+    checkPending.set(false);
+    long totalBytes = bytes.get();
+    if (totalBytes > maxBytes && heldBytes > 0) {
       throw new DecodeException(
           "Memory limit for partially received frames exceeded: all connections hold %d bytes (limit %d), this connection holds %d"
-              .formatted(all, maxBytes, heldBytes));
+              .formatted(totalBytes, maxBytes, heldBytes));
     }
   }
 }

@@ -71,13 +71,14 @@ public record ControlRecord(Type type, int coordinatorEpoch) {
     };
   }
 
-  private static ByteBuf required(@Nullable ByteBuf bytes, int size, String what, Record record)
+  private static ByteBuf required(
+      @Nullable ByteBuf bytes, int size, String fieldName, Record record)
       throws InvalidRecordException {
     if (bytes == null || bytes.readableBytes() < size) {
       throw InvalidRecordException.invalid(
           record.offset(),
           "Invalid control record "
-              + what
+              + fieldName
               + " size: "
               + (bytes == null ? -1 : bytes.readableBytes())
               + " (expected: >= "
@@ -86,7 +87,7 @@ public record ControlRecord(Type type, int coordinatorEpoch) {
     }
     if (bytes.getShort(bytes.readerIndex()) < 0) {
       throw InvalidRecordException.invalid(
-          record.offset(), "Control record " + what + " has a negative version");
+          record.offset(), "Control record " + fieldName + " has a negative version");
     }
     return bytes;
   }

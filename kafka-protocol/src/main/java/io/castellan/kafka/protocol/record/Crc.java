@@ -11,16 +11,16 @@ final class Crc {
   private Crc() {}
 
   /** Returns the CRC-32C (Castagnoli, RFC 3720) used by magic 2. */
-  static int castagnoli(ByteBuf buf, int index, int length) {
-    return over(new CRC32C(), buf, index, length);
+  static int crc32c(ByteBuf buf, int index, int length) {
+    return compute(new CRC32C(), buf, index, length);
   }
 
   /** Returns the CRC-32 (IEEE 802.3) used by magic 0 and 1. */
-  static int ieee(ByteBuf buf, int index, int length) {
-    return over(new CRC32(), buf, index, length);
+  static int crc32(ByteBuf buf, int index, int length) {
+    return compute(new CRC32(), buf, index, length);
   }
 
-  private static int over(Checksum sum, ByteBuf buf, int index, int length) {
+  private static int compute(Checksum sum, ByteBuf buf, int index, int length) {
     // Use nioBuffer instead of internalNioBuffer: two threads may read slices of the same receive
     // buffer concurrently, and the slices share the internal NIO buffer.
     if (buf.nioBufferCount() == 1) {

@@ -22,11 +22,11 @@ final class GzipCodec {
   }
 
   static OutputStream newOutputStream(OutputStream out, int level) throws IOException {
-    return new BufferedOutputStream(new LevelledGzip(out, level), OUT_BYTES);
+    return new BufferedOutputStream(new GzipOutputStreamWithLevel(out, level), OUT_BYTES);
   }
 
-  private static final class LevelledGzip extends GZIPOutputStream {
-    LevelledGzip(OutputStream out, int level) throws IOException {
+  private static final class GzipOutputStreamWithLevel extends GZIPOutputStream {
+    GzipOutputStreamWithLevel(OutputStream out, int level) throws IOException {
       super(out, IN_BYTES);
       def.setLevel(level);
     }

@@ -145,7 +145,7 @@ public final class LegacyMessages {
               + Records.smallestEntry(magic())
               + ")");
     }
-    int computed = Crc.ieee(b, start + CRC_OFFSET + 4, end - start - CRC_OFFSET - 4);
+    int computed = Crc.crc32(b, start + CRC_OFFSET + 4, end - start - CRC_OFFSET - 4);
     int stored = b.getInt(start + CRC_OFFSET);
     if (computed != stored) {
       throw InvalidRecordException.corrupt(
@@ -154,11 +154,11 @@ public final class LegacyMessages {
               "Message CRC-32 mismatch: stored %08x, computed %08x, offset %d",
               stored, computed, offset()));
     }
-    ensureShape();
+    ensureValidLengths();
   }
 
   /** Verifies that the key and value fill the entry exactly. */
-  void ensureShape() throws InvalidRecordException {
+  void ensureValidLengths() throws InvalidRecordException {
     ByteBuf b = buffer();
     int end = start + sizeInBytes();
     int afterKey = skipBytes(b, keyLengthIndex(), end, "key");
@@ -169,16 +169,17 @@ public final class LegacyMessages {
     }
   }
 
-  private int skipBytes(ByteBuf b, int index, int end, String what) throws InvalidRecordException {
+  private int skipBytes(ByteBuf b, int index, int end, String fieldName)
+      throws InvalidRecordException {
     if (end - index < 4) {
-      throw InvalidRecordException.corrupt(start, "Message is truncated before its " + what);
+      throw InvalidRecordException.corrupt(start, "Message is truncated before its " + fieldName);
     }
     int length = b.getInt(index);
     if (length < -1 || length > end - index - 4) {
       throw InvalidRecordException.corrupt(
           start,
           "Invalid "
-              + what
+              + fieldName
               + " length: "
               + length
               + " (expected: -1 to "

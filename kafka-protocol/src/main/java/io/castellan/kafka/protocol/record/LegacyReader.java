@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Reusable across entries. Not thread-safe.
  */
 public final class LegacyReader implements Closeable {
-  private static final int FIRST_BYTES = 4 * 1024;
-  private static final int MIN_STEP = 64;
-  private static final byte[] NOTHING = {};
+  private static final int INITIAL_WINDOW_BYTES = 4 * 1024;
+  private static final int MIN_WINDOW_BYTES = 64;
+  private static final byte[] EMPTY = {};
 
   private final Record record = new Record();
   private final LegacyMessages wrapper = new LegacyMessages();
@@ -34,10 +34,10 @@ public final class LegacyReader implements Closeable {
   private final int maxRecordBytes;
   private final long maxBodyBytes;
   private @Nullable InputStream in;
-  private byte[] array = NOTHING;
+  private byte[] array = EMPTY;
   private ByteBuf window = Unpooled.EMPTY_BUFFER;
   private long innerBase;
-  private long expanded;
+  private long decompressedBytes;
   private int ordinal;
   private boolean wrapped;
   private boolean ended = true;
@@ -66,7 +66,7 @@ public final class LegacyReader implements Closeable {
   public LegacyReader open(LegacyMessages entry) throws InvalidRecordException {
     close();
     wrapper.wrap(entry.buffer(), entry.index());
-    wrapper.ensureShape();
+    wrapper.ensureValidLengths();
     ordinal = 0;
     ended = false;
     Compression codec = wrapper.compression();
@@ -102,13 +102,13 @@ public final class LegacyReader implements Closeable {
   }
 
   private void start(Compression codec) throws InvalidRecordException {
-    expanded = 0;
+    decompressedBytes = 0;
     try {
       in =
           codec.newInputStream(
               wrapper.buffer(), wrapper.valueIndex(), wrapper.valueSize(), wrapper.magic());
     } catch (IOException e) {
-      throw undecodable(e);
+      throw decompressionFailure(e);
     }
   }
 
@@ -134,7 +134,7 @@ public final class LegacyReader implements Closeable {
     }
     if (!wrapped) {
       ended = true;
-      show(wrapper, wrapper.offset(), wrapper.timestamp());
+      setCurrentRecord(wrapper, wrapper.offset(), wrapper.timestamp());
       return true;
     }
     if (!readMessage()) {
@@ -151,7 +151,7 @@ public final class LegacyReader implements Closeable {
     }
     boolean appendTime =
         message.magic() > 0 && wrapper.timestampType() == TimestampType.LOG_APPEND_TIME;
-    show(
+    setCurrentRecord(
         message,
         wrapper.magic() > 0 ? innerBase + message.offset() : message.offset(),
         appendTime ? wrapper.timestamp() : message.timestamp());
@@ -176,8 +176,8 @@ public final class LegacyReader implements Closeable {
     closeStream();
     ended = true;
     record.window = Unpooled.EMPTY_BUFFER;
-    if (array.length > 4 * FIRST_BYTES) {
-      array = NOTHING;
+    if (array.length > 4 * INITIAL_WINDOW_BYTES) {
+      array = EMPTY;
     }
   }
 
@@ -187,7 +187,7 @@ public final class LegacyReader implements Closeable {
     Compression.closeStream(open);
   }
 
-  private void show(LegacyMessages from, long offset, long timestamp) {
+  private void setCurrentRecord(LegacyMessages from, long offset, long timestamp) {
     record.window = from.buffer();
     record.offset = offset;
     record.offsetDelta = ordinal;
@@ -227,7 +227,7 @@ public final class LegacyReader implements Closeable {
       }
     } catch (IOException | RuntimeException e) {
       // Codecs report corrupt data with various exception types, which are all handled alike.
-      throw undecodable(e);
+      throw decompressionFailure(e);
     }
     message.wrap(window, 0);
     if (message.magic() != 0 && message.magic() != 1) {
@@ -238,7 +238,7 @@ public final class LegacyReader implements Closeable {
               + message.magic()
               + " (expected: 0 or 1)");
     }
-    message.ensureShape();
+    message.ensureValidLengths();
     return true;
   }
 
@@ -253,31 +253,34 @@ public final class LegacyReader implements Closeable {
       if (end == array.length) {
         grow(at + count);
       }
-      int got = from.read(array, end, Math.min(array.length, at + count) - end);
-      if (got < 0) {
+      int bytesRead = from.read(array, end, Math.min(array.length, at + count) - end);
+      if (bytesRead < 0) {
         return false;
       }
-      end += got;
-      expanded += got;
-      if (expanded > maxBodyBytes) {
+      end += bytesRead;
+      decompressedBytes += bytesRead;
+      if (decompressedBytes > maxBodyBytes) {
         throw invalid("Message set decompresses to more than " + maxBodyBytes + " bytes");
       }
     }
     return true;
   }
 
-  private void grow(int wanted) {
-    int larger = Math.max(MIN_STEP, Math.min(wanted, Math.max(FIRST_BYTES, array.length * 2)));
+  private void grow(int minCapacity) {
+    int larger =
+        Math.max(
+            MIN_WINDOW_BYTES,
+            Math.min(minCapacity, Math.max(INITIAL_WINDOW_BYTES, array.length * 2)));
     array = Arrays.copyOf(array, larger);
     window = Unpooled.wrappedBuffer(array);
   }
 
-  private InvalidRecordException invalid(String what) {
+  private InvalidRecordException invalid(String problem) {
     return InvalidRecordException.invalid(
-        wrapper.index(), what + " in the entry with offset " + wrapper.offset());
+        wrapper.index(), problem + " in the entry with offset " + wrapper.offset());
   }
 
-  private InvalidRecordException undecodable(Exception cause) {
+  private InvalidRecordException decompressionFailure(Exception cause) {
     return new InvalidRecordException(
         wrapper.index(),
         wrapper.compression()

@@ -28,23 +28,23 @@ final class Lz4InputStream extends InputStream {
   static final int BLOCK_CHECKSUM_BIT = 0x10;
   static final int CONTENT_SIZE_BIT = 0x08;
   static final int DICTIONARY_BIT = 0x01;
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY = {};
 
-  private final LZ4SafeDecompressor decompressor = Lz4Library.CODECS.safeDecompressor();
+  private final LZ4SafeDecompressor decompressor = Lz4Factories.CODECS.safeDecompressor();
   private final ByteBuf buffer;
-  private final int until;
+  private final int endIndex;
   private final boolean blockChecksums;
   private final int maxBlockBytes;
   private int index;
-  private byte[] compressed = NOTHING;
-  private byte[] block = NOTHING;
+  private byte[] compressed = EMPTY;
+  private byte[] block = EMPTY;
   private int blockIndex;
   private int blockEnd;
   private boolean ended;
 
   Lz4InputStream(ByteBuf buffer, int index, int length, boolean verifyHeader) throws IOException {
     this.buffer = buffer;
-    this.until = index + length;
+    this.endIndex = index + length;
     if (length < 7) {
       throw new IOException("LZ4 frame header is truncated: " + length + " bytes (expected: >= 7)");
     }
@@ -85,7 +85,7 @@ final class Lz4InputStream extends InputStream {
     byte[] descriptor = new byte[headerBytes - 5];
     buffer.getBytes(frame + 4, descriptor);
     int computed =
-        Lz4Library.HASHES.hash32().hash(descriptor, 0, descriptor.length, 0) >>> 8 & 0xff;
+        Lz4Factories.HASHES.hash32().hash(descriptor, 0, descriptor.length, 0) >>> 8 & 0xff;
     int stored = buffer.getByte(frame + headerBytes - 1) & 0xff;
     if (computed != stored) {
       throw new IOException(
@@ -125,7 +125,7 @@ final class Lz4InputStream extends InputStream {
   }
 
   private void readBlock() throws IOException {
-    if (until - index < 4) {
+    if (endIndex - index < 4) {
       throw new IOException("LZ4 frame is truncated before its end mark");
     }
     int field = buffer.getIntLE(index);
@@ -138,12 +138,12 @@ final class Lz4InputStream extends InputStream {
     }
     int size = field & ~STORED_BIT;
     int withChecksum = blockChecksums ? size + 4 : size;
-    if (size > maxBlockBytes || withChecksum > until - index) {
+    if (size > maxBlockBytes || withChecksum > endIndex - index) {
       throw new IOException(
           "Invalid LZ4 block size: "
               + size
               + " (expected: <= "
-              + Math.min(maxBlockBytes, until - index)
+              + Math.min(maxBlockBytes, endIndex - index)
               + ")");
     }
     if (compressed.length < size) {
@@ -151,7 +151,7 @@ final class Lz4InputStream extends InputStream {
     }
     buffer.getBytes(index, compressed, 0, size);
     if (blockChecksums) {
-      verify(size);
+      verifyBlockChecksum(size);
     }
     index += withChecksum;
     if ((field & STORED_BIT) != 0) {
@@ -172,8 +172,8 @@ final class Lz4InputStream extends InputStream {
     }
   }
 
-  private void verify(int size) throws IOException {
-    XXHash32 hash = Lz4Library.HASHES.hash32();
+  private void verifyBlockChecksum(int size) throws IOException {
+    XXHash32 hash = Lz4Factories.HASHES.hash32();
     int computed = hash.hash(compressed, 0, size, 0);
     int stored = buffer.getIntLE(index + size);
     if (computed != stored) {

@@ -19,10 +19,10 @@ final class Lz4OutputStream extends BlockOutputStream {
   private final LZ4Compressor compressor;
   private final byte[] compressed;
 
-  Lz4OutputStream(ByteBuf out, int level, boolean rightChecksum) {
+  Lz4OutputStream(ByteBuf out, int level, boolean standardChecksum) {
     super(BLOCK_BYTES);
     this.out = out;
-    LZ4Factory lz4 = Lz4Library.CODECS;
+    LZ4Factory lz4 = Lz4Factories.CODECS;
     compressor = level == DEFAULT_LEVEL ? lz4.fastCompressor() : lz4.highCompressor(level);
     compressed = new byte[compressor.maxCompressedLength(BLOCK_BYTES)];
     int start = out.writerIndex();
@@ -30,10 +30,10 @@ final class Lz4OutputStream extends BlockOutputStream {
         .writeByte(Lz4InputStream.VERSION_BITS | Lz4InputStream.INDEPENDENT_BIT)
         .writeByte(BLOCK_SIZE_CODE << 4);
     // KAFKA-3160: magic 0 clients expect the header checksum to include the frame magic.
-    int from = rightChecksum ? start + 4 : start;
+    int from = standardChecksum ? start + 4 : start;
     byte[] hashed = new byte[out.writerIndex() - from];
     out.getBytes(from, hashed);
-    int hash = Lz4Library.HASHES.hash32().hash(hashed, 0, hashed.length, 0);
+    int hash = Lz4Factories.HASHES.hash32().hash(hashed, 0, hashed.length, 0);
     out.writeByte(hash >>> 8);
   }
 

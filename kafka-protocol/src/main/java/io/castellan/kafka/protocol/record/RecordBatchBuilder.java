@@ -130,7 +130,8 @@ public final class RecordBatchBuilder {
     for (RecordHeader header : headers) {
       headerBytes += sizeOf(header.keyBytes()) + sizeOf(header.value());
     }
-    ByteBuf to = begin(lastOffsetDelta + 1, timestampMs, sizeOf(key) + sizeOf(value) + headerBytes);
+    ByteBuf to =
+        beginRecord(lastOffsetDelta + 1, timestampMs, sizeOf(key) + sizeOf(value) + headerBytes);
     writeBytes(to, key);
     writeBytes(to, value);
     Varint.writeInt(to, headers.size());
@@ -138,7 +139,7 @@ public final class RecordBatchBuilder {
       writeBytes(to, header.keyBytes());
       writeBytes(to, header.value());
     }
-    end(to);
+    endRecord(to);
     return this;
   }
 
@@ -166,7 +167,7 @@ public final class RecordBatchBuilder {
             + Varint.sizeOf(record.valueSize())
             + Math.max(record.valueSize(), 0)
             + headerBytes;
-    ByteBuf to = begin(offsetDelta, record.timestamp(), size);
+    ByteBuf to = beginRecord(offsetDelta, record.timestamp(), size);
     Varint.writeInt(to, record.keySize());
     if (key != null) {
       to.writeBytes(key);
@@ -177,7 +178,7 @@ public final class RecordBatchBuilder {
     }
     Varint.writeInt(to, record.headerCount());
     to.writeBytes(record.window, record.headersIndex, recordEnd - record.headersIndex);
-    end(to);
+    endRecord(to);
     return this;
   }
 
@@ -279,7 +280,7 @@ public final class RecordBatchBuilder {
    * Writes the record fields that precede the key, and returns the buffer to write the remaining
    * fields to.
    */
-  private ByteBuf begin(int offsetDelta, long timestampMs, int restBytes) {
+  private ByteBuf beginRecord(int offsetDelta, long timestampMs, int restBytes) {
     if (finished) {
       throw new IllegalStateException("Cannot append to a finished batch");
     }
@@ -298,7 +299,7 @@ public final class RecordBatchBuilder {
     return to;
   }
 
-  private void end(ByteBuf to) {
+  private void endRecord(ByteBuf to) {
     OutputStream codec = compressor;
     if (codec == null) {
       return;

@@ -48,7 +48,7 @@ public final class RecordReader implements Closeable {
    */
   static final long MAX_BODY_BYTES = Integer.MAX_VALUE - 8;
 
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY = {};
 
   private final Record record = new Record();
   private final Depth depth;
@@ -56,13 +56,13 @@ public final class RecordReader implements Closeable {
   private final RecordBatch batch = new RecordBatch();
   private int maxExpandedBytes = Integer.MAX_VALUE;
   private @Nullable InputStream in;
-  private byte[] array = NOTHING;
+  private byte[] array = EMPTY;
   private ByteBuf window = Unpooled.EMPTY_BUFFER;
-  private int at;
+  private int position;
   private int end;
-  private int left;
+  private int recordBytesLeft;
   private int ordinal;
-  private long expanded;
+  private long decompressedBytes;
   private int count;
   private boolean appendTime;
 
@@ -95,7 +95,7 @@ public final class RecordReader implements Closeable {
     close();
     batch.wrap(from.buffer(), from.index());
     ordinal = 0;
-    expanded = 0;
+    decompressedBytes = 0;
     count = batch.recordsCount();
     appendTime = batch.timestampType() == TimestampType.LOG_APPEND_TIME;
     if (count < 0) {
@@ -112,7 +112,7 @@ public final class RecordReader implements Closeable {
     int bodyBytes = batch.sizeInBytes() - RecordBatch.HEADER_SIZE;
     if (codec == Compression.NONE) {
       window = batch.buffer();
-      at = bodyIndex;
+      position = bodyIndex;
       end = bodyIndex + bodyBytes;
       return this;
     }
@@ -120,12 +120,12 @@ public final class RecordReader implements Closeable {
       array = new byte[WINDOW_BYTES];
     }
     window = Unpooled.wrappedBuffer(array);
-    at = 0;
+    position = 0;
     end = 0;
     try {
       in = codec.newInputStream(batch.buffer(), bodyIndex, bodyBytes);
     } catch (IOException e) {
-      throw undecodable(e);
+      throw decompressionFailure(e);
     }
     return this;
   }
@@ -139,13 +139,13 @@ public final class RecordReader implements Closeable {
    */
   public boolean next() throws InvalidRecordException {
     if (ordinal == count) {
-      if (ensure(1)) {
+      if (ensureAvailable(1)) {
         throw invalid("Unexpected bytes after the last of " + count + " records");
       }
       return false;
     }
-    int length = recordLength();
-    left = length;
+    int length = readRecordLength();
+    recordBytesLeft = length;
     if (in != null && length > maxExpandedBytes) {
       throw invalid(
           "Invalid record length: " + length + " (expected: <= " + maxExpandedBytes + ")");
@@ -155,12 +155,12 @@ public final class RecordReader implements Closeable {
         throw invalid(
             "Invalid record length: " + length + " (expected: <= " + maxRecordBytes + ")");
       }
-      if (!ensure(length)) {
+      if (!ensureAvailable(length)) {
         throw invalid(
             "Invalid record length: "
                 + length
                 + " (expected: <= "
-                + (end - at)
+                + (end - position)
                 + ", the bytes remaining)");
       }
     }
@@ -180,19 +180,19 @@ public final class RecordReader implements Closeable {
     InputStream open = in;
     in = null;
     window = Unpooled.EMPTY_BUFFER;
-    at = 0;
+    position = 0;
     end = 0;
     ordinal = 0;
     count = 0;
     if (array.length > WINDOW_BYTES) {
-      array = NOTHING;
+      array = EMPTY;
     }
     Compression.closeStream(open);
   }
 
-  private int recordLength() throws InvalidRecordException {
-    left = Varint.MAX_INT_BYTES;
-    int length = varint("record length");
+  private int readRecordLength() throws InvalidRecordException {
+    recordBytesLeft = Varint.MAX_INT_BYTES;
+    int length = readVarint("record length");
     if (length < 0) {
       throw invalid("Invalid record length: " + length + " (expected: >= 0)");
     }
@@ -203,101 +203,111 @@ public final class RecordReader implements Closeable {
     record.window = window;
     record.sizeInBytes = Varint.sizeOf(length) + length;
     readByte("attributes");
-    long timestampDelta = varlong("timestamp delta");
-    record.offsetDelta = varint("offset delta");
+    long timestampDelta = readVarlong("timestamp delta");
+    record.offsetDelta = readVarint("offset delta");
     record.offset = batch.baseOffset() + record.offsetDelta;
     record.timestamp = appendTime ? batch.maxTimestamp() : batch.baseTimestamp() + timestampDelta;
-    record.keySize = size("key length", -1);
-    record.keyIndex = at;
+    record.keySize = readSize("key length", -1);
+    record.keyIndex = position;
     skip(record.keySize);
-    record.valueSize = size("value length", -1);
-    record.valueIndex = at;
+    record.valueSize = readSize("value length", -1);
+    record.valueIndex = position;
     skip(record.valueSize);
-    int headers = varint("header count");
+    int headers = readVarint("header count");
     // Each header takes at least two bytes.
-    if (headers < 0 || headers > left / 2) {
-      throw invalid("Invalid header count: " + headers + " (expected: 0 to " + left / 2 + ")");
+    if (headers < 0 || headers > recordBytesLeft / 2) {
+      throw invalid(
+          "Invalid header count: " + headers + " (expected: 0 to " + recordBytesLeft / 2 + ")");
     }
     record.headerCount = headers;
-    record.headersIndex = at;
+    record.headersIndex = position;
     for (int i = 0; i < headers; i++) {
-      skip(size("header key length", 0));
-      skip(size("header value length", -1));
+      skip(readSize("header key length", 0));
+      skip(readSize("header value length", -1));
     }
-    if (left != 0) {
-      throw invalid("Unexpected bytes after the headers: " + left + " (expected: 0)");
+    if (recordBytesLeft != 0) {
+      throw invalid("Unexpected bytes after the headers: " + recordBytesLeft + " (expected: 0)");
     }
-    record.endIndex = at;
+    record.endIndex = position;
   }
 
-  private int size(String what, int least) throws InvalidRecordException {
-    int size = varint(what);
-    if (size < least || size > left) {
-      throw invalid("Invalid " + what + ": " + size + " (expected: " + least + " to " + left + ")");
+  private int readSize(String description, int minSize) throws InvalidRecordException {
+    int size = readVarint(description);
+    if (size < minSize || size > recordBytesLeft) {
+      throw invalid(
+          "Invalid "
+              + description
+              + ": "
+              + size
+              + " (expected: "
+              + minSize
+              + " to "
+              + recordBytesLeft
+              + ")");
     }
     return size;
   }
 
-  private int varint(String what) throws InvalidRecordException {
+  private int readVarint(String description) throws InvalidRecordException {
     int value = 0;
     for (int shift = 0; shift < 7 * Varint.MAX_INT_BYTES; shift += 7) {
-      byte b = readByte(what);
+      byte b = readByte(description);
       value |= (b & 0x7f) << shift;
       if (b >= 0) {
-        return Varint.unfold(value);
+        return Varint.decodeZigZag(value);
       }
     }
-    throw invalid(what + " is longer than 5 bytes");
+    throw invalid(description + " is longer than 5 bytes");
   }
 
-  private long varlong(String what) throws InvalidRecordException {
+  private long readVarlong(String description) throws InvalidRecordException {
     long value = 0;
     for (int shift = 0; shift < 7 * Varint.MAX_LONG_BYTES; shift += 7) {
-      byte b = readByte(what);
+      byte b = readByte(description);
       value |= (b & 0x7fL) << shift;
       if (b >= 0) {
-        return Varint.unfold(value);
+        return Varint.decodeZigZag(value);
       }
     }
-    throw invalid(what + " is longer than 10 bytes");
+    throw invalid(description + " is longer than 10 bytes");
   }
 
-  private byte readByte(String what) throws InvalidRecordException {
-    if (left == 0 || (at == end && !ensure(1))) {
-      throw invalid(what + " is truncated");
+  private byte readByte(String description) throws InvalidRecordException {
+    if (recordBytesLeft == 0 || (position == end && !ensureAvailable(1))) {
+      throw invalid(description + " is truncated");
     }
-    left--;
-    return window.getByte(at++);
+    recordBytesLeft--;
+    return window.getByte(position++);
   }
 
   private void skip(int size) throws InvalidRecordException {
-    int todo = Math.max(size, 0);
-    left -= todo;
-    while (todo > end - at) {
-      todo -= end - at;
-      at = end;
-      if (!ensure(1)) {
+    int toSkip = Math.max(size, 0);
+    recordBytesLeft -= toSkip;
+    while (toSkip > end - position) {
+      toSkip -= end - position;
+      position = end;
+      if (!ensureAvailable(1)) {
         throw invalid("Unexpected end of data");
       }
     }
-    at += todo;
+    position += toSkip;
   }
 
   /**
-   * Makes {@code size} bytes available in the window, starting at {@link #at}. Returns false if the
-   * batch has fewer bytes left.
+   * Makes {@code size} bytes available in the window, starting at {@link #position}. Returns false
+   * if the batch has fewer bytes left.
    */
-  private boolean ensure(int size) throws InvalidRecordException {
-    if (end - at >= size) {
+  private boolean ensureAvailable(int size) throws InvalidRecordException {
+    if (end - position >= size) {
       return true;
     }
     InputStream from = in;
     if (from == null) {
       return false;
     }
-    System.arraycopy(array, at, array, 0, end - at);
-    end -= at;
-    at = 0;
+    System.arraycopy(array, position, array, 0, end - position);
+    end -= position;
+    position = 0;
     try {
       while (end < size) {
         if (end == array.length) {
@@ -308,32 +318,36 @@ public final class RecordReader implements Closeable {
           return false;
         }
         end += count;
-        expanded += count;
-        if (expanded > MAX_BODY_BYTES) {
+        decompressedBytes += count;
+        if (decompressedBytes > MAX_BODY_BYTES) {
           throw invalid("Batch decompresses to more than " + MAX_BODY_BYTES + " bytes");
         }
       }
     } catch (IOException | RuntimeException e) {
       // Codecs report corrupt data with various exception types, which are all handled alike.
-      throw undecodable(e);
+      throw decompressionFailure(e);
     }
     return true;
   }
 
-  private void grow(int wanted) {
-    byte[] larger = new byte[Math.min(wanted, Math.max(WINDOW_BYTES, array.length * 2))];
+  private void grow(int minCapacity) {
+    byte[] larger = new byte[Math.min(minCapacity, Math.max(WINDOW_BYTES, array.length * 2))];
     System.arraycopy(array, 0, larger, 0, end);
     array = larger;
     window = Unpooled.wrappedBuffer(larger);
   }
 
-  private InvalidRecordException invalid(String what) {
+  private InvalidRecordException invalid(String description) {
     return InvalidRecordException.invalid(
         batch.index(),
-        what + " in record " + ordinal + " of the batch with base offset " + batch.baseOffset());
+        description
+            + " in record "
+            + ordinal
+            + " of the batch with base offset "
+            + batch.baseOffset());
   }
 
-  private InvalidRecordException undecodable(Exception cause) {
+  private InvalidRecordException decompressionFailure(Exception cause) {
     return new InvalidRecordException(
         batch.index(),
         batch.compression()

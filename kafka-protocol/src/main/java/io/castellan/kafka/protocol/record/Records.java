@@ -29,8 +29,8 @@ public final class Records {
   private final RecordBatch batch = new RecordBatch();
   private final LegacyMessages legacy = new LegacyMessages();
   private @Nullable ByteBuf buf;
-  private int from;
-  private int until;
+  private int regionStart;
+  private int regionEnd;
   private int start;
   private int size;
 
@@ -58,9 +58,9 @@ public final class Records {
   /** Restarts the iteration over {@code length} bytes, starting at the absolute {@code index}. */
   public Records wrap(ByteBuf buffer, int index, int length) {
     buf = buffer;
-    from = index;
+    regionStart = index;
     start = index;
-    until = index + length;
+    regionEnd = index + length;
     size = 0;
     return this;
   }
@@ -76,7 +76,7 @@ public final class Records {
     ByteBuf b = buffer();
     start += size;
     size = 0;
-    int left = until - start;
+    int left = regionEnd - start;
     if (left < RecordBatch.LOG_OVERHEAD) {
       return false;
     }
@@ -128,7 +128,7 @@ public final class Records {
 
   /** Returns the position of the current entry relative to the start of the region. */
   public int position() {
-    return start - from;
+    return start - regionStart;
   }
 
   /** Returns the absolute buffer index of the current entry. */
@@ -203,7 +203,7 @@ public final class Records {
    * false.
    */
   public int trailingBytes() {
-    return until - start - size;
+    return regionEnd - start - size;
   }
 
   ByteBuf buffer() {

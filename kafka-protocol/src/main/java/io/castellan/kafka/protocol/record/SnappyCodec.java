@@ -25,7 +25,7 @@ final class SnappyCodec {
    * The maximum compression ratio that a block may declare. Snappy expands 3 bytes to at most 64,
    * so a higher ratio is invalid and can be rejected before allocating.
    */
-  private static final int MAX_EXPANSION = 22;
+  private static final int MAX_COMPRESSION_RATIO = 22;
 
   private SnappyCodec() {}
 
@@ -33,12 +33,16 @@ final class SnappyCodec {
     if (!isFramed(buffer, index, length)) {
       byte[] block = new byte[length];
       buffer.getBytes(index, block);
-      return new ByteArrayInputStream(expand(block, length));
+      return new ByteArrayInputStream(decompress(block, length));
     }
-    int oldest = buffer.getInt(index + MAGIC.length + 4);
-    if (oldest > VERSION) {
+    int minReaderVersion = buffer.getInt(index + MAGIC.length + 4);
+    if (minReaderVersion > VERSION) {
       throw new IOException(
-          "Unsupported snappy framing version: " + oldest + " (expected: <= " + VERSION + ")");
+          "Unsupported snappy framing version: "
+              + minReaderVersion
+              + " (expected: <= "
+              + VERSION
+              + ")");
     }
     return new SnappyInputStream(buffer, index + FRAME_HEADER, length - FRAME_HEADER);
   }
@@ -56,33 +60,33 @@ final class SnappyCodec {
   }
 
   /** Decompresses the single block in the first {@code length} bytes of an array. */
-  static byte[] expand(byte[] block, int length) throws IOException {
-    long claimed = Snappy.uncompressedLength(block, 0, length) & 0xffffffffL;
-    if (claimed > (long) length * MAX_EXPANSION) {
+  static byte[] decompress(byte[] block, int length) throws IOException {
+    long declaredSize = Snappy.uncompressedLength(block, 0, length) & 0xffffffffL;
+    if (declaredSize > (long) length * MAX_COMPRESSION_RATIO) {
       throw new IOException(
           "Snappy block of "
               + length
               + " bytes declares an impossible uncompressed size: "
-              + claimed);
+              + declaredSize);
     }
-    if (claimed > Expansion.MAX_BYTES) {
+    if (declaredSize > Expansion.MAX_BYTES) {
       throw new IOException(
           "Snappy block is too large; it expands to: "
-              + claimed
+              + declaredSize
               + " (expected: <= "
               + Expansion.MAX_BYTES
               + ")");
     }
-    byte[] expanded = new byte[(int) claimed];
-    int written = Snappy.uncompress(block, 0, length, expanded, 0);
-    if (written != expanded.length) {
+    byte[] decompressed = new byte[(int) declaredSize];
+    int written = Snappy.uncompress(block, 0, length, decompressed, 0);
+    if (written != decompressed.length) {
       throw new IOException(
           "Snappy block has the wrong uncompressed size: "
               + written
               + " (expected: "
-              + expanded.length
+              + decompressed.length
               + ")");
     }
-    return expanded;
+    return decompressed;
   }
 }

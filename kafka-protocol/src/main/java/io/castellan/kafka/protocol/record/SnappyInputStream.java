@@ -7,19 +7,19 @@ import java.util.Objects;
 
 /** Decompresses framed Snappy data one block at a time. */
 final class SnappyInputStream extends InputStream {
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY = {};
 
   private final ByteBuf buffer;
-  private final int until;
+  private final int endIndex;
   private int index;
-  private byte[] compressed = NOTHING;
-  private byte[] block = NOTHING;
+  private byte[] compressed = EMPTY;
+  private byte[] block = EMPTY;
   private int blockIndex;
 
   SnappyInputStream(ByteBuf buffer, int index, int length) {
     this.buffer = buffer;
     this.index = index;
-    this.until = index + length;
+    this.endIndex = index + length;
   }
 
   @Override
@@ -44,25 +44,25 @@ final class SnappyInputStream extends InputStream {
 
   private boolean fill() throws IOException {
     while (blockIndex == block.length) {
-      if (index == until) {
+      if (index == endIndex) {
         return false;
       }
-      if (until - index < 4) {
+      if (endIndex - index < 4) {
         throw new IOException("Snappy stream is truncated inside a block length");
       }
       int length = buffer.getInt(index);
-      if (until - index >= SnappyCodec.FRAME_HEADER
+      if (endIndex - index >= SnappyCodec.FRAME_HEADER
           && buffer.getLong(index) == 0x82534e4150505900L) {
         // Streams may be concatenated, so skip a stream header between blocks, as snappy-java does.
         index += SnappyCodec.FRAME_HEADER;
         continue;
       }
-      if (length < 0 || length > until - index - 4) {
+      if (length < 0 || length > endIndex - index - 4) {
         throw new IOException(
             "Invalid snappy block length: "
                 + length
                 + " (expected: 0 to "
-                + (until - index - 4)
+                + (endIndex - index - 4)
                 + ")");
       }
       if (compressed.length < length) {
@@ -70,7 +70,7 @@ final class SnappyInputStream extends InputStream {
       }
       buffer.getBytes(index + 4, compressed, 0, length);
       index += 4 + length;
-      block = SnappyCodec.expand(compressed, length);
+      block = SnappyCodec.decompress(compressed, length);
       blockIndex = 0;
     }
     return true;

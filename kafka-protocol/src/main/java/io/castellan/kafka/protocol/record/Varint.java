@@ -31,7 +31,7 @@ public final class Varint {
       byte b = in.readByte();
       value |= (b & 0x7f) << shift;
       if (b >= 0) {
-        return unfold(value);
+        return decodeZigZag(value);
       }
     }
     throw InvalidRecordException.invalid(start, "Varint is longer than 5 bytes");
@@ -52,7 +52,7 @@ public final class Varint {
       byte b = in.readByte();
       value |= (b & 0x7fL) << shift;
       if (b >= 0) {
-        return unfold(value);
+        return decodeZigZag(value);
       }
     }
     throw InvalidRecordException.invalid(start, "Varlong is longer than 10 bytes");
@@ -80,21 +80,21 @@ public final class Varint {
 
   /** Returns the number of bytes that {@link #writeInt} writes, from 1 to 5. */
   public static int sizeOf(int value) {
-    int folded = (value << 1) ^ (value >> 31);
-    return (38 - Integer.numberOfLeadingZeros(folded | 1)) / 7;
+    int zigZag = (value << 1) ^ (value >> 31);
+    return (38 - Integer.numberOfLeadingZeros(zigZag | 1)) / 7;
   }
 
   /** Returns the number of bytes that {@link #writeLong} writes, from 1 to 10. */
   public static int sizeOf(long value) {
-    long folded = (value << 1) ^ (value >> 63);
-    return (70 - Long.numberOfLeadingZeros(folded | 1)) / 7;
+    long zigZag = (value << 1) ^ (value >> 63);
+    return (70 - Long.numberOfLeadingZeros(zigZag | 1)) / 7;
   }
 
-  static int unfold(int value) {
+  static int decodeZigZag(int value) {
     return (value >>> 1) ^ -(value & 1);
   }
 
-  static long unfold(long value) {
+  static long decodeZigZag(long value) {
     return (value >>> 1) ^ -(value & 1);
   }
 }

@@ -44,7 +44,7 @@ public interface Codec<T extends Record> {
   default void write(T message, ByteBuf out) {
     WireWriter writer = new WireWriter(out);
     write(message, writer);
-    if (!writer.insets().isEmpty()) {
+    if (!writer.insertions().isEmpty()) {
       throw new IllegalArgumentException(
           schema() + " contains record batches and must be written with OutboundFrame");
     }

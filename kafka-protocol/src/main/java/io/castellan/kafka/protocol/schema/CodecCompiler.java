@@ -61,14 +61,15 @@ final class CodecCompiler {
     int fixedCount = schema.fixed().size();
     if (!schema.tagged().isEmpty()) {
       MethodHandle tags =
-          part("readTags", Object[].class, MessageSchema.class, Object[].class, WireReader.class);
+          supportMethod(
+              "readTags", Object[].class, MessageSchema.class, Object[].class, WireReader.class);
       build =
           MethodHandles.foldArguments(
               build, fixedCount, MethodHandles.insertArguments(tags, 0, schema, schema.defaults()));
     } else if (schema.flexible()) {
       build =
           MethodHandles.foldArguments(
-              build, fixedCount, part("skipTags", void.class, WireReader.class));
+              build, fixedCount, supportMethod("skipTags", void.class, WireReader.class));
     }
     for (int i = fixedCount - 1; i >= 0; i--) {
       build = MethodHandles.foldArguments(build, i, fieldReader(schema, schema.fixed().get(i)));
@@ -80,12 +81,12 @@ final class CodecCompiler {
       throws ReflectiveOperationException {
     int fixedCount = schema.fixed().size();
     boolean anyTags = !schema.tagged().isEmpty();
-    List<Class<?>> shape = new ArrayList<>();
-    schema.fixed().forEach(field -> shape.add(field.accessor().getReturnType()));
+    List<Class<?>> parameterTypes = new ArrayList<>();
+    schema.fixed().forEach(field -> parameterTypes.add(field.accessor().getReturnType()));
     if (anyTags) {
-      shape.add(Object[].class);
+      parameterTypes.add(Object[].class);
     }
-    shape.add(WireReader.class);
+    parameterTypes.add(WireReader.class);
     List<FieldSchema> present = schema.fields().stream().filter(FieldSchema::present).toList();
     int[] order = new int[present.size()];
     int nextFixed = 0;
@@ -97,13 +98,13 @@ final class CodecCompiler {
         continue;
       }
       order[i] = fixedCount;
-      MethodHandle pick = part("pick", Object.class, int.class, Object[].class);
+      MethodHandle pick = supportMethod("pick", Object.class, int.class, Object[].class);
       pick = MethodHandles.insertArguments(pick, 0, field.index());
       picked =
           MethodHandles.filterArguments(
               picked, i, pick.asType(methodType(field.accessor().getReturnType(), Object[].class)));
     }
-    return MethodHandles.permuteArguments(picked, methodType(schema.type(), shape), order);
+    return MethodHandles.permuteArguments(picked, methodType(schema.type(), parameterTypes), order);
   }
 
   /**
@@ -114,7 +115,7 @@ final class CodecCompiler {
     MethodHandle read = valueReader(field.type(), field.nullable(), schema.flexible());
     Class<?> type = field.accessor().getReturnType();
     if (!type.isPrimitive() && !field.nullable()) {
-      MethodHandle required = part("required", Object.class, Object.class);
+      MethodHandle required = supportMethod("required", Object.class, Object.class);
       read =
           MethodHandles.filterReturnValue(
               read, required.asType(methodType(type, read.type().returnType())));
@@ -126,14 +127,14 @@ final class CodecCompiler {
       throws ReflectiveOperationException {
     if (type instanceof FieldType.ArrayOf array) {
       if (array.element() == FieldType.Scalar.INT32) {
-        MethodHandle ints = part("readInts", List.class, boolean.class, WireReader.class);
+        MethodHandle ints = supportMethod("readInts", List.class, boolean.class, WireReader.class);
         return MethodHandles.insertArguments(ints, 0, compact);
       }
       MethodHandle element =
           valueReader(array.element(), false, compact)
               .asType(methodType(Object.class, WireReader.class));
       MethodHandle list =
-          part(
+          supportMethod(
               "readList",
               List.class,
               MethodHandle.class,
@@ -148,9 +149,10 @@ final class CodecCompiler {
       if (!nullable) {
         return read;
       }
-      MethodHandle maybe = part("readNullable", Object.class, MethodHandle.class, WireReader.class);
+      MethodHandle nullableHandle =
+          supportMethod("readNullable", Object.class, MethodHandle.class, WireReader.class);
       return MethodHandles.insertArguments(
-              maybe, 0, read.asType(methodType(Object.class, WireReader.class)))
+              nullableHandle, 0, read.asType(methodType(Object.class, WireReader.class)))
           .asType(read.type());
     }
     return switch ((FieldType.Scalar) type) {
@@ -178,7 +180,8 @@ final class CodecCompiler {
     List<MethodHandle> steps = new ArrayList<>();
     for (FieldSchema field : schema.unwritable()) {
       MethodHandle check =
-          part("requireDefault", void.class, MessageSchema.class, FieldSchema.class, Object.class);
+          supportMethod(
+              "requireDefault", void.class, MessageSchema.class, FieldSchema.class, Object.class);
       check = MethodHandles.insertArguments(check, 0, schema, field);
       check = MethodHandles.filterArguments(check, 0, boxedAccessor(field));
       steps.add(MethodHandles.dropArguments(check, 1, WireWriter.class));
@@ -199,15 +202,17 @@ final class CodecCompiler {
   private static MethodHandle fieldWriter(MessageSchema schema, FieldSchema field)
       throws ReflectiveOperationException {
     MethodHandle write = valueWriter(field.type(), field.nullable(), schema.flexible());
-    Class<?> taken = write.type().parameterType(1);
-    MethodHandle get = LOOKUP.unreflect(field.accessor()).asType(methodType(taken, Object.class));
-    if (!taken.isPrimitive() && !field.nullable()) {
+    Class<?> valueType = write.type().parameterType(1);
+    MethodHandle get =
+        LOOKUP.unreflect(field.accessor()).asType(methodType(valueType, Object.class));
+    if (!valueType.isPrimitive() && !field.nullable()) {
       MethodHandle required =
-          part("required", Object.class, MessageSchema.class, FieldSchema.class, Object.class);
+          supportMethod(
+              "required", Object.class, MessageSchema.class, FieldSchema.class, Object.class);
       required = MethodHandles.insertArguments(required, 0, schema, field);
-      get = MethodHandles.filterReturnValue(get, required.asType(methodType(taken, taken)));
+      get = MethodHandles.filterReturnValue(get, required.asType(methodType(valueType, valueType)));
     }
-    return swapped(MethodHandles.filterArguments(write, 1, get));
+    return swapArguments(MethodHandles.filterArguments(write, 1, get));
   }
 
   /** Returns a handle of type {@code (WireWriter, T)void} that writes one value. */
@@ -216,12 +221,12 @@ final class CodecCompiler {
     if (type instanceof FieldType.ArrayOf array) {
       if (array.element() == FieldType.Scalar.INT32) {
         MethodHandle ints =
-            part("writeInts", void.class, boolean.class, WireWriter.class, List.class);
+            supportMethod("writeInts", void.class, boolean.class, WireWriter.class, List.class);
         return MethodHandles.insertArguments(ints, 0, compact);
       }
-      MethodHandle element = swapped(asObject(valueWriter(array.element(), false, compact)));
+      MethodHandle element = swapArguments(asObject(valueWriter(array.element(), false, compact)));
       MethodHandle list =
-          part(
+          supportMethod(
               "writeList",
               void.class,
               MethodHandle.class,
@@ -233,11 +238,12 @@ final class CodecCompiler {
     if (type instanceof FieldType.Struct struct) {
       MethodHandle write = structWriter(struct.schema());
       if (!nullable) {
-        return swapped(write);
+        return swapArguments(write);
       }
-      MethodHandle maybe =
-          part("writeNullable", void.class, MethodHandle.class, WireWriter.class, Object.class);
-      return MethodHandles.insertArguments(maybe, 0, write);
+      MethodHandle nullableHandle =
+          supportMethod(
+              "writeNullable", void.class, MethodHandle.class, WireWriter.class, Object.class);
+      return MethodHandles.insertArguments(nullableHandle, 0, write);
     }
     return switch ((FieldType.Scalar) type) {
       case BOOLEAN -> writeMethod("writeBoolean", boolean.class);
@@ -263,16 +269,17 @@ final class CodecCompiler {
     MethodHandle count =
         MethodHandles.dropArguments(MethodHandles.constant(int.class, 0), 0, Object.class);
     for (FieldSchema field : schema.tagged()) {
-      MethodHandle set = part("set", int.class, Object.class, Object.class);
+      MethodHandle set = supportMethod("set", int.class, Object.class, Object.class);
       set = MethodHandles.insertArguments(set, 0, field.defaultValue());
       set = MethodHandles.filterArguments(set, 0, boxedAccessor(field));
       // sum has type (int, Object)int; the running count is folded in as its first argument.
       MethodHandle sum =
-          MethodHandles.filterArguments(part("sum", int.class, int.class, int.class), 1, set);
+          MethodHandles.filterArguments(
+              supportMethod("sum", int.class, int.class, int.class), 1, set);
       count = MethodHandles.foldArguments(sum, count);
     }
     MethodHandle write =
-        part(
+        supportMethod(
             "writeTags",
             void.class,
             MessageSchema.class,
@@ -294,7 +301,7 @@ final class CodecCompiler {
    * Swaps a handle's two arguments, converting between {@code (WireWriter, Object)void} and {@code
    * (Object, WireWriter)void}.
    */
-  private static MethodHandle swapped(MethodHandle write) {
+  private static MethodHandle swapArguments(MethodHandle write) {
     MethodType type = write.type();
     return MethodHandles.permuteArguments(
         write, methodType(void.class, type.parameterType(1), type.parameterType(0)), 1, 0);
@@ -310,8 +317,8 @@ final class CodecCompiler {
     return LOOKUP.findVirtual(WireWriter.class, name, methodType(void.class, type));
   }
 
-  private static MethodHandle part(String name, Class<?> result, Class<?>... parameters)
+  private static MethodHandle supportMethod(String name, Class<?> result, Class<?>... parameters)
       throws ReflectiveOperationException {
-    return LOOKUP.findStatic(CompiledParts.class, name, methodType(result, parameters));
+    return LOOKUP.findStatic(CompiledCodecSupport.class, name, methodType(result, parameters));
   }
 }

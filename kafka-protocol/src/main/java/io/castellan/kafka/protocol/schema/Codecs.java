@@ -62,7 +62,9 @@ public final class Codecs {
     MessageSchema schema = MessageSchema.of(type, version);
     InterpretedCodec<T> interpreted = new InterpretedCodec<>(type, schema);
     Codec<T> built =
-        compiler == null ? interpreted : new WarmingCodec<>(type, interpreted, compiler, hotAfter);
+        compiler == null
+            ? interpreted
+            : new LazilyCompiledCodec<>(type, interpreted, compiler, hotAfter);
     // The array is copy-on-write, so readers never see a partial update. Two threads may build the
     // same codec, which is harmless.
     byType.merge(

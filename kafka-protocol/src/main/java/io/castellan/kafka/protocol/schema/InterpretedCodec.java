@@ -68,7 +68,7 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
       int end = in.position() + size;
       values[field.index()] =
           field.nullable() && field.type() instanceof FieldType.Struct struct
-              ? readTagged(struct.schema(), field, in)
+              ? readNullableTaggedStruct(struct.schema(), field, in)
               : readField(schema, field, in);
       if (in.position() != end) {
         throw new DecodeException(
@@ -86,7 +86,7 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
    * Reads a nullable struct in a tagged field. A nullable struct is preceded by a marker that is 1
    * if the struct is present. The null marker is -1 in a regular field but 0 in a tagged field.
    */
-  private static @Nullable Object readTagged(
+  private static @Nullable Object readNullableTaggedStruct(
       MessageSchema struct, FieldSchema field, WireReader in) {
     try {
       return in.readUnsignedVarint() == 0 ? null : readStruct(struct, in);
@@ -95,7 +95,8 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
     }
   }
 
-  private static void writeTagged(MessageSchema struct, @Nullable Object value, WireWriter out) {
+  private static void writeNullableTaggedStruct(
+      MessageSchema struct, @Nullable Object value, WireWriter out) {
     out.writeUnsignedVarint(value == null ? 0 : 1);
     if (value != null) {
       writeStruct(struct, value, out);
@@ -140,11 +141,13 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
 
   private static @Nullable List<Object> readArray(
       FieldType element, boolean compact, WireReader in) {
-    int least = element.leastBytes(compact);
+    int minElementBytes = element.leastBytes(compact);
     int count =
         element == FieldType.Scalar.INT32
             ? in.readIntArrayLength(compact)
-            : compact ? in.readCompactArrayLength(least) : in.readArrayLength(least);
+            : compact
+                ? in.readCompactArrayLength(minElementBytes)
+                : in.readArrayLength(minElementBytes);
     if (count < 0) {
       return null;
     }
@@ -203,7 +206,7 @@ final class InterpretedCodec<T extends Record> implements Codec<T> {
       if (!Objects.equals(value, field.defaultValue())) {
         int start = out.beginTag(field.tag());
         if (field.nullable() && field.type() instanceof FieldType.Struct struct) {
-          writeTagged(struct.schema(), value, out);
+          writeNullableTaggedStruct(struct.schema(), value, out);
         } else {
           writeField(schema, field, value, out);
         }

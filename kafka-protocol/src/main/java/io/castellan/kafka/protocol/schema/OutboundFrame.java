@@ -22,15 +22,15 @@ public final class OutboundFrame {
    *
    * @param position the buffer index at which the batches are inserted
    */
-  record Inset(int position, RecordsPayload records) {}
+  record RecordsInsertion(int position, RecordsPayload records) {}
 
   private final ByteBuf buffer;
-  private final List<Inset> insets;
+  private final List<RecordsInsertion> insertions;
   private final int sizeInBytes;
 
-  private OutboundFrame(ByteBuf buffer, List<Inset> insets, int sizeInBytes) {
+  private OutboundFrame(ByteBuf buffer, List<RecordsInsertion> insertions, int sizeInBytes) {
     this.buffer = buffer;
-    this.insets = insets;
+    this.insertions = insertions;
     this.sizeInBytes = sizeInBytes;
   }
 
@@ -109,8 +109,8 @@ public final class OutboundFrame {
     WireWriter writer = new WireWriter(buffer, true, maxBytes);
     codec.write(body, writer);
     long size = buffer.readableBytes();
-    for (Inset inset : writer.insets()) {
-      size += inset.records().sizeInBytes();
+    for (RecordsInsertion insertion : writer.insertions()) {
+      size += insertion.records().sizeInBytes();
     }
     if (size > Integer.MAX_VALUE) {
       throw new IllegalArgumentException(
@@ -122,7 +122,7 @@ public final class OutboundFrame {
               + ")");
     }
     buffer.setInt(0, (int) size - 4);
-    return new OutboundFrame(buffer, writer.insets(), (int) size);
+    return new OutboundFrame(buffer, writer.insertions(), (int) size);
   }
 
   /** Returns the size of the frame on the wire, including the four-byte length prefix. */
@@ -137,7 +137,7 @@ public final class OutboundFrame {
    *     and nothing was transferred
    */
   public @Nullable ByteBuf whole() {
-    return insets.isEmpty() ? buffer : null;
+    return insertions.isEmpty() ? buffer : null;
   }
 
   /**
@@ -150,25 +150,27 @@ public final class OutboundFrame {
   public void transferTo(List<Object> parts) {
     int before = parts.size();
     int recordsBytes = sizeInBytes - buffer.readableBytes();
-    int taken = 0;
+    int transferred = 0;
     try {
-      for (Inset inset : insets) {
-        int bytes = inset.position() - buffer.readerIndex();
+      for (RecordsInsertion insertion : insertions) {
+        int bytes = insertion.position() - buffer.readerIndex();
         if (bytes > 0) {
           parts.add(buffer.readRetainedSlice(bytes));
         }
-        if (inset.records().sizeInBytes() > 0) {
-          parts.add(inset.records().transfer(recordsBytes));
+        if (insertion.records().sizeInBytes() > 0) {
+          parts.add(insertion.records().transfer(recordsBytes));
         } else {
-          inset.records().release();
+          insertion.records().release();
         }
-        taken++;
+        transferred++;
       }
     } catch (RuntimeException | Error e) {
       List<Object> done = parts.subList(before, parts.size());
       done.forEach(OutboundFrame::discard);
       done.clear();
-      insets.subList(taken, insets.size()).forEach(inset -> inset.records().release());
+      insertions
+          .subList(transferred, insertions.size())
+          .forEach(insertion -> insertion.records().release());
       buffer.release();
       throw e;
     }
@@ -190,8 +192,8 @@ public final class OutboundFrame {
   /** Releases the frame and its record batches without sending them. */
   public void release() {
     buffer.release();
-    for (Inset inset : insets) {
-      inset.records().release();
+    for (RecordsInsertion insertion : insertions) {
+      insertion.records().release();
     }
   }
 }

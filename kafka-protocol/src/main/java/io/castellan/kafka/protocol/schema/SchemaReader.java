@@ -62,7 +62,8 @@ final class SchemaReader {
     for (int i = 0; i < components.length; i++) {
       fields.add(field(components[i], i));
     }
-    return new MessageSchema(type, canonical(type, components), version, flexible, fields);
+    return new MessageSchema(
+        type, canonicalConstructor(type, components), version, flexible, fields);
   }
 
   private FieldSchema field(RecordComponent component, int index) {
@@ -126,7 +127,7 @@ final class SchemaReader {
     if (generic instanceof Class<?> nested && nested.isRecord()) {
       return new FieldType.Struct(struct(nested.asSubclass(Record.class)));
     }
-    throw contradiction(
+    throw invalidDeclaration(
         component, "unsupported field type: " + generic + " (expected: a Kafka protocol type)");
   }
 
@@ -154,7 +155,7 @@ final class SchemaReader {
     };
   }
 
-  private static Constructor<?> canonical(
+  private static Constructor<?> canonicalConstructor(
       Class<? extends Record> type, RecordComponent[] components) {
     Class<?>[] types = new Class<?>[components.length];
     for (int i = 0; i < components.length; i++) {
@@ -167,8 +168,9 @@ final class SchemaReader {
     }
   }
 
-  private static IllegalArgumentException contradiction(RecordComponent component, String what) {
+  private static IllegalArgumentException invalidDeclaration(
+      RecordComponent component, String problem) {
     return new IllegalArgumentException(
-        component.getDeclaringRecord().getName() + "." + component.getName() + ": " + what);
+        component.getDeclaringRecord().getName() + "." + component.getName() + ": " + problem);
   }
 }

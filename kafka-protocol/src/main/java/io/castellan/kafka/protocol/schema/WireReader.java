@@ -29,7 +29,7 @@ public final class WireReader {
    * A string of up to this many bytes re-encodes to at most 32767 bytes, even if every byte is
    * invalid UTF-8.
    */
-  private static final int LONGEST_SAFE_TEXT = Short.MAX_VALUE / 3;
+  private static final int MAX_SAFE_STRING_BYTES = Short.MAX_VALUE / 3;
 
   private final ByteBuf in;
   private final ReadLimits limits;
@@ -82,37 +82,37 @@ public final class WireReader {
   }
 
   public byte readByte() {
-    need(1);
+    requireReadable(1);
     return in.readByte();
   }
 
   public short readShort() {
-    need(2);
+    requireReadable(2);
     return in.readShort();
   }
 
   public int readUnsignedShort() {
-    need(2);
+    requireReadable(2);
     return in.readUnsignedShort();
   }
 
   public int readInt() {
-    need(4);
+    requireReadable(4);
     return in.readInt();
   }
 
   public long readLong() {
-    need(8);
+    requireReadable(8);
     return in.readLong();
   }
 
   public double readDouble() {
-    need(8);
+    requireReadable(8);
     return in.readDouble();
   }
 
   public Uuid readUuid() {
-    need(16);
+    requireReadable(16);
     long mostSignificantBits = in.readLong();
     long leastSignificantBits = in.readLong();
     return mostSignificantBits == 0 && leastSignificantBits == 0
@@ -143,22 +143,22 @@ public final class WireReader {
 
   /** Reads a string with an int16 length prefix, where -1 means null. */
   public @Nullable String readString() {
-    return text(readShort());
+    return decodeString(readShort());
   }
 
   /** Reads a compact string, whose prefix is a varint of the length plus one; 0 means null. */
   public @Nullable String readCompactString() {
-    return text(compactLength());
+    return decodeString(readCompactLength());
   }
 
   /** Reads bytes with an int32 length prefix, where -1 means null. */
   public @Nullable Bytes readBytes() {
-    return bytes(readInt());
+    return decodeBytes(readInt());
   }
 
   /** Reads compact bytes, whose prefix is a varint of the length plus one; 0 means null. */
   public @Nullable Bytes readCompactBytes() {
-    return bytes(compactLength());
+    return decodeBytes(readCompactLength());
   }
 
   /**
@@ -166,7 +166,7 @@ public final class WireReader {
    * the buffer.
    */
   public @Nullable RecordsPayload readRecords() {
-    return records(readInt());
+    return decodeRecords(readInt());
   }
 
   /**
@@ -174,47 +174,48 @@ public final class WireReader {
    * the buffer.
    */
   public @Nullable RecordsPayload readCompactRecords() {
-    return records(compactLength());
+    return decodeRecords(readCompactLength());
   }
 
   /**
    * Reads an int32 array length.
    *
-   * @param leastElementBytes the minimum encoded size of an element, used to validate the length
+   * @param minElementBytes the minimum encoded size of an element, used to validate the length
    * @return the length, or -1 for a null array
    */
-  public int readArrayLength(int leastElementBytes) {
-    return count(readInt(), leastElementBytes, true);
+  public int readArrayLength(int minElementBytes) {
+    return checkArrayLength(readInt(), minElementBytes, true);
   }
 
   /**
    * Reads a compact array length.
    *
-   * @param leastElementBytes the minimum encoded size of an element, used to validate the length
+   * @param minElementBytes the minimum encoded size of an element, used to validate the length
    * @return the length, or -1 for a null array
    */
-  public int readCompactArrayLength(int leastElementBytes) {
-    return count(compactLength(), leastElementBytes, true);
+  public int readCompactArrayLength(int minElementBytes) {
+    return checkArrayLength(readCompactLength(), minElementBytes, true);
   }
 
   /** Reads the length of an int32 array, or -1 for a null array. */
   int readIntArrayLength(boolean compact) {
-    return count(compact ? compactLength() : readInt(), Integer.BYTES, limits.countsIntegers());
+    return checkArrayLength(
+        compact ? readCompactLength() : readInt(), Integer.BYTES, limits.countsIntegers());
   }
 
   /** Reads the size of a tagged field and checks it against the remaining bytes. */
   public int readTagSize() {
     addEntries(1);
-    return checked(readUnsignedVarint(), in.readableBytes());
+    return checkLength(readUnsignedVarint(), in.readableBytes());
   }
 
   /** Skips the given number of bytes, such as the value of an unknown tag. */
   public void skip(int bytes) {
-    need(bytes);
+    requireReadable(bytes);
     in.skipBytes(bytes);
   }
 
-  private int compactLength() {
+  private int readCompactLength() {
     int lengthPlusOne = readUnsignedVarint();
     if (lengthPlusOne < 0) {
       throw DecodeException.length(Integer.toUnsignedLong(lengthPlusOne) - 1, in.readableBytes());
@@ -222,14 +223,14 @@ public final class WireReader {
     return lengthPlusOne - 1;
   }
 
-  private @Nullable String text(int length) {
+  private @Nullable String decodeString(int length) {
     if (length <= 0) {
-      return isAbsent(length) ? null : "";
+      return isNullLength(length) ? null : "";
     }
-    checked(length, Math.min(in.readableBytes(), Short.MAX_VALUE));
+    checkLength(length, Math.min(in.readableBytes(), Short.MAX_VALUE));
     addCopiedBytes(length);
     String text = in.toString(in.readerIndex(), length, StandardCharsets.UTF_8);
-    if (length > LONGEST_SAFE_TEXT && ByteBufUtil.utf8Bytes(text) > Short.MAX_VALUE) {
+    if (length > MAX_SAFE_STRING_BYTES && ByteBufUtil.utf8Bytes(text) > Short.MAX_VALUE) {
       // Each invalid UTF-8 byte was decoded as U+FFFD, which encodes to three bytes, so this string
       // would be too long to serialize again.
       throw new DecodeException("invalid string: " + length + " bytes (expected: UTF-8)");
@@ -238,33 +239,33 @@ public final class WireReader {
     return text;
   }
 
-  private @Nullable Bytes bytes(int length) {
-    if (isAbsent(length)) {
+  private @Nullable Bytes decodeBytes(int length) {
+    if (isNullLength(length)) {
       return null;
     }
-    checked(length, in.readableBytes());
+    checkLength(length, in.readableBytes());
     addCopiedBytes(length);
     byte[] bytes = ByteBufUtil.getBytes(in, in.readerIndex(), length);
     in.skipBytes(length);
     return Bytes.wrap(bytes);
   }
 
-  private @Nullable RecordsPayload records(int length) {
-    if (isAbsent(length)) {
+  private @Nullable RecordsPayload decodeRecords(int length) {
+    if (isNullLength(length)) {
       return null;
     }
-    return new BufferedRecords(in.readSlice(checked(length, in.readableBytes())));
+    return new BufferedRecords(in.readSlice(checkLength(length, in.readableBytes())));
   }
 
-  private int count(int length, int leastElementBytes, boolean areEntries) {
-    if (isAbsent(length)) {
+  private int checkArrayLength(int length, int minElementBytes, boolean areEntries) {
+    if (isNullLength(length)) {
       return -1;
     }
-    int fitting = in.readableBytes() / leastElementBytes;
-    if (areEntries && length <= fitting) {
+    int maxElements = in.readableBytes() / minElementBytes;
+    if (areEntries && length <= maxElements) {
       addEntries(length);
     }
-    checked(length, Math.min(fitting, elementsLeft));
+    checkLength(length, Math.min(maxElements, elementsLeft));
     elementsLeft -= length;
     return length;
   }
@@ -284,21 +285,21 @@ public final class WireReader {
     copiedBytes += count;
   }
 
-  private static boolean isAbsent(int length) {
+  private static boolean isNullLength(int length) {
     if (length < -1) {
       throw new DecodeException("length: " + length + " (expected: >= -1)");
     }
     return length == -1;
   }
 
-  private static int checked(int length, int atMost) {
+  private static int checkLength(int length, int atMost) {
     if (length < 0 || length > atMost) {
       throw DecodeException.length(Integer.toUnsignedLong(length), atMost);
     }
     return length;
   }
 
-  private void need(int bytes) {
+  private void requireReadable(int bytes) {
     if (bytes > in.readableBytes()) {
       throw DecodeException.length(bytes, in.readableBytes());
     }

@@ -22,7 +22,7 @@ public final class WireWriter {
    * Shared buffers smaller than this are copied, which is cheaper than sending them as a separate
    * part of the frame.
    */
-  private static final int LEAST_SHARED_BYTES = 4096;
+  private static final int MIN_SHARED_BYTES = 4096;
 
   /** Above this size Netty grows a buffer in fixed steps, which takes quadratic time. */
   private static final int GROWTH_STEP_BYTES = 4 << 20;
@@ -30,7 +30,7 @@ public final class WireWriter {
   private final ByteBuf out;
   private final boolean framed;
   private final int maxBytes;
-  private final List<OutboundFrame.Inset> insets = new ArrayList<>(0);
+  private final List<OutboundFrame.RecordsInsertion> insertions = new ArrayList<>(0);
   private int openTags;
 
   /** Creates a writer that appends to a buffer. The caller still owns the buffer. */
@@ -80,8 +80,8 @@ public final class WireWriter {
   }
 
   /** Returns the record batches to insert into the buffer's bytes, in wire order. */
-  List<OutboundFrame.Inset> insets() {
-    return insets;
+  List<OutboundFrame.RecordsInsertion> insertions() {
+    return insertions;
   }
 
   public void writeBoolean(boolean value) {
@@ -142,7 +142,7 @@ public final class WireWriter {
       out.writeShort(-1);
       return;
     }
-    int length = textLength(value);
+    int length = checkedUtf8Length(value);
     out.writeShort(length);
     ByteBufUtil.reserveAndWriteUtf8(out, value, length);
   }
@@ -153,7 +153,7 @@ public final class WireWriter {
       out.writeByte(0);
       return;
     }
-    int length = textLength(value);
+    int length = checkedUtf8Length(value);
     writeUnsignedVarint(length + 1);
     ByteBufUtil.reserveAndWriteUtf8(out, value, length);
   }
@@ -180,7 +180,7 @@ public final class WireWriter {
    */
   public void writeRecords(@Nullable RecordsPayload value) {
     out.writeInt(value == null ? -1 : value.sizeInBytes());
-    inset(value);
+    addInsertion(value);
   }
 
   /**
@@ -189,7 +189,7 @@ public final class WireWriter {
    */
   public void writeCompactRecords(@Nullable RecordsPayload value) {
     writeUnsignedVarint(value == null ? 0 : value.sizeInBytes() + 1);
-    inset(value);
+    addInsertion(value);
   }
 
   /**
@@ -201,8 +201,8 @@ public final class WireWriter {
    *     collector
    */
   public void writeShared(ByteBuf value) {
-    if (framed && value.readableBytes() >= LEAST_SHARED_BYTES) {
-      inset(RecordsPayload.of(value));
+    if (framed && value.readableBytes() >= MIN_SHARED_BYTES) {
+      addInsertion(RecordsPayload.of(value));
     } else {
       out.writeBytes(value);
       value.release();
@@ -253,17 +253,17 @@ public final class WireWriter {
     }
   }
 
-  private void inset(@Nullable RecordsPayload value) {
+  private void addInsertion(@Nullable RecordsPayload value) {
     if (value == null) {
       return;
     }
     if (openTags > 0) {
       throw new IllegalStateException("Record batches cannot be written inside a tagged field");
     }
-    insets.add(new OutboundFrame.Inset(out.writerIndex(), value));
+    insertions.add(new OutboundFrame.RecordsInsertion(out.writerIndex(), value));
   }
 
-  private static int textLength(String value) {
+  private static int checkedUtf8Length(String value) {
     int length = ByteBufUtil.utf8Bytes(value);
     if (length > Short.MAX_VALUE) {
       throw new IllegalArgumentException(

@@ -64,12 +64,12 @@ class KafkaFrameDecoderTest {
 
   @Test
   void rejectsInvalidFrameLengthAndDiscardsLaterInput() {
-    for (int lie : new int[] {0, -1, Integer.MIN_VALUE, MAX + 1, Integer.MAX_VALUE}) {
+    for (int invalidLength : new int[] {0, -1, Integer.MIN_VALUE, MAX + 1, Integer.MAX_VALUE}) {
       EmbeddedChannel channel = new EmbeddedChannel(new KafkaFrameDecoder(MAX));
-      ByteBuf bytes = Unpooled.buffer().writeInt(lie).writeLong(1);
-      DecodeException refused =
+      ByteBuf bytes = Unpooled.buffer().writeInt(invalidLength).writeLong(1);
+      DecodeException error =
           assertThrows(DecodeException.class, () -> channel.writeInbound(bytes));
-      assertTrue(String.valueOf(refused.getMessage()).contains("frame length: " + lie));
+      assertTrue(String.valueOf(error.getMessage()).contains("frame length: " + invalidLength));
       channel.writeInbound(Unpooled.buffer().writeInt(1).writeByte(1));
       assertNull(channel.readInbound());
       channel.finishAndReleaseAll();
@@ -113,21 +113,21 @@ class KafkaFrameDecoderTest {
     }
     channels.get(0).runPendingTasks();
     channels.get(2).runPendingTasks();
-    DecodeException tooMuch =
+    DecodeException limitExceeded =
         assertThrows(
             DecodeException.class,
             () -> {
               channels.get(1).runPendingTasks();
               channels.get(1).checkException();
             });
-    assertTrue(String.valueOf(tooMuch.getMessage()).contains("partially received frames"));
+    assertTrue(String.valueOf(limitExceeded.getMessage()).contains("partially received frames"));
     assertTrue(
         unfinished.bytes() < 100_000, () -> "bytes held by partial frames: " + unfinished.bytes());
-    for (int whole : new int[] {0, 2, 3}) {
-      EmbeddedChannel channel = channels.get(whole);
-      channel.writeInbound(Unpooled.buffer().writeZero(MAX - sent[whole]));
+    for (int survivor : new int[] {0, 2, 3}) {
+      EmbeddedChannel channel = channels.get(survivor);
+      channel.writeInbound(Unpooled.buffer().writeZero(MAX - sent[survivor]));
       ByteBuf frame = channel.readInbound();
-      assertNotNull(frame, "connection " + whole);
+      assertNotNull(frame, "connection " + survivor);
       frame.release();
     }
     channels.forEach(EmbeddedChannel::finishAndReleaseAll);

@@ -20,7 +20,7 @@ class RecordsStreamWriterTest {
 
   @Test
   void writesAfterStreamAreSentAfterItsLastPart() {
-    ByHand stream = new ByHand(5);
+    ManualRecordsStream stream = new ManualRecordsStream(5);
     channel.writeOneOutbound(text("before "));
     channel.writeOneOutbound(stream);
     channel.writeOneOutbound(text(" after"));
@@ -28,10 +28,10 @@ class RecordsStreamWriterTest {
     assertEquals("before ", read());
     assertNull(channel.readOutbound());
     assertFalse(channel.isWritable(), "channel must be unwritable while a stream is being sent");
-    stream.give(text("abc"));
+    stream.deliver(text("abc"));
     assertEquals("abc", read());
     assertNull(channel.readOutbound());
-    stream.give(text("de"));
+    stream.deliver(text("de"));
     channel.runPendingTasks();
     assertEquals("de", read());
     assertEquals(" after", read());
@@ -43,15 +43,15 @@ class RecordsStreamWriterTest {
 
   @Test
   void sendsStreamsOneAtATimeInOrder() {
-    ByHand first = new ByHand(1);
-    ByHand second = new ByHand(2);
+    ManualRecordsStream first = new ManualRecordsStream(1);
+    ManualRecordsStream second = new ManualRecordsStream(2);
     channel.writeOneOutbound(first);
     channel.writeOneOutbound(second);
     channel.writeOneOutbound(text("!"));
-    assertNull(second.awaiting, "second stream must not start before the first ends");
-    first.give(text("1"));
+    assertNull(second.pendingCallback, "second stream must not start before the first ends");
+    first.deliver(text("1"));
     assertFalse(channel.isWritable());
-    second.give(text("22"));
+    second.deliver(text("22"));
     channel.runPendingTasks();
     assertEquals("1", read());
     assertEquals("22", read());
@@ -61,33 +61,33 @@ class RecordsStreamWriterTest {
 
   @Test
   void failedStreamClosesConnection() {
-    ByHand broken = new ByHand(9);
-    ByteBuf behind = text("behind");
+    ManualRecordsStream broken = new ManualRecordsStream(9);
+    ByteBuf queued = text("behind");
     channel.writeOneOutbound(broken);
-    channel.writeOneOutbound(behind);
-    broken.give(null);
+    channel.writeOneOutbound(queued);
+    broken.deliver(null);
     channel.runPendingTasks();
     assertFalse(channel.isOpen());
     assertTrue(broken.released);
-    assertEquals(0, behind.refCnt());
+    assertEquals(0, queued.refCnt());
   }
 
   @Test
   void partLargerThanDeclaredSizeClosesConnection() {
-    ByHand liar = new ByHand(2);
-    ByteBuf tooMuch = text("abc");
-    channel.writeOneOutbound(liar);
-    liar.give(tooMuch);
+    ManualRecordsStream oversized = new ManualRecordsStream(2);
+    ByteBuf oversizedPart = text("abc");
+    channel.writeOneOutbound(oversized);
+    oversized.deliver(oversizedPart);
     channel.runPendingTasks();
     assertFalse(channel.isOpen());
-    assertEquals(0, tooMuch.refCnt());
-    assertTrue(liar.released);
+    assertEquals(0, oversizedPart.refCnt());
+    assertTrue(oversized.released);
   }
 
   @Test
   void closeReleasesActiveStreamOnlyAfterPendingPartArrives() {
-    ByHand active = new ByHand(5);
-    ByHand waiting = new ByHand(5);
+    ManualRecordsStream active = new ManualRecordsStream(5);
+    ManualRecordsStream waiting = new ManualRecordsStream(5);
     channel.writeOneOutbound(active);
     channel.writeOneOutbound(waiting);
     channel.close();
@@ -95,7 +95,7 @@ class RecordsStreamWriterTest {
     assertTrue(waiting.released);
     assertFalse(active.released, "stream must not be released while a part is pending");
     ByteBuf late = text("late");
-    active.give(late);
+    active.deliver(late);
     assertTrue(active.released);
     assertEquals(0, late.refCnt());
   }
@@ -111,12 +111,12 @@ class RecordsStreamWriterTest {
     return Unpooled.copiedBuffer(text, StandardCharsets.UTF_8);
   }
 
-  private static final class ByHand implements RecordsStream {
+  private static final class ManualRecordsStream implements RecordsStream {
     private final int size;
-    @Nullable Consumer<@Nullable Object> awaiting;
+    @Nullable Consumer<@Nullable Object> pendingCallback;
     boolean released;
 
-    ByHand(int size) {
+    ManualRecordsStream(int size) {
       this.size = size;
     }
 
@@ -127,17 +127,17 @@ class RecordsStreamWriterTest {
 
     @Override
     public void next(Consumer<@Nullable Object> onPart) {
-      assertNull(awaiting, "next part requested while another is pending");
-      awaiting = onPart;
+      assertNull(pendingCallback, "next part requested while another is pending");
+      pendingCallback = onPart;
     }
 
-    void give(@Nullable ByteBuf part) {
-      Consumer<@Nullable Object> to = awaiting;
-      awaiting = null;
-      if (to == null) {
+    void deliver(@Nullable ByteBuf part) {
+      Consumer<@Nullable Object> callback = pendingCallback;
+      pendingCallback = null;
+      if (callback == null) {
         throw new AssertionError("no part has been requested");
       }
-      to.accept(part);
+      callback.accept(part);
     }
 
     @Override

@@ -18,19 +18,21 @@ class VarintTest {
     Random random = new Random(seed);
     for (int i = 0; i < 20_000; i++) {
       long value = random.nextLong() >> random.nextInt(64);
-      ByteBuf ours = Unpooled.buffer();
-      Varint.writeLong(ours, value);
-      Varint.writeInt(ours, (int) value);
-      ByteBuffer stock = ByteBuffer.allocate(32);
-      ByteUtils.writeVarlong(value, stock);
-      ByteUtils.writeVarint((int) value, stock);
-      stock.flip();
-      assertEquals(Unpooled.wrappedBuffer(stock), ours, "seed " + seed);
+      ByteBuf castellan = Unpooled.buffer();
+      Varint.writeLong(castellan, value);
+      Varint.writeInt(castellan, (int) value);
+      ByteBuffer apache = ByteBuffer.allocate(32);
+      ByteUtils.writeVarlong(value, apache);
+      ByteUtils.writeVarint((int) value, apache);
+      apache.flip();
+      assertEquals(Unpooled.wrappedBuffer(apache), castellan, "seed " + seed);
       assertEquals(
-          ours.readableBytes(), Varint.sizeOf(value) + Varint.sizeOf((int) value), "seed " + seed);
-      assertEquals(value, Varint.readLong(ours), "seed " + seed);
-      assertEquals((int) value, Varint.readInt(ours), "seed " + seed);
-      assertFalse(ours.isReadable());
+          castellan.readableBytes(),
+          Varint.sizeOf(value) + Varint.sizeOf((int) value),
+          "seed " + seed);
+      assertEquals(value, Varint.readLong(castellan), "seed " + seed);
+      assertEquals((int) value, Varint.readInt(castellan), "seed " + seed);
+      assertFalse(castellan.isReadable());
     }
   }
 

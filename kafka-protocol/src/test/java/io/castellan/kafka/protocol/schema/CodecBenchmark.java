@@ -41,7 +41,7 @@ final class CodecBenchmark {
 
   private final Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
   private long sink;
-  private @Nullable Object kept;
+  private @Nullable Object lastDecoded;
 
   private CodecBenchmark() {}
 
@@ -87,63 +87,67 @@ final class CodecBenchmark {
         offsetCommit(),
         OffsetCommitRequestData::new,
         OffsetCommit.Request.class);
-    if (benchmark.sink == 42 || benchmark.kept == null) {
+    if (benchmark.sink == 42 || benchmark.lastDecoded == null) {
       System.out.println(); // keeps the JIT from eliminating the measured code
     }
   }
 
   private <T extends Record> void compare(
-      String what, int version, Message stock, Supplier<? extends Message> empty, Class<T> type) {
+      String description,
+      int version,
+      Message apache,
+      Supplier<? extends Message> empty,
+      Class<T> type) {
     short v = (short) version;
     ObjectSerializationCache cache = new ObjectSerializationCache();
-    ByteBuffer bytes = ByteBuffer.allocate(stock.size(cache, v));
-    stock.write(new ByteBufferAccessor(bytes), cache, v);
+    ByteBuffer bytes = ByteBuffer.allocate(apache.size(cache, v));
+    apache.write(new ByteBufferAccessor(bytes), cache, v);
     bytes.flip();
     ByteBuf direct = Unpooled.directBuffer().writeBytes(bytes.duplicate());
     ByteBuf out = Unpooled.directBuffer(direct.readableBytes() * 2);
-    ByteBuffer stockOut = ByteBuffer.allocate(bytes.remaining());
+    ByteBuffer apacheOut = ByteBuffer.allocate(bytes.remaining());
     Codec<T> codec = codecs.of(type, version);
-    T ours = codec.read(new WireReader(direct.duplicate()));
+    T castellan = codec.read(new WireReader(direct.duplicate()));
 
-    Cost stockReads =
+    Cost apacheReads =
         best(
             () -> {
               Message read = empty.get();
               read.read(new ByteBufferAccessor(bytes.duplicate()), v);
-              kept = read;
+              lastDecoded = read;
             });
-    Cost ourReads =
+    Cost castellanReads =
         best(
             () -> {
               T read = codec.read(new WireReader(direct.duplicate()));
-              kept = read;
+              lastDecoded = read;
             });
-    Cost stockWrites =
+    Cost apacheWrites =
         best(
             () -> {
               ObjectSerializationCache sizes = new ObjectSerializationCache();
-              sink += stock.size(sizes, v);
-              stock.write(new ByteBufferAccessor(stockOut.clear()), sizes, v);
+              sink += apache.size(sizes, v);
+              apache.write(new ByteBufferAccessor(apacheOut.clear()), sizes, v);
             });
-    Cost ourWrites =
+    Cost castellanWrites =
         best(
             () -> {
-              codec.write(ours, new WireWriter(out.clear()));
+              codec.write(castellan, new WireWriter(out.clear()));
               sink += out.writerIndex();
             });
-    print(what + ", read", stockReads, ourReads);
-    print(what + ", write", stockWrites, ourWrites);
+    print(description + ", read", apacheReads, castellanReads);
+    print(description + ", write", apacheWrites, castellanWrites);
     direct.release();
     out.release();
   }
 
   private record Cost(double nanos, double bytes) {}
 
-  private static Cost best(Runnable once) {
+  private static Cost best(Runnable operation) {
     double nanos = Double.MAX_VALUE;
     double allocated = Double.MAX_VALUE;
     for (int i = 0; i < 20_000; i++) {
-      once.run();
+      operation.run();
     }
     for (int round = 0; round < ROUNDS; round++) {
       long thread = Thread.currentThread().getId();
@@ -153,7 +157,7 @@ final class CodecBenchmark {
       int count = 0;
       while (System.nanoTime() < until) {
         for (int i = 0; i < 20; i++) {
-          once.run();
+          operation.run();
         }
         count += 20;
       }
@@ -165,17 +169,17 @@ final class CodecBenchmark {
     return new Cost(nanos, allocated);
   }
 
-  private static void print(String what, Cost stock, Cost ours) {
+  private static void print(String description, Cost apache, Cost castellan) {
     System.out.printf(
         Locale.ROOT,
         "%-40s %,10.0f %,10.0f %6.2f   %,10.0f %,10.0f %6.2f%n",
-        what,
-        stock.nanos,
-        ours.nanos,
-        ours.nanos / stock.nanos,
-        stock.bytes,
-        ours.bytes,
-        ours.bytes / Math.max(1, stock.bytes));
+        description,
+        apache.nanos,
+        castellan.nanos,
+        castellan.nanos / apache.nanos,
+        apache.bytes,
+        castellan.bytes,
+        castellan.bytes / Math.max(1, apache.bytes));
   }
 
   private static MetadataResponseData metadata() {

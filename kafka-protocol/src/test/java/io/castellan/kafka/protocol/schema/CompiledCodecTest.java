@@ -27,8 +27,8 @@ class CompiledCodecTest {
       versions.add((int) key.minVersion());
       versions.add((int) key.maxVersion());
       for (int version : versions) {
-        agree(StockMessages.ours(key, "Request"), version);
-        agree(StockMessages.ours(key, "Response"), version);
+        assertCodecsAgree(ApacheKafkaMessages.castellanType(key, "Request"), version);
+        assertCodecsAgree(ApacheKafkaMessages.castellanType(key, "Response"), version);
       }
     }
   }
@@ -37,8 +37,8 @@ class CompiledCodecTest {
   void matchesInterpretedCodecForAllProduceFetchAndMetadataVersions() {
     for (ApiKey key : List.of(ApiKey.PRODUCE, ApiKey.FETCH, ApiKey.METADATA)) {
       for (int version = key.minVersion(); version <= key.maxVersion(); version++) {
-        agree(StockMessages.ours(key, "Request"), version);
-        agree(StockMessages.ours(key, "Response"), version);
+        assertCodecsAgree(ApacheKafkaMessages.castellanType(key, "Request"), version);
+        assertCodecsAgree(ApacheKafkaMessages.castellanType(key, "Response"), version);
       }
     }
   }
@@ -59,18 +59,20 @@ class CompiledCodecTest {
 
   @Test
   void rejectsInvalidMessagesWithSameErrorAsInterpretedCodec() {
-    Metadata.Request lost = new Metadata.Request(null, false, false, false);
+    Metadata.Request unsupportedInV1 = new Metadata.Request(null, false, false, false);
     Codec<Metadata.Request> interpreted = Codecs.interpreted().of(Metadata.Request.class, 1);
     Codec<Metadata.Request> compiled = compiled(Metadata.Request.class, 1);
-    assertEquals(refusal(interpreted, lost), refusal(compiled, lost));
-    // Version 0 does not allow a null topic list.
-    Metadata.Request all = new Metadata.Request(null, true, false, false);
     assertEquals(
-        refusal(Codecs.interpreted().of(Metadata.Request.class, 0), all),
-        refusal(compiled(Metadata.Request.class, 0), all));
+        writeErrorMessage(interpreted, unsupportedInV1),
+        writeErrorMessage(compiled, unsupportedInV1));
+    // Version 0 does not allow a null topic list.
+    Metadata.Request nullTopics = new Metadata.Request(null, true, false, false);
+    assertEquals(
+        writeErrorMessage(Codecs.interpreted().of(Metadata.Request.class, 0), nullTopics),
+        writeErrorMessage(compiled(Metadata.Request.class, 0), nullTopics));
   }
 
-  private static <T extends Record> String refusal(Codec<T> codec, T message) {
+  private static <T extends Record> String writeErrorMessage(Codec<T> codec, T message) {
     // The first call triggers compilation, and the second uses the compiled codec.
     assertThrows(IllegalArgumentException.class, () -> codec.write(message, Unpooled.buffer()));
     return String.valueOf(
@@ -82,19 +84,19 @@ class CompiledCodecTest {
     return Codecs.compiling(Runnable::run, 0).of(type, version);
   }
 
-  private static <T extends Record> void agree(Class<T> type, int version) {
+  private static <T extends Record> void assertCodecsAgree(Class<T> type, int version) {
     Codec<T> interpreted = Codecs.interpreted().of(type, version);
     Codec<T> compiled = Codecs.compiling(Runnable::run, 0).of(type, version);
     RandomMessages random = new RandomMessages(SEED + version + type.getName().hashCode());
     for (int i = 0; i < 6; i++) {
-      String what = interpreted.schema() + " message " + i + " castellan.seed=" + SEED;
+      String description = interpreted.schema() + " message " + i + " castellan.seed=" + SEED;
       T message = type.cast(random.message(interpreted.schema()));
-      byte[] bytes = RandomMessages.written(interpreted, message);
+      byte[] bytes = RandomMessages.serialize(interpreted, message);
       // The first call triggers compilation, and later calls use the compiled codec.
-      assertArrayEquals(bytes, RandomMessages.written(compiled, message), what);
+      assertArrayEquals(bytes, RandomMessages.serialize(compiled, message), description);
       ByteBuf in = Unpooled.wrappedBuffer(bytes);
-      assertEquals(message, compiled.read(in), what);
-      assertFalse(in.isReadable(), what);
+      assertEquals(message, compiled.read(in), description);
+      assertFalse(in.isReadable(), description);
     }
   }
 }

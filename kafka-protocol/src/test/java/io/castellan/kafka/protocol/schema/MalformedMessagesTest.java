@@ -24,30 +24,32 @@ class MalformedMessagesTest {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
   /** The number of evenly spaced positions at which a long message is corrupted. */
-  private static final int PLACES = 48;
+  private static final int CORRUPTED_POSITIONS = 48;
 
   /**
    * An allocation limit well above what a small message and its exceptions need, and well below
    * what a false length would request.
    */
-  private static final long MOST_ALLOCATED = 1 << 22;
+  private static final long MAX_ALLOCATED_BYTES = 1 << 22;
 
   @Test
   void truncatedMessagesThrowDecodeException() {
     forSomeVersions(
-        (codec, bytes, what) -> {
-          int step = 1 + bytes.length / (4 * PLACES);
+        (codec, bytes, description) -> {
+          int step = 1 + bytes.length / (4 * CORRUPTED_POSITIONS);
           for (int length = 0; length < bytes.length; length += step) {
             ByteBuf in = Unpooled.wrappedBuffer(bytes, 0, length);
             assertThrows(
-                DecodeException.class, () -> codec.read(in), what + " truncated to " + length);
+                DecodeException.class,
+                () -> codec.read(in),
+                description + " truncated to " + length);
           }
         });
   }
 
   @Test
   void falseLengthsDoNotCauseLargeAllocations() {
-    byte[][] lies = {
+    byte[][] badLengths = {
       {(byte) 0xff},
       {0x7f},
       {0x7f, (byte) 0xff},
@@ -56,18 +58,19 @@ class MalformedMessagesTest {
       {(byte) 0x80, 0, 0, 0}
     };
     forSomeVersions(
-        (codec, bytes, what) -> {
+        (codec, bytes, description) -> {
           ByteBuf in = Unpooled.buffer(bytes.length);
-          int step = 1 + bytes.length / PLACES;
+          int step = 1 + bytes.length / CORRUPTED_POSITIONS;
           try {
             for (int position = 0; position < bytes.length; position += step) {
-              for (byte[] lie : lies) {
+              for (byte[] badLength : badLengths) {
                 in.clear().writeBytes(bytes);
-                in.setBytes(position, lie, 0, Math.min(lie.length, bytes.length - position));
-                readCheaply(codec, in, what + " corrupted at " + position);
+                in.setBytes(
+                    position, badLength, 0, Math.min(badLength.length, bytes.length - position));
+                assertBoundedAllocation(codec, in, description + " corrupted at " + position);
               }
             }
-            assertEquals(1, in.refCnt(), what);
+            assertEquals(1, in.refCnt(), description);
           } finally {
             in.release();
           }
@@ -77,22 +80,22 @@ class MalformedMessagesTest {
   @Test
   void decodeErrorNamesMalformedField() {
     // Metadata v1 with two topics, where the second declares a 9-byte name but only 1 byte remains.
-    assertRefused(
+    assertRejected(
         "Metadata.Request v1.topics[1].name: length: 9 (expected: <= 1)",
         Metadata.Request.class,
         1,
         "00000002" + "000161" + "0009" + "62");
-    assertRefused(
+    assertRejected(
         "Metadata.Request v1.topics: length: 2147483647 (expected: <= 0)",
         Metadata.Request.class,
         1,
         "7fffffff");
-    assertRefused(
+    assertRejected(
         "Metadata.Request v0.topics: null value in a non-nullable field",
         Metadata.Request.class,
         0,
         "ffffffff");
-    assertRefused(
+    assertRejected(
         "Fetch.Request v12.maxWaitMs: length: 4 (expected: <= 2)",
         Fetch.Request.class,
         12,
@@ -126,7 +129,7 @@ class MalformedMessagesTest {
         e.getMessage());
   }
 
-  private static <T extends Record> void assertRefused(
+  private static <T extends Record> void assertRejected(
       String message, Class<T> type, int version, String hex) {
     for (Codecs codecs : List.of(Codecs.interpreted(), Codecs.compiling(Runnable::run, 0))) {
       Codec<T> codec = codecs.of(type, version);
@@ -141,7 +144,7 @@ class MalformedMessagesTest {
     return Unpooled.wrappedBuffer(ByteBufUtil.decodeHexDump(text));
   }
 
-  private static void readCheaply(Codec<?> codec, ByteBuf in, String what) {
+  private static void assertBoundedAllocation(Codec<?> codec, ByteBuf in, String description) {
     long before = THREADS.getCurrentThreadAllocatedBytes();
     try {
       codec.read(in);
@@ -150,15 +153,16 @@ class MalformedMessagesTest {
       // value.
     }
     long allocated = THREADS.getCurrentThreadAllocatedBytes() - before;
-    assertTrue(allocated < MOST_ALLOCATED, what + ": " + allocated + " bytes allocated");
+    assertTrue(
+        allocated < MAX_ALLOCATED_BYTES, description + ": " + allocated + " bytes allocated");
   }
 
-  private interface Check {
-    void run(Codec<?> codec, byte[] bytes, String what);
+  private interface MessageCheck {
+    void run(Codec<?> codec, byte[] bytes, String description);
   }
 
   /** Runs the check on the oldest, the latest and the first flexible version of every message. */
-  private static void forSomeVersions(Check check) {
+  private static void forSomeVersions(MessageCheck check) {
     for (ApiKey key : ApiKey.values()) {
       TreeSet<Integer> versions = new TreeSet<>();
       versions.add((int) key.minVersion());
@@ -168,16 +172,16 @@ class MalformedMessagesTest {
       }
       for (int version : versions) {
         for (String kind : List.of("Request", "Response")) {
-          check(check, StockMessages.ours(key, kind), version);
+          check(check, ApacheKafkaMessages.castellanType(key, kind), version);
         }
       }
     }
   }
 
-  private static <T extends Record> void check(Check check, Class<T> type, int version) {
+  private static <T extends Record> void check(MessageCheck check, Class<T> type, int version) {
     Codec<T> codec = Codecs.interpreted().of(type, version);
     RandomMessages random = new RandomMessages(SEED + version + type.getName().hashCode());
-    byte[] bytes = RandomMessages.written(codec, type.cast(random.message(codec.schema())));
+    byte[] bytes = RandomMessages.serialize(codec, type.cast(random.message(codec.schema())));
     check.run(codec, bytes, codec.schema() + " castellan.seed=" + SEED);
   }
 }

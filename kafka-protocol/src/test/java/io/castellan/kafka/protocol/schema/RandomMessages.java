@@ -80,14 +80,14 @@ final class RandomMessages {
   }
 
   /** Serializes a message, including its record batches. */
-  static <T extends Record> byte[] written(Codec<T> codec, T message) {
+  static <T extends Record> byte[] serialize(Codec<T> codec, T message) {
     ByteBuf head = Unpooled.buffer();
     WireWriter writer = new WireWriter(head);
     codec.write(message, writer);
     ByteBuf whole = Unpooled.buffer();
-    for (OutboundFrame.Inset inset : writer.insets()) {
-      whole.writeBytes(head, inset.position() - head.readerIndex());
-      whole.writeBytes(((BufferedRecords) inset.records()).buffer().duplicate());
+    for (OutboundFrame.RecordsInsertion insertion : writer.insertions()) {
+      whole.writeBytes(head, insertion.position() - head.readerIndex());
+      whole.writeBytes(((BufferedRecords) insertion.records()).buffer().duplicate());
     }
     whole.writeBytes(head);
     return ByteBufUtil.getBytes(whole);

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.schema.StockMessages.Range;
+import io.castellan.kafka.protocol.schema.ApacheKafkaMessages.VersionRange;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -25,14 +25,14 @@ class SchemaConformanceTest {
 
   @Test
   void allFieldsMatchLatestApacheKafkaSchemas() {
-    int compared = compare(StockMessages.NEWEST);
+    int compared = compare(ApacheKafkaMessages.NEWEST);
 
     assertTrue(compared > 300, compared + " schemas");
   }
 
   @Test
   void allFieldsMatchKafka39Schemas() {
-    int compared = compare(StockMessages.OLD);
+    int compared = compare(ApacheKafkaMessages.OLD);
 
     assertTrue(compared > 300, compared + " schemas");
   }
@@ -44,49 +44,54 @@ class SchemaConformanceTest {
         for (short version = key.minVersion(); version <= key.maxVersion(); version++) {
           String message = key.displayName() + kind;
           assertTrue(
-              has(StockMessages.NEWEST, message, version)
-                  || has(StockMessages.OLD, message, version),
+              has(ApacheKafkaMessages.NEWEST, message, version)
+                  || has(ApacheKafkaMessages.OLD, message, version),
               message + " v" + version);
         }
       }
     }
   }
 
-  private static boolean has(StockMessages stock, String message, int version) {
-    Map<String, Object> schema = stock.schema(message);
-    return schema != null && Range.of(schema.get("validVersions")).has(version);
+  private static boolean has(ApacheKafkaMessages apache, String message, int version) {
+    Map<String, Object> schema = apache.schema(message);
+    return schema != null && VersionRange.of(schema.get("validVersions")).has(version);
   }
 
-  private static int compare(StockMessages stock) {
+  private static int compare(ApacheKafkaMessages apache) {
     int compared = 0;
     for (ApiKey key : ApiKey.values()) {
-      Map<String, Object> request = stock.schema(key.displayName() + "Request");
+      Map<String, Object> request = apache.schema(key.displayName() + "Request");
       if (request != null && "true".equals(request.get("latestVersionUnstable"))) {
         // Skip unstable versions: Kafka 3.9 has a preview of version 0 of the share APIs, which
         // changed before release.
-        if (stock == StockMessages.OLD) {
+        if (apache == ApacheKafkaMessages.OLD) {
           continue;
         }
       }
       for (String kind : List.of("Request", "Response")) {
-        compared += compare(stock, key, kind);
+        compared += compare(apache, key, kind);
       }
     }
     return compared;
   }
 
-  private static int compare(StockMessages stock, ApiKey key, String kind) {
+  private static int compare(ApacheKafkaMessages apache, ApiKey key, String kind) {
     String message = key.displayName() + kind;
-    Map<String, Object> schema = stock.schema(message);
+    Map<String, Object> schema = apache.schema(message);
     if (schema == null) {
       return 0;
     }
     assertEquals(String.valueOf(key.id()), schema.get("apiKey"), message);
     // Compare the ignorable flag only with the latest release, because it changed for topic names
     // that were replaced by topic ids.
-    boolean ignorables =
-        stock == StockMessages.NEWEST || StockMessages.NEWEST.schema(message) == null;
-    return compare(message, schema, StockMessages.ours(key, kind), key::serves, ignorables);
+    boolean compareIgnorable =
+        apache == ApacheKafkaMessages.NEWEST || ApacheKafkaMessages.NEWEST.schema(message) == null;
+    return compare(
+        message,
+        schema,
+        ApacheKafkaMessages.castellanType(key, kind),
+        key::serves,
+        compareIgnorable);
   }
 
   /** Compares the versions that both sides define, and returns how many were compared. */
@@ -95,37 +100,40 @@ class SchemaConformanceTest {
       Map<String, Object> schema,
       Class<? extends Record> type,
       IntPredicate has,
-      boolean ignorables) {
-    Range flexible = Range.of(schema.get("flexibleVersions"));
+      boolean compareIgnorable) {
+    VersionRange flexible = VersionRange.of(schema.get("flexibleVersions"));
     Map<String, List<Map<String, Object>>> common = new HashMap<>();
     for (Map<String, Object> struct : objects(schema.get("commonStructs"))) {
       common.put(String.valueOf(struct.get("name")), objects(struct.get("fields")));
     }
-    Range valid = Range.of(schema.get("validVersions"));
+    VersionRange valid = VersionRange.of(schema.get("validVersions"));
     int compared = 0;
     for (int version = valid.first(); version <= valid.last(); version++) {
       if (!has.test(version)) {
         continue;
       }
-      MessageSchema ours = MessageSchema.of(type, version);
-      assertEquals(flexible.has(version), ours.flexible(), message + " v" + version);
+      MessageSchema castellan = MessageSchema.of(type, version);
+      assertEquals(flexible.has(version), castellan.flexible(), message + " v" + version);
       List<String> expected = new ArrayList<>();
-      expect(message, "", objects(schema.get("fields")), common, version, expected);
+      describeApacheFields(message, "", objects(schema.get("fields")), common, version, expected);
       List<String> actual = new ArrayList<>();
-      describe("", ours, actual);
-      assertEquals(text(expected, ignorables), text(actual, ignorables), message + " v" + version);
+      describe("", castellan, actual);
+      assertEquals(
+          text(expected, compareIgnorable),
+          text(actual, compareIgnorable),
+          message + " v" + version);
       compared++;
     }
     return compared;
   }
 
-  private static String text(List<String> lines, boolean ignorables) {
+  private static String text(List<String> lines, boolean compareIgnorable) {
     String text = String.join("\n", lines);
-    return ignorables ? text : text.replace(" ignorable", "");
+    return compareIgnorable ? text : text.replace(" ignorable", "");
   }
 
   /** Appends one line per field that the Apache Kafka schema has in the given version. */
-  private static void expect(
+  private static void describeApacheFields(
       String message,
       String path,
       List<Map<String, Object>> fields,
@@ -133,17 +141,18 @@ class SchemaConformanceTest {
       int version,
       List<String> lines) {
     for (Map<String, Object> field : fields) {
-      String stockName = String.valueOf(field.get("name"));
-      String name = Character.toLowerCase(stockName.charAt(0)) + stockName.substring(1);
+      String apacheName = String.valueOf(field.get("name"));
+      String name = Character.toLowerCase(apacheName.charAt(0)) + apacheName.substring(1);
       name = RENAMED.getOrDefault(message + "." + name, name);
-      if (!Range.of(field.getOrDefault("versions", field.get("taggedVersions"))).has(version)) {
+      if (!VersionRange.of(field.getOrDefault("versions", field.get("taggedVersions")))
+          .has(version)) {
         continue;
       }
       String type = String.valueOf(field.get("type"));
       String base = type.replace("[]", "");
       boolean struct = Character.isUpperCase(base.charAt(0));
-      boolean tagged = Range.of(field.get("taggedVersions")).has(version);
-      boolean nullable = Range.of(field.get("nullableVersions")).has(version);
+      boolean tagged = VersionRange.of(field.get("taggedVersions")).has(version);
+      boolean nullable = VersionRange.of(field.get("nullableVersions")).has(version);
       lines.add(
           path
               + name
@@ -157,7 +166,7 @@ class SchemaConformanceTest {
                   : " default " + defaultText(type, (String) field.get("default"))));
       if (struct) {
         List<Map<String, Object>> nested = objects(field.get("fields"));
-        expect(
+        describeApacheFields(
             message,
             path + name + ".",
             nested.isEmpty() ? Objects.requireNonNull(common.get(base)) : nested,

@@ -41,15 +41,15 @@ class ShareRecordsTest {
   @MethodSource("values")
   void matchesLatestApacheKafkaSchemaAndRoundTrips(Message message) {
     Map<String, Object> schema =
-        Objects.requireNonNull(StockMessages.NEWEST.schema(message.name()), message::name);
+        Objects.requireNonNull(ApacheKafkaMessages.NEWEST.schema(message.name()), message::name);
 
     assertEquals(
         1,
         SchemaConformanceTest.compare(
             message.name(), schema, message.type(), version -> version == 0, true));
     assertEquals(
-        StockRoundTripTest.MESSAGES_PER_VERSION,
-        StockRoundTripTest.roundTrips(
-            StockMessages.NEWEST, message.name(), (short) 0, message.type()));
+        ApacheKafkaRoundTripTest.MESSAGES_PER_VERSION,
+        ApacheKafkaRoundTripTest.roundTrips(
+            ApacheKafkaMessages.NEWEST, message.name(), (short) 0, message.type()));
   }
 }

@@ -32,12 +32,12 @@ public record AclFilter(
   private static final byte PREFIXED = 4;
 
   /** Returns whether all codes in the filter are known. */
-  public boolean isUnderstood() {
-    return (type == ANY || ResourceType.of(type) != null)
+  public boolean isValid() {
+    return (type == ANY || ResourceType.fromCode(type) != null)
         && pattern >= ANY
         && pattern <= PREFIXED
-        && (operation == ANY || Operation.of(operation) != null)
-        && (permission == ANY || AccessRule.isPermission(permission));
+        && (operation == ANY || KafkaAclOperation.fromCode(operation) != null)
+        && (permission == ANY || KafkaAclEntry.isPermission(permission));
   }
 
   /** Returns whether the filter matches the resource pattern. */
@@ -53,10 +53,10 @@ public record AclFilter(
   }
 
   /** Returns whether the filter matches the entry, without regard to its resource pattern. */
-  public boolean matches(AccessRule rule) {
-    return (principal == null || principal.equals(rule.principal()))
-        && (host == null || host.equals(rule.host()))
-        && (operation == ANY || operation == rule.operation().code())
-        && (permission == ANY || permission == rule.permissionCode());
+  public boolean matches(KafkaAclEntry entry) {
+    return (principal == null || principal.equals(entry.principal()))
+        && (host == null || host.equals(entry.host()))
+        && (operation == ANY || operation == entry.operation().code())
+        && (permission == ANY || permission == entry.permissionCode());
   }
 }

@@ -26,6 +26,6 @@ public record ResourcePattern(ResourceType type, String name, boolean prefixed) 
   /** Formats the pattern as {@code Topic:orders}, with {@code *} appended to a prefix. */
   @Override
   public String toString() {
-    return type.text() + ":" + name + (prefixed ? "*" : "");
+    return type.znodeName() + ":" + name + (prefixed ? "*" : "");
   }
 }

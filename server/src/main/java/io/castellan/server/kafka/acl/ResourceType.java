@@ -9,46 +9,46 @@ public enum ResourceType {
   TOPIC(
       2,
       "Topic",
-      Operation.READ,
-      Operation.WRITE,
-      Operation.CREATE,
-      Operation.DESCRIBE,
-      Operation.DELETE,
-      Operation.ALTER,
-      Operation.DESCRIBE_CONFIGS,
-      Operation.ALTER_CONFIGS),
+      KafkaAclOperation.READ,
+      KafkaAclOperation.WRITE,
+      KafkaAclOperation.CREATE,
+      KafkaAclOperation.DESCRIBE,
+      KafkaAclOperation.DELETE,
+      KafkaAclOperation.ALTER,
+      KafkaAclOperation.DESCRIBE_CONFIGS,
+      KafkaAclOperation.ALTER_CONFIGS),
   /** A consumer group. */
-  GROUP(3, "Group", Operation.READ, Operation.DESCRIBE, Operation.DELETE),
+  GROUP(3, "Group", KafkaAclOperation.READ, KafkaAclOperation.DESCRIBE, KafkaAclOperation.DELETE),
   /** The cluster, which is a single resource. */
   CLUSTER(
       4,
       "Cluster",
-      Operation.CREATE,
-      Operation.CLUSTER_ACTION,
-      Operation.DESCRIBE_CONFIGS,
-      Operation.ALTER_CONFIGS,
-      Operation.IDEMPOTENT_WRITE,
-      Operation.ALTER,
-      Operation.DESCRIBE),
+      KafkaAclOperation.CREATE,
+      KafkaAclOperation.CLUSTER_ACTION,
+      KafkaAclOperation.DESCRIBE_CONFIGS,
+      KafkaAclOperation.ALTER_CONFIGS,
+      KafkaAclOperation.IDEMPOTENT_WRITE,
+      KafkaAclOperation.ALTER,
+      KafkaAclOperation.DESCRIBE),
   /** A producer's transactional id. */
-  TRANSACTIONAL_ID(5, "TransactionalId", Operation.DESCRIBE, Operation.WRITE),
+  TRANSACTIONAL_ID(5, "TransactionalId", KafkaAclOperation.DESCRIBE, KafkaAclOperation.WRITE),
   /** A delegation token. */
-  DELEGATION_TOKEN(6, "DelegationToken", Operation.DESCRIBE),
+  DELEGATION_TOKEN(6, "DelegationToken", KafkaAclOperation.DESCRIBE),
   /** A user, as the owner of delegation tokens. */
-  USER(7, "User", Operation.CREATE_TOKENS, Operation.DESCRIBE_TOKENS);
+  USER(7, "User", KafkaAclOperation.CREATE_TOKENS, KafkaAclOperation.DESCRIBE_TOKENS);
 
   /** The name of the one resource of type {@link #CLUSTER}. */
   public static final String CLUSTER_NAME = "kafka-cluster";
 
   private final byte code;
-  private final String text;
+  private final String znodeName;
   private final int operations;
 
-  ResourceType(int code, String text, Operation... operations) {
+  ResourceType(int code, String znodeName, KafkaAclOperation... operations) {
     this.code = (byte) code;
-    this.text = text;
+    this.znodeName = znodeName;
     int bits = 0;
-    for (Operation operation : operations) {
+    for (KafkaAclOperation operation : operations) {
       bits |= 1 << operation.code();
     }
     this.operations = bits;
@@ -60,17 +60,17 @@ public enum ResourceType {
   }
 
   /** Returns the name used in ACL znodes. */
-  public String text() {
-    return text;
+  public String znodeName() {
+    return znodeName;
   }
 
   /** Returns whether the operation applies to this resource type. */
-  public boolean knows(Operation operation) {
+  public boolean supports(KafkaAclOperation operation) {
     return (operations & 1 << operation.code()) != 0;
   }
 
   /** Returns the type with this protocol code, or null. */
-  public static @Nullable ResourceType of(byte code) {
+  public static @Nullable ResourceType fromCode(byte code) {
     for (ResourceType type : values()) {
       if (type.code == code) {
         return type;
@@ -83,10 +83,10 @@ public enum ResourceType {
    * Returns the type with this znode name, or null. Ignores case and underscores, because change
    * notifications use upper case with or without them.
    */
-  public static @Nullable ResourceType named(String text) {
-    String wanted = text.replace("_", "").toLowerCase(Locale.ROOT);
+  public static @Nullable ResourceType fromZnodeName(String znodeName) {
+    String normalized = znodeName.replace("_", "").toLowerCase(Locale.ROOT);
     for (ResourceType type : values()) {
-      if (type.text.toLowerCase(Locale.ROOT).equals(wanted)) {
+      if (type.znodeName.toLowerCase(Locale.ROOT).equals(normalized)) {
         return type;
       }
     }

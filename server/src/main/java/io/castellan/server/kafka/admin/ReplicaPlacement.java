@@ -29,13 +29,13 @@ public final class ReplicaPlacement {
   static final int MAX_PARTITIONS = 100_000;
 
   private final List<BrokerImage> ring;
-  private final int start;
-  private int distance;
+  private final int startIndex;
+  private int replicaShift;
 
-  private ReplicaPlacement(List<BrokerImage> ring, int start, int distance) {
+  private ReplicaPlacement(List<BrokerImage> ring, int startIndex, int replicaShift) {
     this.ring = ring;
-    this.start = start;
-    this.distance = distance;
+    this.startIndex = startIndex;
+    this.replicaShift = replicaShift;
   }
 
   /**
@@ -55,20 +55,20 @@ public final class ReplicaPlacement {
       int firstPartition,
       int count,
       int replicationFactor,
-      int start,
-      int distance)
-      throws RefusedException {
+      int startIndex,
+      int replicaShift)
+      throws AdminValidationException {
     if (count <= 0) {
-      throw new RefusedException(
+      throw new AdminValidationException(
           ErrorCode.INVALID_PARTITIONS, "Number of partitions must be larger than 0.");
     }
-    checkCount(count);
+    checkPartitionCount(count);
     if (replicationFactor <= 0) {
-      throw new RefusedException(
+      throw new AdminValidationException(
           ErrorCode.INVALID_REPLICATION_FACTOR, "Replication factor must be larger than 0.");
     }
     if (replicationFactor > brokers.size()) {
-      throw new RefusedException(
+      throw new AdminValidationException(
           ErrorCode.INVALID_REPLICATION_FACTOR,
           "Replication factor: "
               + replicationFactor
@@ -76,7 +76,7 @@ public final class ReplicaPlacement {
               + brokers.size()
               + ".");
     }
-    return new ReplicaPlacement(ring(brokers), start, distance)
+    return new ReplicaPlacement(orderBrokers(brokers), startIndex, replicaShift)
         .place(firstPartition, count, replicationFactor);
   }
 
@@ -85,46 +85,49 @@ public final class ReplicaPlacement {
    *
    * @param count the number of partitions requested so far
    */
-  public static void checkCount(int count) throws RefusedException {
+  public static void checkPartitionCount(int count) throws AdminValidationException {
     if (count > MAX_PARTITIONS) {
-      throw new RefusedException(
+      throw new AdminValidationException(
           ErrorCode.INVALID_PARTITIONS,
           "Number of partitions: " + count + " (the maximum is " + MAX_PARTITIONS + ").");
     }
   }
 
-  private SortedMap<Integer, List<Integer>> place(int firstPartition, int count, int factor) {
-    SortedMap<Integer, List<Integer>> placed = new TreeMap<>();
+  private SortedMap<Integer, List<Integer>> place(
+      int firstPartition, int count, int replicationFactor) {
+    SortedMap<Integer, List<Integer>> assignment = new TreeMap<>();
     for (int partition = firstPartition; partition < firstPartition + count; partition++) {
       if (partition > 0 && partition % ring.size() == 0) {
-        distance++;
+        replicaShift++;
       }
-      placed.put(partition, replicas(Math.floorMod(partition + (long) start, ring.size()), factor));
+      assignment.put(
+          partition,
+          replicas(Math.floorMod(partition + (long) startIndex, ring.size()), replicationFactor));
     }
-    return placed;
+    return assignment;
   }
 
-  private List<Integer> replicas(int first, int factor) {
-    List<Integer> replicas = new ArrayList<>(factor);
+  private List<Integer> replicas(int first, int replicationFactor) {
+    List<Integer> replicas = new ArrayList<>(replicationFactor);
     Set<String> racks = new HashSet<>();
-    List<BrokerImage> passedOver = new ArrayList<>();
-    take(ring.get(first), replicas, racks);
-    for (int i = 0; i < ring.size() - 1 && replicas.size() < factor; i++) {
-      int step = 1 + Math.floorMod((long) distance + i, ring.size() - 1);
+    List<BrokerImage> skipped = new ArrayList<>();
+    addReplica(ring.get(first), replicas, racks);
+    for (int i = 0; i < ring.size() - 1 && replicas.size() < replicationFactor; i++) {
+      int step = 1 + Math.floorMod((long) replicaShift + i, ring.size() - 1);
       BrokerImage next = ring.get((first + step) % ring.size());
       if (next.rack() != null && racks.contains(next.rack())) {
-        passedOver.add(next);
+        skipped.add(next);
       } else {
-        take(next, replicas, racks);
+        addReplica(next, replicas, racks);
       }
     }
-    for (int i = 0; replicas.size() < factor; i++) {
-      replicas.add(passedOver.get(i).id());
+    for (int i = 0; replicas.size() < replicationFactor; i++) {
+      replicas.add(skipped.get(i).id());
     }
     return replicas;
   }
 
-  private static void take(BrokerImage broker, List<Integer> replicas, Set<String> racks) {
+  private static void addReplica(BrokerImage broker, List<Integer> replicas, Set<String> racks) {
     replicas.add(broker.id());
     if (broker.rack() != null) {
       racks.add(broker.rack());
@@ -134,7 +137,7 @@ public final class ReplicaPlacement {
   /**
    * Orders brokers by alternating racks if all have a rack, and otherwise by ID with racks ignored.
    */
-  private static List<BrokerImage> ring(Collection<BrokerImage> brokers) {
+  private static List<BrokerImage> orderBrokers(Collection<BrokerImage> brokers) {
     List<BrokerImage> byId =
         brokers.stream().sorted(Comparator.comparingInt(BrokerImage::id)).toList();
     Map<String, Deque<BrokerImage>> racks = new TreeMap<>();

@@ -32,7 +32,7 @@ public final class TopicNames {
   }
 
   /** Returns why the name is invalid, or null if it is valid. */
-  public static @Nullable String objection(String name) {
+  public static @Nullable String validationError(String name) {
     if (name.isEmpty()) {
       return "Topic name is invalid: the empty string is not allowed";
     }
@@ -46,7 +46,7 @@ public final class TopicNames {
           + MAX_LENGTH;
     }
     for (int i = 0; i < name.length(); i++) {
-      if (!isAllowed(name.charAt(i))) {
+      if (!isLegalChar(name.charAt(i))) {
         return "Topic name is invalid: '"
             + name
             + "' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'";
@@ -59,8 +59,8 @@ public final class TopicNames {
    * Checks that the name is valid and does not collide with an existing topic. Dots become
    * underscores in metric names, so names that differ only in those collide.
    */
-  static void check(String name, Collection<String> existing) throws RefusedException {
-    checkForm(name);
+  static void validate(String name, Collection<String> existing) throws AdminValidationException {
+    validateName(name);
     String folded = name.replace('.', '_');
     if (folded.indexOf('_') < 0) {
       return;
@@ -71,7 +71,7 @@ public final class TopicNames {
             .sorted()
             .toList();
     if (!colliding.isEmpty()) {
-      throw new RefusedException(
+      throw new AdminValidationException(
           ErrorCode.INVALID_TOPIC_EXCEPTION,
           "Topic '" + name + "' collides with existing topics: " + String.join(", ", colliding));
     }
@@ -90,14 +90,14 @@ public final class TopicNames {
   }
 
   /** Checks that the name is valid, without checking for collisions. */
-  public static void checkForm(String name) throws RefusedException {
-    String objection = objection(name);
-    if (objection != null) {
-      throw new RefusedException(ErrorCode.INVALID_TOPIC_EXCEPTION, objection);
+  public static void validateName(String name) throws AdminValidationException {
+    String error = validationError(name);
+    if (error != null) {
+      throw new AdminValidationException(ErrorCode.INVALID_TOPIC_EXCEPTION, error);
     }
   }
 
-  private static boolean isAllowed(char c) {
+  private static boolean isLegalChar(char c) {
     return (c >= 'a' && c <= 'z')
         || (c >= 'A' && c <= 'Z')
         || (c >= '0' && c <= '9')

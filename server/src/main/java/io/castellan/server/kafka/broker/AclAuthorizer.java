@@ -4,8 +4,8 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.config.AuthorizerSettings;
 import io.castellan.server.kafka.Authorizer;
 import io.castellan.server.kafka.ConnectionIdentity;
-import io.castellan.server.kafka.acl.AclTable;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.acl.KafkaAclSnapshot;
 import io.castellan.server.kafka.acl.ResourceType;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -26,7 +26,7 @@ final class AclAuthorizer implements Authorizer {
   private static final String ALLOWED = "Principal = {} is Allowed" + DETAILS;
 
   private final AuthorizerSettings settings;
-  private volatile Supplier<AclTable> rules = () -> AclTable.EMPTY;
+  private volatile Supplier<KafkaAclSnapshot> aclTable = () -> KafkaAclSnapshot.EMPTY;
 
   AclAuthorizer(AuthorizerSettings settings) {
     this.settings = settings;
@@ -36,8 +36,8 @@ final class AclAuthorizer implements Authorizer {
    * Sets the source of the ACLs. The table is empty until then, but no request is served before
    * this is called.
    */
-  void follow(Supplier<AclTable> table) {
-    rules = table;
+  void setAclSource(Supplier<KafkaAclSnapshot> table) {
+    aclTable = table;
   }
 
   @Override
@@ -46,25 +46,29 @@ final class AclAuthorizer implements Authorizer {
   }
 
   @Override
-  public boolean allows(
-      ConnectionIdentity who, ApiKey api, Operation operation, ResourceType type, String name) {
-    boolean allowed = grants(who, operation, type, name);
+  public boolean authorize(
+      ConnectionIdentity identity,
+      ApiKey api,
+      KafkaAclOperation operation,
+      ResourceType type,
+      String name) {
+    boolean allowed = authorizeWithoutLogging(identity, operation, type, name);
     if (!allowed) {
       log.info(
           DENIED,
-          who.principal(),
-          operation.text(),
-          who.host(),
-          type.text(),
+          identity.principal(),
+          operation.znodeName(),
+          identity.host(),
+          type.znodeName(),
           name,
           api.displayName());
     } else if (log.isDebugEnabled()) {
       log.debug(
           ALLOWED,
-          who.principal(),
-          operation.text(),
-          who.host(),
-          type.text(),
+          identity.principal(),
+          operation.znodeName(),
+          identity.host(),
+          type.znodeName(),
           name,
           api.displayName());
     }
@@ -72,28 +76,29 @@ final class AclAuthorizer implements Authorizer {
   }
 
   @Override
-  public boolean grants(
-      ConnectionIdentity who, Operation operation, ResourceType type, String name) {
-    String principal = who.principal().toString();
+  public boolean authorizeWithoutLogging(
+      ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type, String name) {
+    String principal = identity.principal().toString();
     if (settings.superUsers().contains(principal)) {
       return true;
     }
-    return switch (rules.get().decide(principal, who.host(), operation, type, name)) {
+    return switch (aclTable.get().decide(principal, identity.host(), operation, type, name)) {
       case ALLOWED -> true;
       case DENIED -> false;
-      case NO_RULES -> settings.allowsWithoutRules();
+      case NO_ACLS -> settings.allowsWithoutRules();
     };
   }
 
   @Override
-  public boolean allowsAny(ConnectionIdentity who, Operation operation, ResourceType type) {
-    String principal = who.principal().toString();
-    AclTable table = rules.get();
+  public boolean authorizeByResourceType(
+      ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type) {
+    String principal = identity.principal().toString();
+    KafkaAclSnapshot table = aclTable.get();
     if (settings.superUsers().contains(principal)) {
       return true;
     }
     return settings.allowsWithoutRules()
-        ? !table.deniesAll(principal, who.host(), operation, type)
-        : table.allowsAny(principal, who.host(), operation, type);
+        ? !table.deniesAll(principal, identity.host(), operation, type)
+        : table.allowsAny(principal, identity.host(), operation, type);
   }
 }

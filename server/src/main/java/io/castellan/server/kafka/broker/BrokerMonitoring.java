@@ -2,15 +2,15 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.BrokerLifecycle;
 import io.castellan.server.kafka.controller.MetadataCache;
-import io.castellan.server.kafka.handler.Traffic;
-import io.castellan.server.kafka.jmx.ClusterView;
-import io.castellan.server.kafka.jmx.StockBeans;
-import io.castellan.server.kafka.metrics.BrokerMetrics;
-import io.castellan.server.kafka.metrics.ClusterReading;
-import io.castellan.server.kafka.metrics.MetricsHttp;
-import io.castellan.server.kafka.telemetry.Telemetry;
+import io.castellan.server.kafka.handler.BrokerTopicStats;
+import io.castellan.server.kafka.jmx.ClusterMetricsView;
+import io.castellan.server.kafka.jmx.KafkaCompatibleMBeans;
+import io.castellan.server.kafka.metrics.BrokerMetricsHttpServer;
+import io.castellan.server.kafka.metrics.BrokerPrometheusMetrics;
+import io.castellan.server.kafka.metrics.ClusterPrometheusMetrics;
+import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
@@ -21,11 +21,12 @@ import org.slf4j.LoggerFactory;
 final class BrokerMonitoring {
   private static final Logger log = LoggerFactory.getLogger(BrokerMonitoring.class);
 
-  private final @Nullable Integer metricsPort = Integer.getInteger(MetricsHttp.PORT_PROPERTY);
-  private final Traffic traffic = new Traffic();
+  private final @Nullable Integer metricsPort =
+      Integer.getInteger(BrokerMetricsHttpServer.PORT_PROPERTY);
+  private final BrokerTopicStats traffic = new BrokerTopicStats();
   private final BrokerConfig config;
   private final BrokerRuntime runtime;
-  private final @Nullable Telemetry telemetry;
+  private final @Nullable ClientTelemetryManager telemetry;
 
   BrokerMonitoring(BrokerConfig config, BrokerRuntime runtime) {
     this.config = config;
@@ -33,17 +34,17 @@ final class BrokerMonitoring {
     this.telemetry =
         metricsPort == null
             ? null
-            : new Telemetry(config.clients().telemetryMaxBytes(), runtime.clock());
+            : new ClientTelemetryManager(config.clients().telemetryMaxBytes(), runtime.clock());
   }
 
-  Traffic traffic() {
+  BrokerTopicStats traffic() {
     return traffic;
   }
 
   /**
    * Returns the store of client metrics (KIP-714), or null without a metrics port to export them.
    */
-  @Nullable Telemetry telemetry() {
+  @Nullable ClientTelemetryManager telemetry() {
     return telemetry;
   }
 
@@ -55,60 +56,61 @@ final class BrokerMonitoring {
 
   void start(
       BrokerNetwork network,
-      ClusterMember lifecycle,
+      BrokerLifecycle lifecycle,
       BrokerStorage storage,
-      Coordinators coordinators)
+      BrokerCoordinators coordinators)
       throws IOException {
-    LateTransactions lateTransactions =
-        new LateTransactions(
+    HangingTransactionDetector lateTransactions =
+        new HangingTransactionDetector(
             storage.partitions(),
             runtime.maintenanceLane(),
-            config.transactions().maxTimeoutMs() + LateTransactions.GRACE_MS);
+            config.transactions().maxTimeoutMs() + HangingTransactionDetector.GRACE_MS);
     lateTransactions.start();
     MetadataCache metadataCache = lifecycle.metadataCache();
-    ClusterView cluster = new ClusterView(metadataCache.brokerId(), metadataCache::image);
+    ClusterMetricsView cluster =
+        new ClusterMetricsView(metadataCache.brokerId(), metadataCache::image);
     if (metricsPort != null) {
-      BrokerMetrics metrics =
-          new BrokerMetrics(
+      BrokerPrometheusMetrics metrics =
+          new BrokerPrometheusMetrics(
               network.apiTable(),
               network.clients(),
               traffic,
               storage.partitions(),
               storage.directories(),
               storage.cleaner(),
-              lifecycle.counts(),
-              new ClusterReading(
+              lifecycle.replicationCounts(),
+              new ClusterPrometheusMetrics(
                   cluster::isController,
                   cluster::offlinePartitionCount,
                   cluster::offlineReplicaCount,
                   lifecycle.sessionCounts()),
               network.quotas(),
               lateTransactions::partitionCount,
-              coordinators::unreadableRecords,
+              coordinators::unreadableRecordCount,
               telemetry);
-      MetricsHttp http =
+      BrokerMetricsHttpServer http =
           runtime.add(
-              new MetricsHttp(
+              new BrokerMetricsHttpServer(
                   network.transport(),
                   new InetSocketAddress(metricsPort),
                   metrics,
                   coordinators.groupReports()));
       log.info("Metrics endpoint started address={} path=/metrics", http.address());
     }
-    StockBeans beans =
-        new StockBeans(
+    KafkaCompatibleMBeans beans =
+        new KafkaCompatibleMBeans(
             network.apiTable(),
             traffic,
             storage.partitions(),
             storage.directories(),
             cluster,
-            lifecycle.counts(),
+            lifecycle.replicationCounts(),
             coordinators.view(),
             network.quotas(),
             lateTransactions::partitionCount,
             runtime.clock().wallClockMs(),
             lifecycle.sessionCounts(),
             network.transport()::threadIds);
-    runtime.addMaintenanceTask(beans.on(runtime.maintenanceLane())).start();
+    runtime.addMaintenanceTask(beans.createManager(runtime.maintenanceLane())).start();
   }
 }

@@ -4,17 +4,17 @@ import static io.castellan.server.kafka.broker.BlockingCalls.await;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.AdvertisedWatch;
-import io.castellan.server.kafka.ApiTable;
-import io.castellan.server.kafka.ClientCensus;
-import io.castellan.server.kafka.Opening;
-import io.castellan.server.kafka.controller.ClusterMember;
-import io.castellan.server.kafka.interbroker.BrokerLinks;
-import io.castellan.server.kafka.quota.ClientQuotas;
+import io.castellan.server.kafka.AdvertisedListenerChecker;
+import io.castellan.server.kafka.ApiHandlerRegistry;
+import io.castellan.server.kafka.ClientConnectionCounts;
+import io.castellan.server.kafka.StartupGate;
+import io.castellan.server.kafka.controller.BrokerLifecycle;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.znodes.BrokerEndpoint;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.Transport;
+import io.castellan.server.net.NetworkTransport;
 import java.io.IOException;
 
 /**
@@ -23,21 +23,21 @@ import java.io.IOException;
  * nothing is read until {@link #accept}, and client requests are held until {@link #open}.
  */
 final class BrokerNetwork implements AutoCloseable {
-  private final ApiTable apiTable = new ApiTable();
-  private final ClientCensus clients = new ClientCensus();
-  private final AdvertisedWatch advertisedWatch = new AdvertisedWatch();
-  private final Opening startupGate = new Opening();
+  private final ApiHandlerRegistry apiTable = new ApiHandlerRegistry();
+  private final ClientConnectionCounts clients = new ClientConnectionCounts();
+  private final AdvertisedListenerChecker advertisedWatch = new AdvertisedListenerChecker();
+  private final StartupGate startupGate = new StartupGate();
   private final String interBrokerListener;
-  private final Transport eventLoops;
-  private final Transport transport;
+  private final NetworkTransport eventLoops;
+  private final NetworkTransport transport;
   private final Codecs codecs;
-  private final CurrentSecurity listenerSecurity;
-  private final ClientQuotas quotas;
-  private final Listeners listeners;
+  private final ListenerSecurityManager listenerSecurity;
+  private final ClientQuotaManager quotas;
+  private final ListenerManager listeners;
 
   BrokerNetwork(
       BrokerConfig config,
-      Transport eventLoops,
+      NetworkTransport eventLoops,
       Codecs codecs,
       BrokerSecurity security,
       Clock clock)
@@ -46,10 +46,10 @@ final class BrokerNetwork implements AutoCloseable {
     this.eventLoops = eventLoops;
     this.codecs = codecs;
     this.listenerSecurity = security.listenerSecurity();
-    this.transport = eventLoops.securedBy(listenerSecurity.links(interBrokerListener));
-    this.quotas = Quotas.of(config.clients(), clock);
+    this.transport = eventLoops.withSecurity(listenerSecurity.linkSecurity(interBrokerListener));
+    this.quotas = ClientQuotaLoader.create(config.clients(), clock);
     this.listeners =
-        Listeners.bind(
+        ListenerManager.bind(
             config,
             transport,
             apiTable,
@@ -62,23 +62,23 @@ final class BrokerNetwork implements AutoCloseable {
             quotas);
   }
 
-  ApiTable apiTable() {
+  ApiHandlerRegistry apiTable() {
     return apiTable;
   }
 
-  ClientCensus clients() {
+  ClientConnectionCounts clients() {
     return clients;
   }
 
-  ClientQuotas quotas() {
+  ClientQuotaManager quotas() {
     return quotas;
   }
 
-  Listeners listeners() {
+  ListenerManager listeners() {
     return listeners;
   }
 
-  Transport transport() {
+  NetworkTransport transport() {
     return transport;
   }
 
@@ -87,12 +87,12 @@ final class BrokerNetwork implements AutoCloseable {
   }
 
   /** Returns the connections between controller and brokers, which may use their own listener. */
-  BrokerLinks controlPlane() {
-    return new BrokerLinks(
+  InterBrokerClientFactory controlPlane() {
+    return new InterBrokerClientFactory(
         listener ->
             listener.equals(interBrokerListener)
                 ? transport
-                : eventLoops.securedBy(listenerSecurity.links(listener)),
+                : eventLoops.withSecurity(listenerSecurity.linkSecurity(listener)),
         codecs);
   }
 
@@ -101,14 +101,14 @@ final class BrokerNetwork implements AutoCloseable {
    *
    * @return the object that applies later changes to it
    */
-  ListenerChanges applyDynamicConfig(ClusterMember lifecycle, Lane maintenanceLane)
+  ListenerReconfigurer applyDynamicConfig(BrokerLifecycle lifecycle, Lane maintenanceLane)
       throws Exception {
-    listeners.change(
-        listenerSecurity.begin(
+    listeners.reconfigure(
+        listenerSecurity.initialize(
             await(
-                listenerSecurity.stored(
+                listenerSecurity.readDynamicConfig(
                     lifecycle.metadataCache().brokerId(), lifecycle.zkStores().entityAdmin()))));
-    return new ListenerChanges(
+    return new ListenerReconfigurer(
         listenerSecurity, listeners, lifecycle, advertisedWatch, maintenanceLane);
   }
 

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.broker;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
-import io.castellan.server.lane.SharedQueue;
+import io.castellan.server.lane.SharedQueueExecutor;
 import io.castellan.server.lifecycle.CloseStack;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
@@ -64,7 +64,7 @@ final class BrokerRuntime implements AutoCloseable {
   /** Starts a pool of lanes that own no state and may block on disk I/O. */
   Executor startBlockingPool(String name, int maxThreads) {
     int cores = Runtime.getRuntime().availableProcessors();
-    return new SharedQueue(startLanes(name, Math.max(2, Math.min(maxThreads, cores / 2))));
+    return new SharedQueueExecutor(startLanes(name, Math.max(2, Math.min(maxThreads, cores / 2))));
   }
 
   /** Returns a lane that the caller starts and closes. */

@@ -3,20 +3,20 @@ package io.castellan.server.kafka.broker;
 import static io.castellan.server.kafka.broker.BlockingCalls.await;
 
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.config.AuthorizerZooKeeper;
+import io.castellan.server.config.AuthorizerZkConfig;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.TokenSettings;
+import io.castellan.server.config.DelegationTokenSettings;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.kafka.Authorizer;
-import io.castellan.server.kafka.controller.AclSession;
-import io.castellan.server.kafka.controller.AclStore;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.AuthorizerZkSession;
+import io.castellan.server.kafka.controller.BrokerLifecycle;
+import io.castellan.server.kafka.controller.ZkAclStore;
 import io.castellan.server.kafka.controller.ZkStores;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.ChannelSecurity;
-import io.castellan.server.net.Transport;
-import io.castellan.server.tls.Tls;
-import io.castellan.server.zkclient.ZkServers;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.tls.TlsContext;
+import io.castellan.server.zkclient.ZkEndpoints;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
@@ -27,29 +27,31 @@ import org.jspecify.annotations.Nullable;
  */
 final class BrokerSecurity {
   private final BrokerConfig config;
-  private final UserCredentials credentials = new UserCredentials();
-  private final Tokens tokens;
-  private final CurrentSecurity listenerSecurity;
+  private final ScramCredentialLookup credentials = new ScramCredentialLookup();
+  private final DelegationTokenManager tokens;
+  private final ListenerSecurityManager listenerSecurity;
   private final @Nullable AclAuthorizer authorizer;
 
   BrokerSecurity(BrokerConfig config, Codecs codecs, Clock clock) throws IOException {
     this.config = config;
-    this.tokens = new Tokens(TokenSettings.of(config.settings()), clock);
-    this.listenerSecurity = new CurrentSecurity(config, new Guards(credentials, tokens), codecs);
+    this.tokens = new DelegationTokenManager(DelegationTokenSettings.of(config.settings()), clock);
+    this.listenerSecurity =
+        new ListenerSecurityManager(
+            config, new ListenerSecurityFactory(credentials, tokens), codecs);
     this.authorizer = config.authorizer() == null ? null : new AclAuthorizer(config.authorizer());
   }
 
   /** Returns the TLS and SASL state of the listeners and of connections to other brokers. */
-  CurrentSecurity listenerSecurity() {
+  ListenerSecurityManager listenerSecurity() {
     return listenerSecurity;
   }
 
-  Tokens tokens() {
+  DelegationTokenManager tokens() {
     return tokens;
   }
 
   Authorizer authorizer() {
-    return authorizer == null ? Authorizer.OPEN : authorizer;
+    return authorizer == null ? Authorizer.ALLOW_ALL : authorizer;
   }
 
   /**
@@ -57,35 +59,39 @@ final class BrokerSecurity {
    *
    * @return the store that the ACL requests read and write
    */
-  AclStore load(ClusterMember lifecycle, BrokerRuntime runtime) throws Exception {
+  ZkAclStore load(BrokerLifecycle lifecycle, BrokerRuntime runtime) throws Exception {
     ZkStores zkStores = lifecycle.zkStores();
-    credentials.follow(lifecycle.metadataCache()::image);
-    AclStore acls = zkStores.accessRules();
+    credentials.setImageSource(lifecycle.metadataCache()::image);
+    ZkAclStore acls = zkStores.aclStore();
     if (authorizer != null) {
-      ZooKeeperConnect separate = AuthorizerZooKeeper.of(config.settings(), config.zooKeeper());
+      ZooKeeperConnect separate = AuthorizerZkConfig.of(config.settings(), config.zooKeeper());
       if (separate == null) {
-        await(acls.follow());
+        await(acls.loadAndWatch());
       } else {
         acls = loadFromSeparateEnsemble(separate, runtime);
       }
-      authorizer.follow(acls::table);
+      authorizer.setAclSource(acls::snapshot);
     }
-    await(zkStores.readUsers());
-    await(tokens.follow(lifecycle.metadataCache(), zkStores.tokens(), runtime.maintenanceLane()));
+    await(zkStores.loadUserConfigs());
+    await(
+        tokens.start(lifecycle.metadataCache(), zkStores.tokenStore(), runtime.maintenanceLane()));
     return acls;
   }
 
   /** Loads the ACLs from the ensemble that {@code authorizer.zookeeper.url} names. */
-  private static AclStore loadFromSeparateEnsemble(ZooKeeperConnect connect, BrokerRuntime runtime)
-      throws Exception {
+  private static ZkAclStore loadFromSeparateEnsemble(
+      ZooKeeperConnect connect, BrokerRuntime runtime) throws Exception {
     ChannelSecurity security =
-        connect.tls() == null ? ChannelSecurity.NONE : Tls.open(connect.tls()).ofClient();
-    ZkServers servers =
-        ZkServers.tcp(
-            runtime.add(Transport.open("acl-zk-client", 1)).securedBy(security),
+        connect.tls() == null
+            ? ChannelSecurity.NONE
+            : TlsContext.open(connect.tls()).clientSecurity();
+    ZkEndpoints servers =
+        ZkEndpoints.tcp(
+            runtime.add(NetworkTransport.open("acl-zk-client", 1)).withSecurity(security),
             connect.servers().stream()
                 .map(server -> InetSocketAddress.createUnresolved(server.host(), server.port()))
                 .toList());
-    return await(runtime.add(new AclSession(connect, servers, runtime.startLane("acl"))).open());
+    return await(
+        runtime.add(new AuthorizerZkSession(connect, servers, runtime.startLane("acl"))).open());
   }
 }

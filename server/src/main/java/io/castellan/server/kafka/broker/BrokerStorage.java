@@ -4,18 +4,18 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.CleanerSettings;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.ProducerStateSettings;
-import io.castellan.server.kafka.controller.ClusterMember;
-import io.castellan.server.kafka.log.CleanerBench;
+import io.castellan.server.kafka.controller.BrokerLifecycle;
+import io.castellan.server.kafka.log.CleanerWorkspace;
 import io.castellan.server.kafka.log.LogConfig;
-import io.castellan.server.kafka.partition.Cleaner;
+import io.castellan.server.kafka.partition.LogCleaner;
 import io.castellan.server.kafka.partition.LogDirectories;
+import io.castellan.server.kafka.partition.LogMaintenance;
 import io.castellan.server.kafka.partition.LogManager;
-import io.castellan.server.kafka.partition.LogMover;
 import io.castellan.server.kafka.partition.PartitionTable;
-import io.castellan.server.kafka.partition.Partitions;
-import io.castellan.server.kafka.partition.Upkeep;
+import io.castellan.server.kafka.partition.ReplicaAlterLogDirsManager;
+import io.castellan.server.kafka.partition.ReplicaManager;
+import io.castellan.server.lane.BackgroundIoExecutor;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.PacedExecutor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +27,10 @@ import org.slf4j.LoggerFactory;
  * @param cleaner null if compaction is disabled
  */
 record BrokerStorage(
-    LogManager logManager, Partitions replicaManager, LogMover mover, @Nullable Cleaner cleaner) {
+    LogManager logManager,
+    ReplicaManager replicaManager,
+    ReplicaAlterLogDirsManager mover,
+    @Nullable LogCleaner cleaner) {
   private static final Logger log = LoggerFactory.getLogger(BrokerStorage.class);
 
   static final int MAX_STORAGE_LANES = 8;
@@ -46,10 +49,10 @@ record BrokerStorage(
   /** Recovers the logs and starts the background work. */
   static BrokerStorage start(
       BrokerConfig config,
-      DynamicSettings settings,
+      DynamicBrokerConfig settings,
       LogDirectories directories,
-      ClusterMember lifecycle,
-      Replication replication,
+      BrokerLifecycle lifecycle,
+      ReplicationService replication,
       BrokerRuntime runtime) {
     int cores = Runtime.getRuntime().availableProcessors();
     LogManager logManager =
@@ -57,32 +60,34 @@ record BrokerStorage(
             directories,
             runtime.createLanes("storage", Math.max(2, Math.min(MAX_STORAGE_LANES, cores / 2))),
             runtime.maintenanceLane(),
-            new PacedExecutor(runtime.maintenanceLane(), DISK_WORK_DELAY_MS));
+            new BackgroundIoExecutor(runtime.maintenanceLane(), DISK_WORK_DELAY_MS));
     PartitionTable table = new PartitionTable();
     Lane moverLane = runtime.createLane("log-mover");
-    LogMover mover = new LogMover(logManager, table, moverLane, replication::moveBytesPerSecond);
-    Partitions replicaManager =
-        Partitions.open(
+    ReplicaAlterLogDirsManager mover =
+        new ReplicaAlterLogDirsManager(
+            logManager, table, moverLane, replication::moveBytesPerSecond);
+    ReplicaManager replicaManager =
+        ReplicaManager.open(
             replicaSettings(config, settings, lifecycle.metadataCache().brokerId()),
             logManager,
             table,
-            replication.terms(),
+            replication.replicationContext(),
             mover,
-            lifecycle.zkStores()::reportLogDirectory);
+            lifecycle.zkStores()::reportLogDirEvent);
     // Everything that writes to the logs is registered after them, and so is closed before them.
     runtime.add(logManager);
     runtime.add(replication);
     runtime.add(moverLane).start();
-    settings.follow(replication::onSettings);
-    Upkeep maintenance =
-        new Upkeep(
-            upkeepSettings(config),
+    settings.subscribe(replication::reconfigure);
+    LogMaintenance maintenance =
+        new LogMaintenance(
+            maintenanceSettings(config),
             () -> ProducerStateSettings.of(settings.effective()).expirationMs(),
             logManager,
             runtime.maintenanceLane(),
             runtime.startLanes("log-flush", config.logs().dirs().size()));
     maintenance.start();
-    Cleaner cleaner = null;
+    LogCleaner cleaner = null;
     if (config.cleaner().enabled() && config.cleaner().threads() != 0) {
       cleaner = startCleaner(logManager, table, maintenance, settings, runtime);
     } else {
@@ -94,48 +99,48 @@ record BrokerStorage(
     return new BrokerStorage(logManager, replicaManager, mover, cleaner);
   }
 
-  private static Partitions.Settings replicaSettings(
-      BrokerConfig config, DynamicSettings settings, int brokerId) {
-    LogConfigs logConfigs = new LogConfigs();
-    return new Partitions.Settings(
+  private static ReplicaManager.Config replicaSettings(
+      BrokerConfig config, DynamicBrokerConfig settings, int brokerId) {
+    LogConfigResolver logConfigs = new LogConfigResolver();
+    return new ReplicaManager.Config(
         brokerId,
         LogSettings.of(settings.effective()).recoveryThreadsPerDir(),
         LogConfig.of(config.topicDefaults()),
-        (topic, stored) -> logConfigs.of(topic, stored, settings.effective()));
+        (topic, stored) -> logConfigs.resolve(topic, stored, settings.effective()));
   }
 
-  private static Cleaner startCleaner(
+  private static LogCleaner startCleaner(
       LogManager logManager,
       PartitionTable table,
-      Upkeep maintenance,
-      DynamicSettings settings,
+      LogMaintenance maintenance,
+      DynamicBrokerConfig settings,
       BrokerRuntime runtime) {
-    Cleaner cleaner =
+    LogCleaner cleaner =
         runtime.add(
-            new Cleaner(
+            new LogCleaner(
                 logManager,
                 table,
                 runtime.maintenanceLane(),
                 threads -> runtime.createLanes("log-cleaner", threads),
                 maintenance::onCleaned));
-    settings.follow(effective -> cleaner.update(cleanerSettings(CleanerSettings.of(effective))));
+    settings.subscribe(effective -> cleaner.update(cleanerSettings(CleanerSettings.of(effective))));
     return cleaner;
   }
 
-  private static Cleaner.Settings cleanerSettings(CleanerSettings settings) {
+  private static LogCleaner.Config cleanerSettings(CleanerSettings settings) {
     int threads = Math.max(1, settings.threads());
-    return new Cleaner.Settings(
+    return new LogCleaner.Config(
         threads,
         settings.backoffMs(),
-        new CleanerBench.Share(
+        new CleanerWorkspace.Limits(
             settings.dedupeBufferBytes() / threads,
             settings.loadFactor(),
             settings.ioBufferBytes() / threads / 2),
         settings.bytesPerSecond());
   }
 
-  private static Upkeep.Settings upkeepSettings(BrokerConfig config) {
-    return new Upkeep.Settings(
+  private static LogMaintenance.Config maintenanceSettings(BrokerConfig config) {
+    return new LogMaintenance.Config(
         config.logs().initialTaskDelayMs(),
         config.logs().retentionCheckMs(),
         config.logs().flushSchedulerIntervalMs(),

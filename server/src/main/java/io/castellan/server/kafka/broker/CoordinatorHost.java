@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.partition.PartitionTable;
-import io.castellan.server.kafka.shard.Shard;
-import io.castellan.server.kafka.shard.ShardCheckpoints;
-import io.castellan.server.kafka.shard.ShardLog;
-import io.castellan.server.kafka.shard.ShardRuntime;
+import io.castellan.server.kafka.shard.CoordinatorCheckpointStore;
+import io.castellan.server.kafka.shard.CoordinatorLog;
+import io.castellan.server.kafka.shard.CoordinatorRuntime;
+import io.castellan.server.kafka.shard.CoordinatorShard;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ final class CoordinatorHost implements AutoCloseable {
   /** Writes checkpoints and shortens logs. Separate from the loader, which clients wait for. */
   private final Lane maintenanceLane;
 
-  private final List<ShardCheckpoints> openCheckpoints = new ArrayList<>();
+  private final List<CoordinatorCheckpointStore> openCheckpoints = new ArrayList<>();
 
   CoordinatorHost(BrokerRuntime runtime, MetadataCache metadataCache, BrokerStorage storage) {
     int cores = Runtime.getRuntime().availableProcessors();
@@ -55,7 +55,7 @@ final class CoordinatorHost implements AutoCloseable {
 
   /** Returns a shard lane for work that belongs to no shard. */
   Lane anyLane() {
-    return lanes.of(0);
+    return lanes.forHash(0);
   }
 
   Lane maintenanceLane() {
@@ -68,22 +68,23 @@ final class CoordinatorHost implements AutoCloseable {
    * @param checkpointFile the name of the file that speeds up loading, or null to keep none; it
    *     holds derived state and may be deleted
    */
-  <S extends Shard> ShardRuntime<S> createRuntime(
+  <S extends CoordinatorShard> CoordinatorRuntime<S> createRuntime(
       String topic,
       Supplier<S> shardFactory,
-      ShardLog log,
+      CoordinatorLog log,
       @Nullable String checkpointFile,
       Compression compression) {
-    ShardCheckpoints checkpoints;
+    CoordinatorCheckpointStore checkpoints;
     if (checkpointFile == null) {
-      checkpoints = ShardCheckpoints.none(topic, log);
+      checkpoints = CoordinatorCheckpointStore.none(topic, log);
     } else {
       checkpoints =
-          new ShardCheckpoints(
+          new CoordinatorCheckpointStore(
               topic, checkpointDirectory.resolve(checkpointFile), log, maintenanceLane);
       openCheckpoints.add(checkpoints);
     }
-    return new ShardRuntime<>(topic, lanes, loader, shardFactory, log, checkpoints, compression);
+    return new CoordinatorRuntime<>(
+        topic, lanes, loader, shardFactory, log, checkpoints, compression);
   }
 
   /** Returns the number of partitions of an internal topic, or 0 while it does not exist. */
@@ -95,7 +96,7 @@ final class CoordinatorHost implements AutoCloseable {
   /** Aborts long checkpoint reads. The maintenance lane closes the files as its last task. */
   @Override
   public void close() {
-    openCheckpoints.forEach(ShardCheckpoints::stop);
+    openCheckpoints.forEach(CoordinatorCheckpointStore::stop);
     openCheckpoints.forEach(checkpoints -> maintenanceLane.execute(checkpoints::close));
   }
 }

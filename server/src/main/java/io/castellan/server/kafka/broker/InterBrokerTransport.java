@@ -2,11 +2,11 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.cluster.BrokerImage;
-import io.castellan.server.kafka.interbroker.BrokerLink;
-import io.castellan.server.kafka.interbroker.LinkSettings;
-import io.castellan.server.kafka.interbroker.PerBroker;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
+import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.znodes.BrokerEndpoint;
-import io.castellan.server.net.Transport;
+import io.castellan.server.net.NetworkTransport;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.util.concurrent.Executor;
@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens connections to the inter-broker listeners of other brokers. Any thread. */
 final class InterBrokerTransport {
-  private final Transport transport;
+  private final NetworkTransport transport;
   private final Codecs codecs;
   private final String listener;
 
   /** Creates the factory; {@code transport} must be secured as {@code listener} requires. */
-  InterBrokerTransport(Transport transport, Codecs codecs, String listener) {
+  InterBrokerTransport(NetworkTransport transport, Codecs codecs, String listener) {
     this.transport = transport;
     this.codecs = codecs;
     this.listener = listener;
@@ -31,21 +31,23 @@ final class InterBrokerTransport {
   }
 
   /** Returns a pool with one connection per broker, each wrapped by {@code factory}. */
-  <T> PerBroker<T> perBroker(LinkSettings settings, BiFunction<BrokerLink, Executor, T> factory) {
-    return new PerBroker<>(transport, codecs, settings, listener, factory);
+  <T> PerBrokerClientCache<T> perBroker(
+      InterBrokerClientConfig settings, BiFunction<InterBrokerClient, Executor, T> factory) {
+    return new PerBrokerClientCache<>(transport, codecs, settings, listener, factory);
   }
 
   /** Returns a pool with one connection per broker. */
-  PerBroker<BrokerLink> perBroker(LinkSettings settings) {
+  PerBrokerClientCache<InterBrokerClient> perBroker(InterBrokerClientConfig settings) {
     return perBroker(settings, (link, loop) -> link);
   }
 
   /** Returns a new connection, or null if the broker is unknown or lacks the listener. */
-  @Nullable BrokerLink connect(
-      @Nullable BrokerImage broker, EventLoop loop, LinkSettings settings) {
+  @Nullable InterBrokerClient connect(
+      @Nullable BrokerImage broker, EventLoop loop, InterBrokerClientConfig settings) {
     BrokerEndpoint endpoint = broker == null ? null : broker.endpoint(listener);
     return endpoint == null
         ? null
-        : new BrokerLink(loop, transport, codecs, endpoint.host(), endpoint.port(), settings);
+        : new InterBrokerClient(
+            loop, transport, codecs, endpoint.host(), endpoint.port(), settings);
   }
 }

@@ -82,19 +82,19 @@ import io.castellan.kafka.protocol.message.UpdateMetadata;
 import io.castellan.kafka.protocol.message.WriteShareGroupState;
 import io.castellan.kafka.protocol.message.WriteTxnMarkers;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.ApiTable;
+import io.castellan.server.kafka.ApiHandlerRegistry;
 import io.castellan.server.kafka.RequestLimits;
-import io.castellan.server.kafka.admin.AutoCreation;
-import io.castellan.server.kafka.admin.InternalTopics;
+import io.castellan.server.kafka.admin.AutoTopicCreationManager;
+import io.castellan.server.kafka.admin.StreamsInternalTopicCreator;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.controller.AclStore;
-import io.castellan.server.kafka.controller.ClusterMember;
+import io.castellan.server.kafka.controller.BrokerLifecycle;
 import io.castellan.server.kafka.controller.ControllerClient;
 import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkAclStore;
 import io.castellan.server.kafka.controller.ZkStores;
-import io.castellan.server.kafka.fetch.FetchSessions;
+import io.castellan.server.kafka.fetch.FetchSessionCache;
 import io.castellan.server.kafka.fetcher.ReplicationThrottle;
-import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.OffsetsTopic;
 import io.castellan.server.kafka.group.ZooKeeperOffsets;
 import io.castellan.server.kafka.handler.AddOffsetsToTxnHandler;
@@ -108,17 +108,18 @@ import io.castellan.server.kafka.handler.AlterReplicaLogDirsHandler;
 import io.castellan.server.kafka.handler.AlterShareGroupOffsetsHandler;
 import io.castellan.server.kafka.handler.AlterUserScramCredentialsHandler;
 import io.castellan.server.kafka.handler.ApiVersionsHandler;
-import io.castellan.server.kafka.handler.BulkWork;
-import io.castellan.server.kafka.handler.ClientAppends;
+import io.castellan.server.kafka.handler.BrokerTopicStats;
+import io.castellan.server.kafka.handler.BulkRequestExecutor;
 import io.castellan.server.kafka.handler.ClusterLookup;
 import io.castellan.server.kafka.handler.ConsumerGroupDescribeHandler;
 import io.castellan.server.kafka.handler.ConsumerGroupHeartbeatHandler;
+import io.castellan.server.kafka.handler.ControlPlaneContext;
 import io.castellan.server.kafka.handler.ControlledShutdownHandler;
-import io.castellan.server.kafka.handler.ControllerOrders;
 import io.castellan.server.kafka.handler.CreateAclsHandler;
 import io.castellan.server.kafka.handler.CreateDelegationTokenHandler;
 import io.castellan.server.kafka.handler.CreatePartitionsHandler;
 import io.castellan.server.kafka.handler.CreateTopicsHandler;
+import io.castellan.server.kafka.handler.DelegationTokenService;
 import io.castellan.server.kafka.handler.DeleteAclsHandler;
 import io.castellan.server.kafka.handler.DeleteGroupsHandler;
 import io.castellan.server.kafka.handler.DeleteRecordsHandler;
@@ -155,12 +156,13 @@ import io.castellan.server.kafka.handler.ListGroupsHandler;
 import io.castellan.server.kafka.handler.ListOffsetsHandler;
 import io.castellan.server.kafka.handler.ListPartitionReassignmentsHandler;
 import io.castellan.server.kafka.handler.ListTransactionsHandler;
-import io.castellan.server.kafka.handler.ListenerTrial;
+import io.castellan.server.kafka.handler.ListenerConfigValidator;
 import io.castellan.server.kafka.handler.MetadataHandler;
 import io.castellan.server.kafka.handler.OffsetCommitHandler;
 import io.castellan.server.kafka.handler.OffsetDeleteHandler;
 import io.castellan.server.kafka.handler.OffsetFetchHandler;
 import io.castellan.server.kafka.handler.OffsetForLeaderEpochHandler;
+import io.castellan.server.kafka.handler.ProduceAppender;
 import io.castellan.server.kafka.handler.ProduceHandler;
 import io.castellan.server.kafka.handler.PushTelemetryHandler;
 import io.castellan.server.kafka.handler.ReadShareGroupStateHandler;
@@ -177,20 +179,18 @@ import io.castellan.server.kafka.handler.StreamsGroupDescribeHandler;
 import io.castellan.server.kafka.handler.StreamsGroupHeartbeatHandler;
 import io.castellan.server.kafka.handler.StreamsGroupTopologyDescriptionUpdateHandler;
 import io.castellan.server.kafka.handler.SyncGroupHandler;
-import io.castellan.server.kafka.handler.TokenDesk;
-import io.castellan.server.kafka.handler.Traffic;
 import io.castellan.server.kafka.handler.TxnOffsetCommitHandler;
 import io.castellan.server.kafka.handler.UpdateFeaturesHandler;
 import io.castellan.server.kafka.handler.UpdateMetadataHandler;
 import io.castellan.server.kafka.handler.WriteShareGroupStateHandler;
 import io.castellan.server.kafka.handler.WriteTxnMarkersHandler;
 import io.castellan.server.kafka.partition.PartitionTable;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.share.state.ShareStateShard;
-import io.castellan.server.kafka.sharehost.ShareSessions;
-import io.castellan.server.kafka.telemetry.Telemetry;
-import io.castellan.server.kafka.txn.ProducerIds;
-import io.castellan.server.kafka.txn.TxnShard;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.share.state.ShareCoordinatorShard;
+import io.castellan.server.kafka.sharehost.ShareSessionCache;
+import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
+import io.castellan.server.kafka.txn.ProducerIdManager;
+import io.castellan.server.kafka.txn.TransactionCoordinatorShard;
 import io.castellan.server.lane.Clock;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -210,7 +210,7 @@ public final class KafkaApis {
   /** The last Produce version that identifies topics by name, not by id (KIP-516). */
   private static final int LAST_PRODUCE_BY_NAME = 12;
 
-  private final ApiTable table;
+  private final ApiHandlerRegistry table;
   private final BrokerConfig config;
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
@@ -219,7 +219,7 @@ public final class KafkaApis {
   private final ClusterLookup cluster;
 
   /** Creates the registrar for a broker that knows its id. */
-  public KafkaApis(ApiTable table, BrokerConfig config, ClusterMember lifecycle) {
+  public KafkaApis(ApiHandlerRegistry table, BrokerConfig config, BrokerLifecycle lifecycle) {
     this.table = table;
     this.config = config;
     this.metadataCache = lifecycle.metadataCache();
@@ -227,29 +227,30 @@ public final class KafkaApis {
     this.controllerClient = lifecycle.controllerClient();
     this.image = metadataCache::image;
     this.cluster =
-        new ImageLookup(image, config.identity().rack(), config.replication().readsNearby());
+        new ClusterImageLookup(image, config.identity().rack(), config.replication().readsNearby());
     // Reading the limits now makes an invalid property fail the start instead of a request.
     RequestLimits unused = RequestLimits.get();
   }
 
   /** Serves the APIs that clients use to discover the cluster. */
   public void serveMetadata() {
-    AutoCreation autoCreation = new AutoCreation(metadataCache, zkStores, config);
-    table.serve(
+    AutoTopicCreationManager autoCreation =
+        new AutoTopicCreationManager(metadataCache, zkStores, config);
+    table.register(
         ApiVersions.Request.class,
         new ApiVersionsHandler(
             table,
             metadataCache.brokerId(),
             image.get().clusterId(),
             () -> image.get().features()));
-    table.serve(
+    table.register(
         Metadata.Request.class,
         new MetadataHandler(image, autoCreation, config.topicCreation().autoCreate()));
-    table.serve(DescribeCluster.Request.class, new DescribeClusterHandler(image));
-    table.serve(
+    table.register(DescribeCluster.Request.class, new DescribeClusterHandler(image));
+    table.register(
         DescribeTopicPartitions.Request.class,
         new DescribeTopicPartitionsHandler(image, config.clients().describedPartitions()));
-    table.serve(FindCoordinator.Request.class, new FindCoordinatorHandler(image, autoCreation));
+    table.register(FindCoordinator.Request.class, new FindCoordinatorHandler(image, autoCreation));
   }
 
   /**
@@ -258,15 +259,16 @@ public final class KafkaApis {
    * those versions are not offered in a cluster without topic ids, and are withdrawn if a zero id
    * arrives later, as it does once a broker older than 2.8 has joined.
    */
-  void serveProduce(PartitionTable partitions, ClientAppends appends, Traffic traffic) {
-    table.serve(
+  void serveProduce(
+      PartitionTable partitions, ProduceAppender appends, BrokerTopicStats topicStats) {
+    table.register(
         Produce.Request.class,
-        new ProduceHandler(partitions, cluster, appends, traffic, this::withholdTopicIds),
-        zkStores.givesTopicIds() ? ApiKey.PRODUCE.maxVersion() : LAST_PRODUCE_BY_NAME);
+        new ProduceHandler(partitions, cluster, appends, topicStats, this::disableProduceByTopicId),
+        zkStores.assignsTopicIds() ? ApiKey.PRODUCE.maxVersion() : LAST_PRODUCE_BY_NAME);
   }
 
-  private void withholdTopicIds() {
-    if (table.withholdAbove(ApiKey.PRODUCE, LAST_PRODUCE_BY_NAME)) {
+  private void disableProduceByTopicId() {
+    if (table.capAdvertisedVersion(ApiKey.PRODUCE, LAST_PRODUCE_BY_NAME)) {
       log.warn(
           "A producer sent a Produce request without a topic ID, because brokers older than Kafka"
               + " 2.8 provide none. Limiting Produce to version {} from now on",
@@ -281,71 +283,75 @@ public final class KafkaApis {
       BrokerStorage storage,
       ReplicationThrottle leaderThrottle,
       Executor reads,
-      Traffic traffic,
+      BrokerTopicStats topicStats,
       Clock clock) {
     PartitionTable partitions = storage.partitions();
-    FetchSessions sessions =
-        new FetchSessions(config.fetch().sessionSlots(), clock, config.replication().lagTimeMs());
-    table.serve(
+    FetchSessionCache sessions =
+        new FetchSessionCache(
+            config.fetch().sessionSlots(), clock, config.replication().lagTimeMs());
+    table.register(
         Fetch.Request.class,
         new FetchHandler(
-            partitions, cluster, sessions, reads, config.fetch(), traffic, leaderThrottle));
-    table.serve(
+            partitions, cluster, sessions, reads, config.fetch(), topicStats, leaderThrottle));
+    table.register(
         ListOffsets.Request.class, new ListOffsetsHandler(partitions, cluster, reads, clock));
-    table.serve(
+    table.register(
         OffsetForLeaderEpoch.Request.class, new OffsetForLeaderEpochHandler(partitions, cluster));
-    table.serve(DeleteRecords.Request.class, new DeleteRecordsHandler(partitions, cluster));
-    table.serve(DescribeProducers.Request.class, new DescribeProducersHandler(partitions, cluster));
-    table.serve(
+    table.register(DeleteRecords.Request.class, new DeleteRecordsHandler(partitions, cluster));
+    table.register(
+        DescribeProducers.Request.class, new DescribeProducersHandler(partitions, cluster));
+    table.register(
         DescribeLogDirs.Request.class,
         new DescribeLogDirsHandler(partitions, storage.directories(), storage.mover(), reads));
-    table.serve(
+    table.register(
         AlterReplicaLogDirs.Request.class,
         new AlterReplicaLogDirsHandler(storage.mover(), cluster));
   }
 
   /** Serves the APIs of classic, consumer (KIP-848) and streams (KIP-1071) groups. */
-  void serveGroups(KeyedShards<GroupShard> groups, Clock clock) {
-    table.serve(JoinGroup.Request.class, new JoinGroupHandler(groups));
-    table.serve(SyncGroup.Request.class, new SyncGroupHandler(groups));
-    table.serve(Heartbeat.Request.class, new HeartbeatHandler(groups));
-    table.serve(LeaveGroup.Request.class, new LeaveGroupHandler(groups));
-    table.serve(ListGroups.Request.class, new ListGroupsHandler(groups));
-    table.serve(DescribeGroups.Request.class, new DescribeGroupsHandler(groups));
-    table.serve(DeleteGroups.Request.class, new DeleteGroupsHandler(groups));
+  void serveGroups(CoordinatorRouter<GroupCoordinatorShard> groups, Clock clock) {
+    table.register(JoinGroup.Request.class, new JoinGroupHandler(groups));
+    table.register(SyncGroup.Request.class, new SyncGroupHandler(groups));
+    table.register(Heartbeat.Request.class, new HeartbeatHandler(groups));
+    table.register(LeaveGroup.Request.class, new LeaveGroupHandler(groups));
+    table.register(ListGroups.Request.class, new ListGroupsHandler(groups));
+    table.register(DescribeGroups.Request.class, new DescribeGroupsHandler(groups));
+    table.register(DeleteGroups.Request.class, new DeleteGroupsHandler(groups));
     ZooKeeperOffsets zkOffsets = zkStores.offsets();
-    table.serve(
+    table.register(
         OffsetCommit.Request.class,
         new OffsetCommitHandler(
             groups, image, clock, zkOffsets, config.offsets().metadataMaxBytes()));
-    table.serve(OffsetFetch.Request.class, new OffsetFetchHandler(groups, image, zkOffsets));
-    table.serve(OffsetDelete.Request.class, new OffsetDeleteHandler(groups, image));
+    table.register(OffsetFetch.Request.class, new OffsetFetchHandler(groups, image, zkOffsets));
+    table.register(OffsetDelete.Request.class, new OffsetDeleteHandler(groups, image));
     if (config.consumerGroups().served()) {
-      table.serve(
+      table.register(
           ConsumerGroupHeartbeat.Request.class,
           new ConsumerGroupHeartbeatHandler(groups, () -> UUID.randomUUID().toString()));
-      table.serve(
+      table.register(
           ConsumerGroupDescribe.Request.class, new ConsumerGroupDescribeHandler(groups, image));
     }
     if (config.streamsGroups().served()) {
-      InternalTopics internalTopics = new InternalTopics(metadataCache, zkStores, config, clock);
-      table.serve(
+      StreamsInternalTopicCreator internalTopics =
+          new StreamsInternalTopicCreator(metadataCache, zkStores, config, clock);
+      table.register(
           StreamsGroupHeartbeat.Request.class,
           new StreamsGroupHeartbeatHandler(groups, internalTopics));
-      table.serve(StreamsGroupDescribe.Request.class, new StreamsGroupDescribeHandler(groups));
-      table.serve(
+      table.register(StreamsGroupDescribe.Request.class, new StreamsGroupDescribeHandler(groups));
+      table.register(
           StreamsGroupTopologyDescriptionUpdate.Request.class,
           new StreamsGroupTopologyDescriptionUpdateHandler());
     }
   }
 
   /** Serves the APIs of share groups (KIP-932), and those between brokers for their state. */
-  void serveShareGroups(Coordinators coordinators, PartitionTable partitions, Traffic traffic) {
-    Shares shares = coordinators.shares();
+  void serveShareGroups(
+      BrokerCoordinators coordinators, PartitionTable partitions, BrokerTopicStats topicStats) {
+    ShareGroupService shares = coordinators.shares();
     if (config.shareGroups().served()) {
-      KeyedShards<GroupShard> groups = coordinators.groups().shards();
-      ShareSessions sessions = new ShareSessions(config.shareGroups().maxSessions());
-      table.serve(
+      CoordinatorRouter<GroupCoordinatorShard> groups = coordinators.groups().shards();
+      ShareSessionCache sessions = new ShareSessionCache(config.shareGroups().maxSessions());
+      table.register(
           ShareFetch.Request.class,
           new ShareFetchHandler(
               partitions,
@@ -353,29 +359,30 @@ public final class KafkaApis {
               shares.sharePartitions(),
               sessions,
               config.fetch().maxBytes(),
-              traffic));
-      table.serve(
+              topicStats));
+      table.register(
           ShareAcknowledge.Request.class,
           new ShareAcknowledgeHandler(partitions, cluster, shares.sharePartitions(), sessions));
-      table.serve(ShareGroupHeartbeat.Request.class, new ShareGroupHeartbeatHandler(groups));
-      table.serve(ShareGroupDescribe.Request.class, new ShareGroupDescribeHandler(groups, image));
-      table.serve(
+      table.register(ShareGroupHeartbeat.Request.class, new ShareGroupHeartbeatHandler(groups));
+      table.register(
+          ShareGroupDescribe.Request.class, new ShareGroupDescribeHandler(groups, image));
+      table.register(
           DescribeShareGroupOffsets.Request.class,
           new DescribeShareGroupOffsetsHandler(groups, image, shares.store(), shares.logEnds()));
-      table.serve(
+      table.register(
           AlterShareGroupOffsets.Request.class,
           new AlterShareGroupOffsetsHandler(groups, image, shares.store()));
-      table.serve(
+      table.register(
           DeleteShareGroupOffsets.Request.class,
           new DeleteShareGroupOffsetsHandler(groups, image, shares.store()));
     }
-    KeyedShards<ShareStateShard> shards = shares.shards();
-    table.serve(
+    CoordinatorRouter<ShareCoordinatorShard> shards = shares.shards();
+    table.register(
         InitializeShareGroupState.Request.class, new InitializeShareGroupStateHandler(shards));
-    table.serve(ReadShareGroupState.Request.class, new ReadShareGroupStateHandler(shards));
-    table.serve(WriteShareGroupState.Request.class, new WriteShareGroupStateHandler(shards));
-    table.serve(DeleteShareGroupState.Request.class, new DeleteShareGroupStateHandler(shards));
-    table.serve(
+    table.register(ReadShareGroupState.Request.class, new ReadShareGroupStateHandler(shards));
+    table.register(WriteShareGroupState.Request.class, new WriteShareGroupStateHandler(shards));
+    table.register(DeleteShareGroupState.Request.class, new DeleteShareGroupStateHandler(shards));
+    table.register(
         ReadShareGroupStateSummary.Request.class, new ReadShareGroupStateSummaryHandler(shards));
   }
 
@@ -385,20 +392,20 @@ public final class KafkaApis {
    * @param verifiesPartitions the current {@code transaction.partition.verification.enable}
    */
   void serveTransactions(
-      Coordinators coordinators,
+      BrokerCoordinators coordinators,
       PartitionTable partitions,
       BooleanSupplier verifiesPartitions,
       Clock clock) {
-    KeyedShards<TxnShard> shards = coordinators.transactions().shards();
-    ProducerIds producerIds = coordinators.producerIds();
-    table.serve(
+    CoordinatorRouter<TransactionCoordinatorShard> shards = coordinators.transactions().shards();
+    ProducerIdManager producerIds = coordinators.producerIds();
+    table.register(
         InitProducerId.Request.class,
         new InitProducerIdHandler(producerIds, shards, config.transactions().maxTimeoutMs()));
-    table.serve(AddPartitionsToTxn.Request.class, new AddPartitionsToTxnHandler(shards, image));
-    table.serve(
+    table.register(AddPartitionsToTxn.Request.class, new AddPartitionsToTxnHandler(shards, image));
+    table.register(
         AddOffsetsToTxn.Request.class,
         new AddOffsetsToTxnHandler(shards, () -> offsetsPartitionCount(coordinators)));
-    table.serve(
+    table.register(
         TxnOffsetCommit.Request.class,
         new TxnOffsetCommitHandler(
             coordinators.groups().shards(),
@@ -406,98 +413,102 @@ public final class KafkaApis {
             clock,
             coordinators.txnMembership(),
             verifiesPartitions));
-    table.serve(EndTxn.Request.class, new EndTxnHandler(producerIds, shards));
-    table.serve(
+    table.register(EndTxn.Request.class, new EndTxnHandler(producerIds, shards));
+    table.register(
         WriteTxnMarkers.Request.class,
         new WriteTxnMarkersHandler(partitions, cluster, coordinators.markers()));
-    table.serve(ListTransactions.Request.class, new ListTransactionsHandler(shards));
-    table.serve(DescribeTransactions.Request.class, new DescribeTransactionsHandler(shards));
+    table.register(ListTransactions.Request.class, new ListTransactionsHandler(shards));
+    table.register(DescribeTransactions.Request.class, new DescribeTransactionsHandler(shards));
   }
 
-  private int offsetsPartitionCount(Coordinators coordinators) {
+  private int offsetsPartitionCount(BrokerCoordinators coordinators) {
     int count = coordinators.partitionCount(OffsetsTopic.NAME);
     return count == 0 ? config.offsets().partitionCount() : count;
   }
 
   /** Serves the APIs that manage topics, partitions, configs and features. */
-  public void serveAdmin(ListenerTrial listenerValidator) {
-    table.serve(
+  public void serveAdmin(ListenerConfigValidator listenerValidator) {
+    table.register(
         CreateTopics.Request.class, new CreateTopicsHandler(metadataCache, zkStores, config));
-    table.serve(
+    table.register(
         DeleteTopics.Request.class,
         new DeleteTopicsHandler(metadataCache, zkStores, config.topicCreation().deletable()));
-    table.serve(
+    table.register(
         CreatePartitions.Request.class, new CreatePartitionsHandler(metadataCache, zkStores));
-    table.serve(ElectLeaders.Request.class, new ElectLeadersHandler(controllerClient));
-    table.serve(
+    table.register(ElectLeaders.Request.class, new ElectLeadersHandler(controllerClient));
+    table.register(
         AlterPartitionReassignments.Request.class,
         new AlterPartitionReassignmentsHandler(controllerClient));
-    table.serve(
+    table.register(
         ListPartitionReassignments.Request.class,
         new ListPartitionReassignmentsHandler(controllerClient));
-    table.serve(DescribeConfigs.Request.class, new DescribeConfigsHandler(metadataCache, config));
-    table.serve(
+    table.register(
+        DescribeConfigs.Request.class, new DescribeConfigsHandler(metadataCache, config));
+    table.register(
         AlterConfigs.Request.class,
         new AlterConfigsHandler(metadataCache, zkStores, config, listenerValidator));
-    table.serve(
+    table.register(
         IncrementalAlterConfigs.Request.class,
         new IncrementalAlterConfigsHandler(metadataCache, zkStores, config, listenerValidator));
-    table.serve(ListConfigResources.Request.class, new ListConfigResourcesHandler(image));
-    table.serve(UpdateFeatures.Request.class, new UpdateFeaturesHandler(metadataCache, zkStores));
+    table.register(ListConfigResources.Request.class, new ListConfigResourcesHandler(image));
+    table.register(
+        UpdateFeatures.Request.class, new UpdateFeaturesHandler(metadataCache, zkStores));
   }
 
   /** Serves the APIs for authentication, ACLs, quotas and delegation tokens. */
-  void serveSecurity(AclStore acls, Tokens tokens) {
-    table.serve(SaslHandshake.Request.class, new SaslHandshakeHandler());
-    table.serve(SaslAuthenticate.Request.class, new SaslAuthenticateHandler());
-    table.serve(
+  void serveSecurity(ZkAclStore acls, DelegationTokenManager tokens) {
+    table.register(SaslHandshake.Request.class, new SaslHandshakeHandler());
+    table.register(SaslAuthenticate.Request.class, new SaslAuthenticateHandler());
+    table.register(
         DescribeUserScramCredentials.Request.class, new DescribeUserScramCredentialsHandler(image));
-    table.serve(
+    table.register(
         AlterUserScramCredentials.Request.class,
         new AlterUserScramCredentialsHandler(metadataCache, zkStores));
-    table.serve(DescribeAcls.Request.class, new DescribeAclsHandler(acls::table));
-    table.serve(CreateAcls.Request.class, new CreateAclsHandler(acls));
-    table.serve(DeleteAcls.Request.class, new DeleteAclsHandler(acls));
-    table.serve(
+    table.register(DescribeAcls.Request.class, new DescribeAclsHandler(acls::snapshot));
+    table.register(CreateAcls.Request.class, new CreateAclsHandler(acls));
+    table.register(DeleteAcls.Request.class, new DeleteAclsHandler(acls));
+    table.register(
         DescribeClientQuotas.Request.class,
-        new DescribeClientQuotasHandler(() -> Quotas.rules(image.get())));
-    table.serve(
+        new DescribeClientQuotasHandler(() -> ClientQuotaLoader.rules(image.get())));
+    table.register(
         AlterClientQuotas.Request.class, new AlterClientQuotasHandler(metadataCache, zkStores));
-    TokenDesk tokenOperations = tokens.operations(metadataCache, zkStores);
-    table.serve(
+    DelegationTokenService tokenOperations = tokens.operations(metadataCache, zkStores);
+    table.register(
         CreateDelegationToken.Request.class, new CreateDelegationTokenHandler(tokenOperations));
-    table.serve(
+    table.register(
         RenewDelegationToken.Request.class, new RenewDelegationTokenHandler(tokenOperations));
-    table.serve(
+    table.register(
         ExpireDelegationToken.Request.class, new ExpireDelegationTokenHandler(tokenOperations));
-    table.serve(
+    table.register(
         DescribeDelegationToken.Request.class, new DescribeDelegationTokenHandler(tokenOperations));
   }
 
   /** Serves the requests that brokers send to the controller. */
   public void serveRequestsToController() {
-    table.serve(
+    table.register(
         AlterPartition.Request.class, new AlterPartitionHandler(metadataCache, controllerClient));
-    table.serve(ControlledShutdown.Request.class, new ControlledShutdownHandler(controllerClient));
-    table.serve(
+    table.register(
+        ControlledShutdown.Request.class, new ControlledShutdownHandler(controllerClient));
+    table.register(
         AllocateProducerIds.Request.class,
         new AllocateProducerIdsHandler(zkStores, controllerClient));
   }
 
   /** Serves the requests that the controller sends to brokers. */
-  void serveRequestsFromController(ControllerOrders controllerRequests) {
-    table.serve(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(controllerRequests));
-    table.serve(UpdateMetadata.Request.class, new UpdateMetadataHandler(controllerRequests));
-    table.serve(StopReplica.Request.class, new StopReplicaHandler(controllerRequests));
+  void serveRequestsFromController(ControlPlaneContext controllerRequests) {
+    table.register(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(controllerRequests));
+    table.register(UpdateMetadata.Request.class, new UpdateMetadataHandler(controllerRequests));
+    table.register(StopReplica.Request.class, new StopReplicaHandler(controllerRequests));
   }
 
   /** Serves the client metrics APIs (KIP-714), unless {@code telemetry} is null. */
-  void serveTelemetry(@Nullable Telemetry telemetry) {
+  void serveTelemetry(@Nullable ClientTelemetryManager telemetry) {
     if (telemetry != null) {
-      table.serve(
+      table.register(
           GetTelemetrySubscriptions.Request.class, new GetTelemetrySubscriptionsHandler(telemetry));
-      table.serve(
-          PushTelemetry.Request.class, new PushTelemetryHandler(telemetry, BulkWork.executor()));
+      table.register(
+          PushTelemetry.Request.class,
+          new PushTelemetryHandler(telemetry, BulkRequestExecutor.executor()));
     }
   }
 }

@@ -5,23 +5,23 @@ import static io.castellan.server.kafka.broker.BlockingCalls.await;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.TransactionSettings;
-import io.castellan.server.kafka.controller.AclStore;
-import io.castellan.server.kafka.controller.ClusterMember;
-import io.castellan.server.kafka.controller.MemberIdentity;
-import io.castellan.server.kafka.controller.MemberSettings;
+import io.castellan.server.kafka.controller.BrokerLifecycle;
+import io.castellan.server.kafka.controller.BrokerMembershipConfig;
+import io.castellan.server.kafka.controller.ClusterAndBrokerId;
 import io.castellan.server.kafka.controller.MetadataCache;
-import io.castellan.server.kafka.handler.ClientAppends;
-import io.castellan.server.kafka.handler.ControllerOrders;
-import io.castellan.server.kafka.handler.Traffic;
+import io.castellan.server.kafka.controller.ZkAclStore;
+import io.castellan.server.kafka.handler.BrokerTopicStats;
+import io.castellan.server.kafka.handler.ControlPlaneContext;
+import io.castellan.server.kafka.handler.ProduceAppender;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.LogManager;
-import io.castellan.server.kafka.partition.PartitionHost;
 import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.ReplicaLifecycle;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.CloseStack;
-import io.castellan.server.net.Transport;
-import io.castellan.server.zkclient.ZkServers;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.zkclient.ZkEndpoints;
 import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.OptionalInt;
@@ -59,7 +59,7 @@ public final class KafkaBroker implements AutoCloseable {
   /** Closed last: the locks on the log directories. */
   private final CloseStack locks = new CloseStack();
 
-  private @Nullable Listeners listeners;
+  private @Nullable ListenerManager listeners;
   private @Nullable LogManager logManager;
 
   private KafkaBroker(BrokerConfig config, BrokerRuntime runtime) {
@@ -73,20 +73,20 @@ public final class KafkaBroker implements AutoCloseable {
    * @param zooKeeper returns the ZooKeeper servers, reached through the given event loop
    * @param onFailure called when a lane fails on a broken invariant; everything acknowledged is on
    *     disk, and the process must exit
-   * @param onDisksLost called when all log directories are offline; the broker should then be
-   *     closed, from another thread than the caller's
+   * @param onAllLogDirsFailed called when all log directories are offline; the broker should then
+   *     be closed, from another thread than the caller's
    * @throws Exception if a component cannot start; everything started so far has been closed
    */
   public static KafkaBroker start(
       BrokerConfig config,
-      Function<Transport, ZkServers> zooKeeper,
+      Function<NetworkTransport, ZkEndpoints> zooKeeper,
       Clock clock,
       BiConsumer<Lane, Throwable> onFailure,
-      Runnable onDisksLost)
+      Runnable onAllLogDirsFailed)
       throws Exception {
     KafkaBroker broker = new KafkaBroker(config, new BrokerRuntime(clock, onFailure));
     try {
-      broker.startComponents(zooKeeper, onDisksLost);
+      broker.startComponents(zooKeeper, onAllLogDirsFailed);
       return broker;
     } catch (Exception e) {
       broker.close();
@@ -94,7 +94,8 @@ public final class KafkaBroker implements AutoCloseable {
     }
   }
 
-  private void startComponents(Function<Transport, ZkServers> zooKeeper, Runnable onDisksLost)
+  private void startComponents(
+      Function<NetworkTransport, ZkEndpoints> zooKeeper, Runnable onAllLogDirsFailed)
       throws Exception {
     Clock clock = runtime.clock();
     Lane maintenanceLane = runtime.maintenanceLane();
@@ -103,7 +104,8 @@ public final class KafkaBroker implements AutoCloseable {
         locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), this::isStillWriting);
 
     // Network: bind the ports.
-    Transport eventLoops = runtime.add(Transport.open("kafka", config.sockets().eventLoops()));
+    NetworkTransport eventLoops =
+        runtime.add(NetworkTransport.open("kafka", config.sockets().eventLoops()));
     Codecs codecs = Codecs.compiling(maintenanceLane, Codecs.HOT_AFTER);
     BrokerSecurity security = new BrokerSecurity(config, codecs, clock);
     BrokerNetwork network =
@@ -112,29 +114,32 @@ public final class KafkaBroker implements AutoCloseable {
 
     // Membership: open the ZooKeeper session, and read the ids and the dynamic config. The
     // listeners come before log recovery, so that a port in use is reported early.
-    ClusterMember lifecycle = connect(zooKeeper, network, directories);
-    MemberIdentity identity = identify(lifecycle, directories);
-    ListenerChanges listenerChanges = network.applyDynamicConfig(lifecycle, maintenanceLane);
-    AclStore acls = security.load(lifecycle, runtime);
-    DynamicSettings settings = new DynamicSettings(config.settings(), identity.brokerId());
-    await(settings.begin(lifecycle.zkStores().entityAdmin()));
+    BrokerLifecycle lifecycle = connect(zooKeeper, network, directories);
+    ClusterAndBrokerId identity = identify(lifecycle, directories);
+    ListenerReconfigurer listenerReconfigurer =
+        network.applyDynamicConfig(lifecycle, maintenanceLane);
+    ZkAclStore acls = security.load(lifecycle, runtime);
+    DynamicBrokerConfig settings = new DynamicBrokerConfig(config.settings(), identity.brokerId());
+    await(settings.load(lifecycle.zkStores().entityAdmin()));
 
     // Storage and replication: recover the logs.
-    Replication replication = new Replication(config, lifecycle, network.interBroker());
+    ReplicationService replication =
+        new ReplicationService(config, lifecycle, network.interBroker());
     BrokerStorage storage =
         BrokerStorage.start(config, settings, directories, lifecycle, replication, runtime);
     logManager = storage.logManager();
-    reportDiskFailures(directories, lifecycle, onDisksLost);
+    reportDiskFailures(directories, lifecycle, onAllLogDirsFailed);
     Executor reads = runtime.startBlockingPool("reader", BrokerStorage.MAX_STORAGE_LANES);
 
     // Coordinators: groups, transactions and share groups.
-    Coordinators coordinators =
+    BrokerCoordinators coordinators =
         runtime.add(
-            new Coordinators(
+            new BrokerCoordinators(
                 config, settings::effective, lifecycle, storage, network.interBroker(), runtime));
-    PartitionHost replicas = coordinators.following(storage.replicaManager(), identity.brokerId());
-    ControllerOrders controllerRequests =
-        new ControllerOrders(
+    ReplicaLifecycle replicas =
+        coordinators.withCoordinatorLeadership(storage.replicaManager(), identity.brokerId());
+    ControlPlaneContext controllerRequests =
+        new ControlPlaneContext(
             lifecycle.metadataCache(),
             lifecycle.zkStores(),
             lifecycle.controllerClient(),
@@ -143,44 +148,47 @@ public final class KafkaBroker implements AutoCloseable {
 
     // Request handlers.
     BrokerMonitoring monitoring = new BrokerMonitoring(config, runtime);
-    Traffic traffic = monitoring.traffic();
-    PartitionTable partitions = storage.partitions();
+    BrokerTopicStats topicStats = monitoring.traffic();
+    PartitionTable replicaManager = storage.partitions();
     BooleanSupplier verifiesPartitions =
         () -> TransactionSettings.verifiesPartitions(settings.effective());
     KafkaApis apis = new KafkaApis(network.apiTable(), config, lifecycle);
     apis.serveMetadata();
     apis.serveProduce(
-        partitions, new ClientAppends(coordinators.txnMembership(), verifiesPartitions), traffic);
-    apis.serveLogs(storage, replication.throttle("leader"), reads, traffic, clock);
+        replicaManager,
+        new ProduceAppender(coordinators.txnMembership(), verifiesPartitions),
+        topicStats);
+    apis.serveLogs(storage, replication.throttle("leader"), reads, topicStats, clock);
     apis.serveGroups(coordinators.groups().shards(), clock);
-    apis.serveShareGroups(coordinators, partitions, traffic);
-    apis.serveTransactions(coordinators, partitions, verifiesPartitions, clock);
-    apis.serveAdmin(listenerChanges);
+    apis.serveShareGroups(coordinators, replicaManager, topicStats);
+    apis.serveTransactions(coordinators, replicaManager, verifiesPartitions, clock);
+    apis.serveAdmin(listenerReconfigurer);
     apis.serveSecurity(acls, security.tokens());
     apis.serveRequestsToController();
     apis.serveRequestsFromController(controllerRequests);
     apis.serveTelemetry(monitoring.telemetry());
-    coordinators.offerGroups(
+    coordinators.enableGroupProtocols(
         network.apiTable(),
         config.controller().interBrokerVersion(),
-        lifecycle.zkStores().givesTopicIds());
+        lifecycle.zkStores().assignsTopicIds());
 
     // Join the cluster, and apply its metadata from now on.
     MetadataCache metadataCache = lifecycle.metadataCache();
-    QuotaHosts quotaHosts = new QuotaHosts(network.quotas(), maintenanceLane);
-    metadataCache.onImage(coordinators::onImage);
-    metadataCache.onImage(
+    QuotaHostResolver quotaHostResolver = new QuotaHostResolver(network.quotas(), maintenanceLane);
+    metadataCache.setImageListener(coordinators::onImage);
+    metadataCache.setImageListener(
         (before, after) ->
             settings.onImage(before, after, network.listeners(), storage.replicaManager()));
-    metadataCache.onImage(listenerChanges::onImage);
-    metadataCache.onImage(
-        (before, after) -> Quotas.onImage(network.quotas(), before, after, quotaHosts));
-    metadataCache.onImage(monitoring::onImage);
+    metadataCache.setImageListener(listenerReconfigurer::onImage);
+    metadataCache.setImageListener(
+        (before, after) ->
+            ClientQuotaLoader.onImage(network.quotas(), before, after, quotaHostResolver));
+    metadataCache.setImageListener(monitoring::onImage);
     join(lifecycle, replicas, controllerRequests, network, directories);
 
     // Observability, and then the clients.
     monitoring.start(network, lifecycle, storage, coordinators);
-    serving.add(() -> await(replication.relinquish()));
+    serving.add(() -> await(replication.controlledShutdown()));
     network.open(maintenanceLane);
     log.info(
         "broker started id={} cluster={} ms={}",
@@ -189,13 +197,15 @@ public final class KafkaBroker implements AutoCloseable {
         clock.monotonicMs() - startedMs);
   }
 
-  private ClusterMember connect(
-      Function<Transport, ZkServers> zooKeeper, BrokerNetwork network, LogDirectories directories) {
+  private BrokerLifecycle connect(
+      Function<NetworkTransport, ZkEndpoints> zooKeeper,
+      BrokerNetwork network,
+      LogDirectories directories) {
     // A separate event loop, so that load from clients cannot cost the broker its session.
-    ZkServers servers = zooKeeper.apply(runtime.add(Transport.open("zk-client", 1)));
+    ZkEndpoints servers = zooKeeper.apply(runtime.add(NetworkTransport.open("zk-client", 1)));
     return runtime.add(
-        ClusterMember.connect(
-            MemberSettings.of(config),
+        BrokerLifecycle.connect(
+            BrokerMembershipConfig.of(config),
             servers,
             network.controlPlane(),
             runtime.startLane("controller"),
@@ -203,15 +213,17 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   /** Determines the broker and cluster ids, and checks or writes each {@code meta.properties}. */
-  private MemberIdentity identify(ClusterMember lifecycle, LogDirectories directories)
+  private ClusterAndBrokerId identify(BrokerLifecycle lifecycle, LogDirectories directories)
       throws Exception {
     int storedId = directories.brokerId();
-    MemberIdentity identity =
-        await(lifecycle.identify(storedId < 0 ? OptionalInt.empty() : OptionalInt.of(storedId)));
-    directories.takeIdentity(
+    ClusterAndBrokerId identity =
+        await(
+            lifecycle.resolveIdentity(
+                storedId < 0 ? OptionalInt.empty() : OptionalInt.of(storedId)));
+    directories.verifyAndWriteMetaProperties(
         identity.brokerId(),
         identity.clusterId(),
-        directories.areNew()
+        directories.hasNewDirectory()
             ? await(lifecycle.zkStores().topicAdmin().assignedTo(identity.brokerId()))
             : Set.of(),
         runtime.clock().wallClockMs());
@@ -219,13 +231,13 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   private void reportDiskFailures(
-      LogDirectories directories, ClusterMember lifecycle, Runnable onDisksLost) {
+      LogDirectories directories, BrokerLifecycle lifecycle, Runnable onAllLogDirsFailed) {
     directories.onOffline(
         failed -> {
-          lifecycle.zkStores().reportLogDirectory();
+          lifecycle.zkStores().reportLogDirEvent();
           if (directories.online().isEmpty()) {
             // Has no effect during shutdown, when this lane has already stopped.
-            runtime.maintenanceLane().execute(onDisksLost);
+            runtime.maintenanceLane().execute(onAllLogDirsFailed);
           }
         });
     // Directories that failed during recovery had no listener yet.
@@ -234,13 +246,14 @@ public final class KafkaBroker implements AutoCloseable {
 
   /** Registers the broker, and waits until it has its roles and the cluster's metadata. */
   private void join(
-      ClusterMember lifecycle,
-      PartitionHost replicas,
-      ControllerOrders controllerRequests,
+      BrokerLifecycle lifecycle,
+      ReplicaLifecycle replicas,
+      ControlPlaneContext controllerRequests,
       BrokerNetwork network,
       LogDirectories directories)
       throws Exception {
-    await(lifecycle.join(replicas, network.listeners()::advertised, directories::mayLackRecords));
+    await(
+        lifecycle.join(replicas, network.listeners()::advertised, directories::mayHaveLostRecords));
     // Only now does the broker have an epoch with which to reject controller requests that were
     // meant for its previous incarnation.
     network.accept();
@@ -248,12 +261,12 @@ public final class KafkaBroker implements AutoCloseable {
     // The metadata comes from a remote controller, or from this broker's own election.
     MetadataCache metadataCache = lifecycle.metadataCache();
     CompletableFuture<Void> elected = new CompletableFuture<>();
-    metadataCache.await(
+    metadataCache.awaitImage(
         image -> image.controllerId() == metadataCache.brokerId(),
         Long.MAX_VALUE >> 24,
         image -> elected.complete(null),
         () -> {});
-    await(CompletableFuture.anyOf(controllerRequests.introduced(), elected));
+    await(CompletableFuture.anyOf(controllerRequests.initialMetadataReceived(), elected));
 
     Lane lane = runtime.maintenanceLane();
     lane.execute(
@@ -263,14 +276,14 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   /** Clears the possible-data-loss flag once the controller has acted on it. */
-  private static void clearDataLossFlag(ClusterMember lifecycle, LogDirectories directories) {
-    if (directories.onIntroduced()) {
-      lifecycle.reviseRegistration();
+  private static void clearDataLossFlag(BrokerLifecycle lifecycle, LogDirectories directories) {
+    if (directories.clearDataLossFlag()) {
+      lifecycle.updateRegistration();
     }
   }
 
   private boolean isStillWriting() {
-    return logManager != null && !logManager.hasEnded();
+    return logManager != null && !logManager.isTerminated();
   }
 
   /** Returns the bound address of a listener, by its index in the {@code listeners} config. */

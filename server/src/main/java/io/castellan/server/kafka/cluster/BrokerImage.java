@@ -19,8 +19,8 @@ public record BrokerImage(
     long epoch,
     List<BrokerEndpoint> endpoints,
     @Nullable String rack,
-    boolean mayLackRecords,
-    int leastInSync) {
+    boolean possibleDataLoss,
+    int minIsr) {
 
   public BrokerImage {
     endpoints = List.copyOf(endpoints);
@@ -42,8 +42,8 @@ public record BrokerImage(
   }
 
   /** Returns the endpoint of a listener, else that of the fallback listener, or null. */
-  public @Nullable BrokerEndpoint endpoint(String listener, String otherwise) {
+  public @Nullable BrokerEndpoint endpoint(String listener, String fallbackListener) {
     BrokerEndpoint found = endpoint(listener);
-    return found == null ? endpoint(otherwise) : found;
+    return found == null ? endpoint(fallbackListener) : found;
   }
 }

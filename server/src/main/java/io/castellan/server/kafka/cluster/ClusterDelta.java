@@ -74,7 +74,7 @@ public final class ClusterDelta {
   }
 
   /** Merges a later delta into this one. */
-  public void add(ClusterDelta later) {
+  public void merge(ClusterDelta later) {
     later.removedTopics.forEach(this::removeTopic);
     later.topics.values().forEach(this::putTopic);
     topicConfigs.putAll(later.topicConfigs);

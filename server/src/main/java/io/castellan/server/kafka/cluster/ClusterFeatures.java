@@ -24,7 +24,7 @@ public final class ClusterFeatures {
    * clients but not stored in ZooKeeper, because Apache Kafka brokers could then not join the
    * cluster.
    */
-  public static final Map<String, Integer> ALWAYS =
+  public static final Map<String, Integer> FIXED_LEVELS =
       Map.of("group.version", 1, "share.version", 2, "streams.version", 1);
 
   private ClusterFeatures() {}
@@ -33,9 +33,9 @@ public final class ClusterFeatures {
    * Returns the supported levels for this broker's registration. As in Apache Kafka, levels start
    * at 1.
    */
-  public static Map<String, BrokerZnode.Levels> registered() {
-    Map<String, BrokerZnode.Levels> levels = new TreeMap<>();
-    MAX_LEVELS.forEach((feature, max) -> levels.put(feature, new BrokerZnode.Levels(1, max)));
+  public static Map<String, BrokerZnode.FeatureRange> supportedLevels() {
+    Map<String, BrokerZnode.FeatureRange> levels = new TreeMap<>();
+    MAX_LEVELS.forEach((feature, max) -> levels.put(feature, new BrokerZnode.FeatureRange(1, max)));
     return levels;
   }
 }

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.cluster;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.znodes.EntityName;
+import io.castellan.server.kafka.znodes.EntityNameSanitizer;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
@@ -143,7 +143,7 @@ public final class ClusterImage {
 
   /** Returns a group's config overrides, which may be empty. */
   public Map<String, String> groupConfig(String group) {
-    return entityConfigs.getOrDefault("groups/" + EntityName.write(group), Map.of());
+    return entityConfigs.getOrDefault("groups/" + EntityNameSanitizer.sanitize(group), Map.of());
   }
 
   /** Returns the finalized features. */
@@ -159,10 +159,10 @@ public final class ClusterImage {
       newTopics = new HashMap<>(topics);
       newTopicNames = new HashMap<>(topicNames);
       for (String removed : delta.removedTopics()) {
-        forgetId(newTopicNames, newTopics.remove(removed));
+        removeTopicId(newTopicNames, newTopics.remove(removed));
       }
       for (TopicImage topic : delta.topics().values()) {
-        forgetId(newTopicNames, newTopics.put(topic.name(), topic));
+        removeTopicId(newTopicNames, newTopics.put(topic.name(), topic));
         if (!topic.id().isZero()) {
           newTopicNames.put(topic.id(), topic.name());
         }
@@ -185,7 +185,7 @@ public final class ClusterImage {
         delta.features() == null ? features : delta.features());
   }
 
-  private static void forgetId(Map<Uuid, String> names, @Nullable TopicImage before) {
+  private static void removeTopicId(Map<Uuid, String> names, @Nullable TopicImage before) {
     if (before != null) {
       names.remove(before.id());
     }

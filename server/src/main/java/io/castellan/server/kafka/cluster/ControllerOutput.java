@@ -20,7 +20,7 @@ public final class ControllerOutput {
    *
    * @param leaderEpoch the current leader epoch, or -2 if the topic is being deleted
    * @param delete whether to delete the log too, which is confirmed through {@link
-   *     Controller#onReplicaDeleted}
+   *     ControllerStateMachine#onReplicaDeleted}
    */
   public record StopReplica(
       int brokerId, TopicPartition topicPartition, int leaderEpoch, boolean delete) {}
@@ -32,61 +32,61 @@ public final class ControllerOutput {
    */
   public record NewLeader(TopicPartition topicPartition, int leader, boolean unclean) {}
 
-  private final Map<Integer, List<PartitionDecision>> decisions = new TreeMap<>();
-  private final Map<String, TopicEntry> shown = new LinkedHashMap<>();
+  private final Map<Integer, List<LeaderAndIsrUpdate>> leaderAndIsrUpdates = new TreeMap<>();
+  private final Map<String, ControllerTopic> changedTopics = new LinkedHashMap<>();
   private final ClusterDelta delta = new ClusterDelta();
-  private final List<TopicImage> forgotten = new ArrayList<>();
-  private final Map<String, Set<Integer>> heldUp = new TreeMap<>();
-  private final List<StopReplica> stops = new ArrayList<>();
+  private final List<TopicImage> removedTopics = new ArrayList<>();
+  private final Map<String, Set<Integer>> blockedDeletions = new TreeMap<>();
+  private final List<StopReplica> stopReplicas = new ArrayList<>();
   private final List<ControllerWrite> writes = new ArrayList<>();
   private final List<NewLeader> newLeaders = new ArrayList<>();
-  private final List<TopicPartition> settled = new ArrayList<>();
-  private final List<TopicPartition> passedOver = new ArrayList<>();
-  private final List<TopicPartition> keptOut = new ArrayList<>();
+  private final List<TopicPartition> completedWrites = new ArrayList<>();
+  private final List<TopicPartition> skippedLeaderCandidates = new ArrayList<>();
+  private final List<TopicPartition> rejectedIsrExpansions = new ArrayList<>();
 
   ControllerOutput() {}
 
-  void decide(int brokerId, PartitionDecision decision) {
-    decisions.computeIfAbsent(brokerId, id -> new ArrayList<>()).add(decision);
+  void addLeaderAndIsr(int brokerId, LeaderAndIsrUpdate update) {
+    leaderAndIsrUpdates.computeIfAbsent(brokerId, id -> new ArrayList<>()).add(update);
   }
 
-  void stop(StopReplica stop) {
-    stops.add(stop);
+  void addStopReplica(StopReplica stop) {
+    stopReplicas.add(stop);
   }
 
   void write(ControllerWrite write) {
     writes.add(write);
   }
 
-  void elect(TopicPartition partition, int leader, boolean unclean) {
+  void addNewLeader(TopicPartition partition, int leader, boolean unclean) {
     newLeaders.add(new NewLeader(partition, leader, unclean));
   }
 
   /** Marks a topic as changed. Its image is taken when the event has been fully processed. */
-  void show(TopicEntry topic) {
-    shown.put(topic.name, topic);
+  void markTopicChanged(ControllerTopic topic) {
+    changedTopics.put(topic.name, topic);
   }
 
   /** Removes a topic from the cluster metadata. */
-  public void forget(TopicImage topic) {
-    shown.remove(topic.name());
+  public void removeTopic(TopicImage topic) {
+    changedTopics.remove(topic.name());
     delta.removeTopic(topic.name());
-    forgotten.add(topic);
+    removedTopics.add(topic);
   }
 
   /** Records that a topic's deletion cannot finish until these brokers are back. */
-  void deletionAwaits(String topic, Set<Integer> brokers) {
-    heldUp.put(topic, brokers);
+  void addBlockedDeletion(String topic, Set<Integer> brokers) {
+    blockedDeletions.put(topic, brokers);
   }
 
   /** Records that the partition no longer has a write in flight. */
   void markWriteCompleted(TopicPartition partition) {
-    settled.add(partition);
+    completedWrites.add(partition);
   }
 
-  void settledUnlessWanted(@Nullable PartitionEntry partition) {
-    if (partition != null && partition.wanted == null) {
-      settled.add(partition.topicPartition);
+  void markCompletedIfNoPendingWrite(@Nullable ControllerPartition partition) {
+    if (partition != null && partition.pendingState == null) {
+      completedWrites.add(partition.topicPartition);
     }
   }
 
@@ -95,7 +95,7 @@ public final class ControllerOutput {
    * replicas have.
    */
   void addSkippedLeaderCandidate(TopicPartition partition) {
-    passedOver.add(partition);
+    skippedLeaderCandidates.add(partition);
   }
 
   /**
@@ -103,23 +103,23 @@ public final class ControllerOutput {
    * up.
    */
   void addRejectedIsrExpansion(TopicPartition partition) {
-    keptOut.add(partition);
+    rejectedIsrExpansions.add(partition);
   }
 
   /** Completes the output by adding the changed topics to the delta. */
-  ControllerOutput finished(ClusterState cluster) {
-    for (TopicEntry topic : shown.values()) {
-      if (topic.hasLed() && !topic.deleting) {
-        delta.putTopic(topic.image(cluster));
+  ControllerOutput build(ControllerContext context) {
+    for (ControllerTopic topic : changedTopics.values()) {
+      if (topic.hasHadLeader() && !topic.deleting) {
+        delta.putTopic(topic.image(context));
       }
     }
-    shown.clear();
+    changedTopics.clear();
     return this;
   }
 
   /** Returns the LeaderAndIsr updates by broker ID. */
-  public Map<Integer, List<PartitionDecision>> decisions() {
-    return decisions;
+  public Map<Integer, List<LeaderAndIsrUpdate>> leaderAndIsrUpdates() {
+    return leaderAndIsrUpdates;
   }
 
   /** Returns the metadata changes to send to all brokers with UpdateMetadata. */
@@ -128,18 +128,18 @@ public final class ControllerOutput {
   }
 
   /** Returns the last images of the topics that brokers must drop from their metadata. */
-  public List<TopicImage> forgotten() {
-    return forgotten;
+  public List<TopicImage> removedTopics() {
+    return removedTopics;
   }
 
   /** Returns the brokers that each blocked topic deletion is waiting for. */
-  public Map<String, Set<Integer>> heldUp() {
-    return heldUp;
+  public Map<String, Set<Integer>> blockedDeletions() {
+    return blockedDeletions;
   }
 
   /** Returns the StopReplica instructions in order. */
-  public List<StopReplica> stops() {
-    return stops;
+  public List<StopReplica> stopReplicas() {
+    return stopReplicas;
   }
 
   /** Returns the ZooKeeper writes in order. */
@@ -156,23 +156,23 @@ public final class ControllerOutput {
    * Returns the partitions where an ISR member was not elected because it may have lost records
    * that other replicas have.
    */
-  public List<TopicPartition> passedOver() {
-    return passedOver;
+  public List<TopicPartition> skippedLeaderCandidates() {
+    return skippedLeaderCandidates;
   }
 
   /**
    * Returns the partitions whose leader proposed an ISR member that has restarted since it caught
    * up and may have lost records.
    */
-  public List<TopicPartition> keptOut() {
-    return keptOut;
+  public List<TopicPartition> rejectedIsrExpansions() {
+    return rejectedIsrExpansions;
   }
 
   /**
    * Returns the partitions that no longer have a write in flight, so that their waiters can
    * proceed.
    */
-  public List<TopicPartition> settled() {
-    return settled;
+  public List<TopicPartition> completedWrites() {
+    return completedWrites;
   }
 }

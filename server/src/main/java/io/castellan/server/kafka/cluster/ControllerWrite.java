@@ -14,7 +14,8 @@ import java.util.Set;
 public sealed interface ControllerWrite {
 
   /**
-   * Replaces a topic's assignment. The result goes to {@link Controller#onTopicWritten}.
+   * Replaces a topic's assignment. The result goes to {@link
+   * ControllerStateMachine#onTopicWritten}.
    *
    * @param version the expected data version of the topic's znode
    */
@@ -22,7 +23,7 @@ public sealed interface ControllerWrite {
 
   /**
    * Creates the state znodes of new partitions. Each result goes to {@link
-   * Controller#onStateWritten} or {@link Controller#onStateConflict}.
+   * ControllerStateMachine#onStateWritten} or {@link ControllerStateMachine#onStateConflict}.
    *
    * @param states the states by partition index
    */
@@ -39,7 +40,7 @@ public sealed interface ControllerWrite {
 
   /**
    * Deletes a topic's assignment and states, then its config, then its deletion request. The result
-   * goes to {@link Controller#onTopicDeleted}.
+   * goes to {@link ControllerStateMachine#onTopicDeleted}.
    *
    * @param partitions the partitions that may have znodes
    */
@@ -55,8 +56,8 @@ public sealed interface ControllerWrite {
    * Deletes the preferred replica election znode, which signals to the tool that the elections are
    * done.
    */
-  record DropElections() implements ControllerWrite {}
+  record DeletePreferredElectionZnode() implements ControllerWrite {}
 
   /** Removes a topic's deletion request. No result is reported. */
-  record DropDeleteRequest(String topic) implements ControllerWrite {}
+  record RemoveDeleteRequest(String topic) implements ControllerWrite {}
 }

@@ -19,14 +19,14 @@ public record PartitionImage(
     List<Integer> replicas,
     List<Integer> isr,
     int partitionEpoch,
-    List<Integer> failed) {
+    List<Integer> failedReplicas) {
   /** The leader ID of a partition without a leader. */
   public static final int NO_LEADER = -1;
 
   public PartitionImage {
     replicas = List.copyOf(replicas);
     isr = List.copyOf(isr);
-    failed = List.copyOf(failed);
+    failedReplicas = List.copyOf(failedReplicas);
   }
 
   /** Creates the image of a partition without failed replicas. */

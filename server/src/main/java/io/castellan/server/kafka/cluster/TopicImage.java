@@ -17,12 +17,12 @@ public record TopicImage(String name, Uuid id, List<PartitionImage> partitions) 
   }
 
   /** Returns the partition with this index, or null. */
-  public @Nullable PartitionImage partition(int number) {
+  public @Nullable PartitionImage partition(int index) {
     // Fast path: indexes have gaps only while partitions are being created.
-    if (number >= 0 && number < partitions.size()) {
-      PartitionImage there = partitions.get(number);
-      if (there.partition() == number) {
-        return there;
+    if (index >= 0 && index < partitions.size()) {
+      PartitionImage candidate = partitions.get(index);
+      if (candidate.partition() == index) {
+        return candidate;
       }
     }
     int from = 0;
@@ -30,9 +30,9 @@ public record TopicImage(String name, Uuid id, List<PartitionImage> partitions) 
     while (from < until) {
       int middle = (from + until) >>> 1;
       PartitionImage partition = partitions.get(middle);
-      if (partition.partition() == number) {
+      if (partition.partition() == index) {
         return partition;
-      } else if (partition.partition() < number) {
+      } else if (partition.partition() < index) {
         from = middle + 1;
       } else {
         until = middle;

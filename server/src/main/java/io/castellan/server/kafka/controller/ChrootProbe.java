@@ -4,14 +4,14 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.kafka.znodes.ClusterIdZnode;
 import io.castellan.server.kafka.znodes.ZnodeFormatException;
-import io.castellan.server.net.Transport;
-import io.castellan.server.zkclient.ClientLogin;
-import io.castellan.server.zkclient.SessionKey;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.zkclient.SessionCredentials;
 import io.castellan.server.zkclient.SessionListener;
 import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientLogin;
+import io.castellan.server.zkclient.ZkClientSettings;
+import io.castellan.server.zkclient.ZkEndpoints;
 import io.castellan.server.zkclient.ZkResult;
-import io.castellan.server.zkclient.ZkServers;
-import io.castellan.server.zkclient.ZkSettings;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.GetData;
@@ -41,16 +41,17 @@ public final class ChrootProbe implements SessionListener {
    * Returns the config to start with. Connects to ZooKeeper only if the literal and intended
    * chroots differ.
    *
-   * @throws MembershipException if ZooKeeper does not respond within the connection timeout
+   * @throws ClusterJoinException if ZooKeeper does not respond within the connection timeout
    */
-  public static BrokerConfig settle(BrokerConfig config, Function<Transport, ZkServers> zooKeeper)
+  public static BrokerConfig resolveChroot(
+      BrokerConfig config, Function<NetworkTransport, ZkEndpoints> zooKeeper)
       throws InterruptedException {
     BrokerConfig literal = config.withLiteralChroot();
     if (literal == null) {
       return config;
     }
     String clusterId;
-    try (Transport transport = Transport.open("zk-probe", 1)) {
+    try (NetworkTransport transport = NetworkTransport.open("zk-probe", 1)) {
       clusterId = new ChrootProbe().clusterId(zooKeeper.apply(transport), literal.zooKeeper());
     }
     // A start that failed on a cluster ID mismatch leaves an unused cluster behind.
@@ -67,10 +68,10 @@ public final class ChrootProbe implements SessionListener {
     return literal;
   }
 
-  private @Nullable String clusterId(ZkServers servers, ZooKeeperConnect connect)
+  private @Nullable String clusterId(ZkEndpoints servers, ZooKeeperConnect connect)
       throws InterruptedException {
-    ZkSettings settings =
-        new ZkSettings("", connect.sessionTimeoutMs()).withLogin(ClientLogin.find());
+    ZkClientSettings settings =
+        new ZkClientSettings("", connect.sessionTimeoutMs()).withLogin(ZkClientLogin.find());
     long deadline =
         System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(connect.connectionTimeoutMs());
     try (ZkClient client = ZkClient.start(servers, settings, tasks::add, this)) {
@@ -79,16 +80,16 @@ public final class ChrootProbe implements SessionListener {
         ZkResult<GetData.Response> result = await(deadline, connect);
         KeeperError error = result.error();
         if (result.isOk()) {
-          return ClusterIdZnode.read(result.get().data());
+          return ClusterIdZnode.decode(result.get().data());
         } else if (error == KeeperError.NO_NODE || error == KeeperError.BAD_ARGUMENTS) {
           return null;
         } else if (error != KeeperError.CONNECTION_LOSS && error != KeeperError.SESSION_EXPIRED) {
-          throw new MembershipException(
+          throw new ClusterJoinException(
               "Cannot read the cluster id under the chroot \"" + connect.chroot() + "\": " + error);
         }
       }
     } catch (ZnodeFormatException e) {
-      throw new MembershipException(String.valueOf(e.getMessage()));
+      throw new ClusterJoinException(String.valueOf(e.getMessage()));
     }
   }
 
@@ -97,7 +98,7 @@ public final class ChrootProbe implements SessionListener {
     while (response == null) {
       Runnable task = tasks.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
       if (task == null || deadlineNanos - System.nanoTime() < 0) {
-        throw new MembershipException(
+        throw new ClusterJoinException(
             "Cannot connect to ZooKeeper at "
                 + connect.servers()
                 + ". Check zookeeper.connect and that ZooKeeper is running");
@@ -112,7 +113,7 @@ public final class ChrootProbe implements SessionListener {
   // Session events are ignored, because the result of the single request reflects them.
 
   @Override
-  public void onConnected(SessionKey session) {}
+  public void onConnected(SessionCredentials session) {}
 
   @Override
   public void onDisconnected() {}

@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.controller;
 
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
-import io.castellan.server.kafka.interbroker.BrokerLinks;
-import io.castellan.server.kafka.partition.IsrRequests;
-import io.castellan.server.kafka.txn.ProducerIdBlocks;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.partition.IsrChangeSubmitter;
+import io.castellan.server.kafka.txn.ProducerIdBlockSource;
 import io.castellan.server.lane.Lane;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -17,19 +17,19 @@ import org.jspecify.annotations.Nullable;
  * controller lane.
  */
 public final class ControllerClient {
-  private final MemberSettings settings;
+  private final BrokerMembershipConfig settings;
   private final Lane lane;
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
-  private final ControllerLink controllerLink;
-  private final AtomicInteger newestEpoch = new AtomicInteger();
+  private final RemoteControllerConnection controllerConnection;
+  private final AtomicInteger highestControllerEpoch = new AtomicInteger();
   private volatile long brokerEpoch = -1;
-  private volatile @Nullable ControllerTerms terms;
+  private volatile @Nullable ControllerLifecycle controllerLifecycle;
 
   /** Creates a client that passes the id of a controller whose process died to {@code onGone}. */
   ControllerClient(
-      MemberSettings settings,
-      BrokerLinks links,
+      BrokerMembershipConfig settings,
+      InterBrokerClientFactory clientFactory,
       Lane lane,
       MetadataCache metadataCache,
       ZkStores zkStores,
@@ -38,11 +38,11 @@ public final class ControllerClient {
     this.lane = lane;
     this.metadataCache = metadataCache;
     this.zkStores = zkStores;
-    this.controllerLink =
-        new ControllerLink(
-            metadataCache::current,
-            links,
-            () -> settings.link(metadataCache.brokerId()),
+    this.controllerConnection =
+        new RemoteControllerConnection(
+            metadataCache::currentImage,
+            clientFactory,
+            () -> settings.clientConfig(metadataCache.brokerId()),
             settings.config().listeners(),
             lane,
             onGone);
@@ -62,9 +62,9 @@ public final class ControllerClient {
    * @return the highest controller epoch that this broker has seen or held
    */
   public int onControllerEpoch(int epoch) {
-    ControllerTerms own = this.terms;
-    int elected = own == null ? 0 : own.lastEpoch();
-    return newestEpoch.accumulateAndGet(Math.max(epoch, elected), Math::max);
+    ControllerLifecycle lifecycle = this.controllerLifecycle;
+    int elected = lifecycle == null ? 0 : lifecycle.lastEpoch();
+    return highestControllerEpoch.accumulateAndGet(Math.max(epoch, elected), Math::max);
   }
 
   /**
@@ -73,30 +73,31 @@ public final class ControllerClient {
    * @param action runs on the controller lane; receives null if another broker is the controller or
    *     this one has not loaded the cluster state yet
    */
-  public void askController(Consumer<@Nullable ControllerDesk> asker) {
+  public void withController(Consumer<@Nullable ActiveControllerApi> action) {
     lane.execute(
         () -> {
           ControllerDriver elected = driver();
-          asker.accept(elected != null && elected.isActive() ? new ControllerDesk(elected) : null);
+          action.accept(
+              elected != null && elected.isActive() ? new ActiveControllerApi(elected) : null);
         });
   }
 
   /** Returns the source of producer ID blocks for this broker. */
-  public ProducerIdBlocks producerIdBlocks() {
-    ProducerIdBlocks znode = zkStores.ownProducerIdBlocks();
-    return settings.protocol().isAtLeast(ControllerProducerIds.SINCE)
-        ? new ControllerProducerIds(
+  public ProducerIdBlockSource producerIdBlocks() {
+    ProducerIdBlockSource znode = zkStores.ownProducerIdBlocks();
+    return settings.interBrokerVersion().isAtLeast(RpcProducerIdAllocator.MIN_PROTOCOL_VERSION)
+        ? new RpcProducerIdAllocator(
             () -> new AllocateProducerIds.Request(brokerId(), brokerEpoch),
-            () -> metadataCache.isController() ? null : controllerLink.link(),
+            () -> metadataCache.isController() ? null : controllerConnection.client(),
             znode,
             lane)
         : znode;
   }
 
   /** Returns the channel through which local leaders submit ISR changes. */
-  public IsrRequests isrRequests() {
-    return settings.protocol().isAtLeast(ControllerIsrRequests.SINCE)
-        ? new ControllerIsrRequests(this, controllerLink, lane)
+  public IsrChangeSubmitter isrRequests() {
+    return settings.interBrokerVersion().isAtLeast(AlterPartitionManager.MIN_PROTOCOL_VERSION)
+        ? new AlterPartitionManager(this, controllerConnection, lane)
         : zkStores.isrRequests();
   }
 
@@ -106,20 +107,20 @@ public final class ControllerClient {
    */
   @Nullable ControllerDriver driver() {
     lane.assertOwner();
-    return terms == null ? null : terms.driver();
+    return controllerLifecycle == null ? null : controllerLifecycle.driver();
   }
 
   int brokerId() {
     return metadataCache.brokerId();
   }
 
-  ControllerLink link() {
-    return controllerLink;
+  RemoteControllerConnection link() {
+    return controllerConnection;
   }
 
   /** Records that the broker takes part in controller elections from now on. */
-  void onJoined(ControllerTerms localController) {
-    terms = localController;
+  void onJoined(ControllerLifecycle localController) {
+    controllerLifecycle = localController;
   }
 
   void onRegistered(long epoch) {
@@ -128,9 +129,9 @@ public final class ControllerClient {
 
   /** Resigns if this broker is the controller, and closes the connection to a remote one. */
   void close() {
-    if (terms != null) {
-      terms.close();
+    if (controllerLifecycle != null) {
+      controllerLifecycle.close();
     }
-    controllerLink.close();
+    controllerConnection.close();
   }
 }

@@ -4,19 +4,19 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.cluster.BrokerImage;
 import io.castellan.server.kafka.cluster.ClusterDelta;
-import io.castellan.server.kafka.cluster.Controller;
 import io.castellan.server.kafka.cluster.ControllerOutput;
 import io.castellan.server.kafka.cluster.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.cluster.ControllerStateMachine;
 import io.castellan.server.kafka.cluster.ControllerWrite;
 import io.castellan.server.kafka.cluster.ElectionType;
-import io.castellan.server.kafka.cluster.PartitionDecision;
+import io.castellan.server.kafka.cluster.LeaderAndIsrUpdate;
 import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.cluster.TopicSnapshot;
-import io.castellan.server.kafka.interbroker.BrokerLinks;
-import io.castellan.server.kafka.log.PartitionLogger;
-import io.castellan.server.kafka.partition.PartitionHost;
-import io.castellan.server.kafka.partition.ReplicationCounts;
-import io.castellan.server.kafka.peers.Peers;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
+import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import io.castellan.server.kafka.partition.ReplicationStats;
+import io.castellan.server.kafka.peers.ControllerChannelManager;
 import io.castellan.server.kafka.znodes.DeleteTopicZnode;
 import io.castellan.server.kafka.znodes.TopicZnode;
 import io.castellan.server.kafka.znodes.ZnodeFormat;
@@ -38,48 +38,49 @@ import org.slf4j.event.Level;
  * Runs the controller state machine from election to resignation: loads its input from ZooKeeper
  * and executes its output. Owned by the controller lane.
  */
-final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
+final class ControllerDriver
+    implements ControllerZkWriter.ResultListener, ControllerChannelManager.ResponseListener {
   private static final Logger log = LoggerFactory.getLogger(ControllerDriver.class);
-  private static final int FIRST_BALANCE_MS = 5000;
-  private static final int TOO_LONG_PAUSE_MS = 10_000;
+  private static final int INITIAL_REBALANCE_DELAY_MS = 5000;
+  private static final int TOO_LARGE_RETRY_MS = 10_000;
 
   /** The maximum number of partitions listed in one log line. */
-  private static final int MOST_NAMED = 10;
+  private static final int MAX_LOGGED_PARTITIONS = 10;
 
   private final int brokerId;
-  private final Controller controller;
-  private final MemberSettings settings;
-  private final Znodes znodes;
+  private final ControllerStateMachine controller;
+  private final BrokerMembershipConfig settings;
+  private final RetryingZkClient znodes;
   private final ZnodeFormat format;
-  private final ClusterReader reader;
-  private final StateWriter writer;
-  private final Announcements announcements;
-  private final PartitionHost host;
-  private final ReplicationCounts counts;
-  private final Peers peers;
+  private final ZkClusterStateReader reader;
+  private final ControllerZkWriter writer;
+  private final LocalLeaderAndIsrApplier localApplier;
+  private final ReplicaLifecycle host;
+  private final ReplicationStats counts;
+  private final ControllerChannelManager channelManager;
   private final Lane lane;
-  private final ControllerWatches watches;
-  private final AdminWatches adminWatches;
-  private final SettledWaiters waiters = new SettledWaiters();
-  private final ElectedLeaders elected;
-  private final PartitionLogger refusals;
+  private final BrokerAndTopicWatcher watches;
+  private final AdminZnodeWatcher adminWatches;
+  private final PartitionWriteWaiters waiters = new PartitionWriteWaiters();
+  private final LeaderElectionTracker electionTracker;
+  private final RateLimitedPartitionLogger leaderAndIsrErrorLog;
 
   /**
    * Watch events received during the initial load. They are replayed because a watch fires only
    * once.
    */
-  private final Set<Fired> early = new LinkedHashSet<>();
+  private final Set<WatchEvent> eventsDuringLoad = new LinkedHashSet<>();
 
   /** The versions of written states that have not been passed to the state machine yet. */
   private Map<TopicPartition, Integer> written = new LinkedHashMap<>();
 
   private boolean started;
-  private boolean ended;
+  private boolean stopped;
 
-  private record Fired(EventType type, String path) {}
+  private record WatchEvent(EventType type, String path) {}
 
   /** The cluster state loaded after the election. */
-  private static final class FirstLook {
+  private static final class InitialState {
     private Map<Integer, BrokerImage> brokers = Map.of();
     private List<TopicSnapshot> topics = List.of();
     private Set<String> deletions = Set.of();
@@ -93,15 +94,15 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
    */
   ControllerDriver(
       int brokerId,
-      Controller controller,
-      Znodes znodes,
-      FencedWrites fenced,
+      ControllerStateMachine controller,
+      RetryingZkClient znodes,
+      FencedZkWriter fencedWriter,
       ZnodeFormat format,
-      MemberSettings settings,
-      Announcements announcements,
-      PartitionHost host,
-      ReplicationCounts counts,
-      BrokerLinks links,
+      BrokerMembershipConfig settings,
+      LocalLeaderAndIsrApplier localApplier,
+      ReplicaLifecycle host,
+      ReplicationStats counts,
+      InterBrokerClientFactory clientFactory,
       Lane lane,
       Supplier<Map<String, TopicImage>> visibleTopics,
       Consumer<ClusterDelta> publishConfigs) {
@@ -110,24 +111,28 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
     this.settings = settings;
     this.znodes = znodes;
     this.format = format;
-    this.reader = new ClusterReader(znodes);
-    this.writer = new StateWriter(znodes, fenced, format, this);
-    this.announcements = announcements;
+    this.reader = new ZkClusterStateReader(znodes);
+    this.writer = new ControllerZkWriter(znodes, fencedWriter, format, this);
+    this.localApplier = localApplier;
     this.host = host;
     this.counts = counts;
-    this.elected = new ElectedLeaders(counts);
-    this.refusals = new PartitionLogger(task -> lane.schedule(PartitionLogger.WINDOW_MS, task));
+    this.electionTracker = new LeaderElectionTracker(counts);
+    this.leaderAndIsrErrorLog =
+        new RateLimitedPartitionLogger(
+            task -> lane.schedule(RateLimitedPartitionLogger.WINDOW_MS, task));
     this.lane = lane;
-    this.peers = new Peers(settings.peers(brokerId, controller.epoch()), links, this, lane);
+    this.channelManager =
+        new ControllerChannelManager(
+            settings.channelManagerConfig(brokerId, controller.epoch()), clientFactory, this, lane);
     this.watches =
-        new ControllerWatches(controller, reader, visibleTopics, publishConfigs, this::perform);
+        new BrokerAndTopicWatcher(controller, reader, visibleTopics, publishConfigs, this::execute);
     this.adminWatches =
-        new AdminWatches(
+        new AdminZnodeWatcher(
             controller,
             znodes,
             reader,
-            this::perform,
-            () -> writer.write(List.of(new ControllerWrite.DropElections())));
+            this::execute,
+            () -> writer.write(List.of(new ControllerWrite.DeletePreferredElectionZnode())));
   }
 
   /**
@@ -135,39 +140,39 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
    * changes fire watches.
    */
   void start() {
-    FirstLook look = new FirstLook();
-    Znodes.together(
+    InitialState initial = new InitialState();
+    RetryingZkClient.runConcurrently(
         List.of(
-            next -> FeatureSetup.run(znodes, format, next),
+            next -> FeatureZnodeInitializer.run(znodes, format, next),
             next ->
                 reader.brokers(
                     brokers -> {
-                      look.brokers = brokers;
+                      initial.brokers = brokers;
                       next.run();
                     }),
             next ->
-                reader.names(
+                reader.childNames(
                     TopicZnode.PARENT,
                     names -> {
                       watches.readAll(
                           names,
                           topics -> {
-                            look.topics = topics;
+                            initial.topics = topics;
                             next.run();
                           });
                     }),
             next ->
-                reader.names(
+                reader.childNames(
                     DeleteTopicZnode.PARENT,
                     deletions -> {
-                      look.deletions = deletions;
+                      initial.deletions = deletions;
                       next.run();
                     })),
-        () -> begin(look));
+        () -> onLoaded(initial));
   }
 
-  private void begin(FirstLook look) {
-    if (ended) {
+  private void onLoaded(InitialState initial) {
+    if (stopped) {
       return;
     }
     started = true;
@@ -175,62 +180,64 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
     // with many topics.
     watches.refreshTopics();
     adminWatches.start();
-    ControllerOutput output = controller.start(look.brokers, look.topics, look.deletions);
+    ControllerOutput output = controller.start(initial.brokers, initial.topics, initial.deletions);
     log.info(
         "Controller is ready epoch={} brokers={} topics={}",
         controller.epoch(),
-        look.brokers.keySet(),
-        look.topics.size());
-    perform(output);
-    early.forEach(event -> onEvent(event.type(), event.path()));
-    early.clear();
-    balanceIn(FIRST_BALANCE_MS);
-    reportStallsLater(new StallReporter());
+        initial.brokers.keySet(),
+        initial.topics.size());
+    execute(output);
+    eventsDuringLoad.forEach(event -> onEvent(event.type(), event.path()));
+    eventsDuringLoad.clear();
+    scheduleLeaderRebalance(INITIAL_REBALANCE_DELAY_MS);
+    reportStallsLater(new StalledOperationReporter());
   }
 
-  private void reportStallsLater(StallReporter reporter) {
+  private void reportStallsLater(StalledOperationReporter reporter) {
     var unused =
         lane.schedule(
-            StallReporter.CHECK_MS,
+            StalledOperationReporter.CHECK_MS,
             () -> {
-              if (!ended) {
+              if (!stopped) {
                 reporter.report(
-                    controller.stalls(), controller.liveBrokers(), lane.clock().monotonicMs());
+                    controller.stalledOperations(),
+                    controller.liveBrokers(),
+                    lane.clock().monotonicMs());
                 reportStallsLater(reporter);
               }
             });
   }
 
   /** Stops the controller. The results of operations in flight are ignored. */
-  void end() {
-    ended = true;
-    peers.close();
-    waiters.end();
+  void resign() {
+    stopped = true;
+    channelManager.close();
+    waiters.releaseAll();
   }
 
   /** Returns whether this controller has loaded the cluster state and has not resigned. */
   boolean isActive() {
-    return started && !ended;
+    return started && !stopped;
   }
 
-  Controller controller() {
+  ControllerStateMachine controller() {
     return controller;
   }
 
-  SettledWaiters waiters() {
+  PartitionWriteWaiters waiters() {
     return waiters;
   }
 
-  void onTopicConfig(String topic) {
+  void onTopicConfigChanged(String topic) {
     if (isActive()) {
-      perform(controller.onTopicConfig(topic));
+      execute(controller.onTopicConfigChanged(topic));
     }
   }
 
   /** Handles a change of the broker configs that topics inherit. */
-  void onClusterConfig() {
+  void onClusterConfigChanged() {
     if (isActive()) {
-      perform(controller.onClusterConfig());
+      execute(controller.onClusterConfigChanged());
     }
   }
 
@@ -239,16 +246,16 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
     if (isActive()) {
       watches.onEvent(type, path);
       adminWatches.onEvent(path);
-    } else if (!ended) {
+    } else if (!stopped) {
       // The initial load may have read this znode before the change.
-      early.add(new Fired(type, path));
+      eventsDuringLoad.add(new WatchEvent(type, path));
     }
   }
 
   @Override
   public void onStatesWritten(Map<TopicPartition, Integer> versions) {
     if (written.isEmpty()) {
-      lane.execute(this::takeWritten);
+      lane.execute(this::drainWrittenStates);
     }
     written.putAll(versions);
   }
@@ -257,11 +264,11 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
    * Passes the written states to the state machine in one batch, because each call rebuilds the
    * images of whole topics.
    */
-  private void takeWritten() {
+  private void drainWrittenStates() {
     Map<TopicPartition, Integer> versions = written;
     written = new LinkedHashMap<>();
-    elected.onWritten(versions.keySet(), lane.clock().nanoTime());
-    perform(controller.onStatesWritten(versions));
+    electionTracker.onWritten(versions.keySet(), lane.clock().nanoTime());
+    execute(controller.onStatesWritten(versions));
   }
 
   @Override
@@ -272,33 +279,34 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
           if (found == null) {
             watches.onStateMissing(topicPartition);
           } else {
-            elected.onFound(topicPartition, found.state().leader(), lane.clock().nanoTime());
-            perform(controller.onStateConflict(topicPartition, found));
+            electionTracker.onConflict(
+                topicPartition, found.state().leader(), lane.clock().nanoTime());
+            execute(controller.onStateConflict(topicPartition, found));
           }
         },
-        () -> perform(controller.onStateUnreadable(topicPartition)));
+        () -> execute(controller.onStateUnreadable(topicPartition)));
   }
 
   @Override
   public void onTopicWritten(String topic, int version) {
-    perform(controller.onTopicWritten(topic, version));
+    execute(controller.onTopicWritten(topic, version));
     if (version < 0) {
       watches.refreshTopic(topic);
     }
   }
 
   @Override
-  public void onTopicTooLong(String topic) {
+  public void onTopicZnodeTooLarge(String topic) {
     log.error(
         "Cannot write the topic's assignment because it exceeds the maximum znode size"
             + " (jute.maxbuffer). Reassign fewer partitions at a time topic={}",
         topic);
-    perform(controller.onTopicTooLong(topic));
+    execute(controller.onTopicZnodeTooLarge(topic));
     var unused =
         lane.schedule(
-            TOO_LONG_PAUSE_MS,
+            TOO_LARGE_RETRY_MS,
             () -> {
-              if (!ended) {
+              if (!stopped) {
                 watches.refreshTopic(topic); // Retries the changes that are still pending.
               }
             });
@@ -307,68 +315,69 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
   @Override
   public void onTopicDeleted(String topic) {
     log.info("Deleted topic={}", topic);
-    watches.forgetConfig(topic);
-    perform(controller.onTopicDeleted(topic));
+    watches.removeTopicConfig(topic);
+    execute(controller.onTopicDeleted(topic));
     watches.refreshTopics(); // The topic may have been recreated in the meantime.
     watches.refreshDeletions();
   }
 
   /** Executes an output of the state machine. */
-  void perform(ControllerOutput output) {
-    if (ended) {
+  void execute(ControllerOutput output) {
+    if (stopped) {
       return;
     }
-    announcements.announce(
-        output.decisions().getOrDefault(brokerId, List.of()),
+    localApplier.applyAndPublish(
+        output.leaderAndIsrUpdates().getOrDefault(brokerId, List.of()),
         output.delta(),
-        (decisions, errors) -> onRoles(brokerId, decisions, errors));
-    peers.tell(output);
-    for (StopReplica stop : output.stops()) {
+        (updates, errors) -> onLeaderAndIsrResponse(brokerId, updates, errors));
+    channelManager.send(output);
+    for (StopReplica stop : output.stopReplicas()) {
       if (stop.brokerId() == brokerId) {
-        stop(stop);
+        stopLocalReplica(stop);
       }
     }
     output
-        .heldUp()
+        .blockedDeletions()
         .forEach(
             (topic, brokers) ->
                 log.warn(
                     "Topic deletion is waiting for offline brokers topic={} offlineBrokers={}",
                     topic,
                     brokers));
-    if (!output.passedOver().isEmpty()) {
-      output.passedOver().forEach(partition -> counts.onLossPrevented());
+    if (!output.skippedLeaderCandidates().isEmpty()) {
+      output.skippedLeaderCandidates().forEach(partition -> counts.onLossPrevented());
       log.warn(
           "Not electing replicas that may have lost records in an unclean shutdown; other replicas"
               + " are elected or awaited instead. If those never return, run"
               + " kafka-leader-election.sh --election-type unclean count={} partitions={}",
-          output.passedOver().size(),
-          output.passedOver().stream().limit(MOST_NAMED).toList());
+          output.skippedLeaderCandidates().size(),
+          output.skippedLeaderCandidates().stream().limit(MAX_LOGGED_PARTITIONS).toList());
     }
-    if (!output.keptOut().isEmpty()) {
-      output.keptOut().forEach(partition -> counts.onLossPrevented());
+    if (!output.rejectedIsrExpansions().isEmpty()) {
+      output.rejectedIsrExpansions().forEach(partition -> counts.onLossPrevented());
       log.info(
           "Rejected ISR expansion for replicas whose brokers restarted after catching up; they"
               + " rejoin once they catch up again count={} partitions={}",
-          output.keptOut().size(),
-          output.keptOut().stream().limit(MOST_NAMED).toList());
+          output.rejectedIsrExpansions().size(),
+          output.rejectedIsrExpansions().stream().limit(MAX_LOGGED_PARTITIONS).toList());
     }
-    elected.onDecided(output.newLeaders(), lane.clock().nanoTime());
+    electionTracker.onElectionsStarted(output.newLeaders(), lane.clock().nanoTime());
     writer.write(output.writes());
-    waiters.onSettled(output.settled());
+    waiters.onWritesCompleted(output.completedWrites());
   }
 
-  private void stop(StopReplica stop) {
+  private void stopLocalReplica(StopReplica stop) {
     host.stopReplica(stop.topicPartition(), stop.leaderEpoch(), stop.delete())
         .thenAccept(
             error ->
                 lane.execute(
                     () ->
-                        onStopped(brokerId, List.of(stop), Map.of(stop.topicPartition(), error))));
+                        onStopReplicaResponse(
+                            brokerId, List.of(stop), Map.of(stop.topicPartition(), error))));
   }
 
   @Override
-  public void onStopped(
+  public void onStopReplicaResponse(
       int replica, List<StopReplica> stops, Map<TopicPartition, ErrorCode> errors) {
     for (StopReplica stop : stops) {
       ErrorCode error = errors.getOrDefault(stop.topicPartition(), ErrorCode.NONE);
@@ -381,55 +390,55 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
             error);
       }
       if (stop.delete()) {
-        perform(
+        execute(
             controller.onReplicaDeleted(replica, stop.topicPartition(), error == ErrorCode.NONE));
       }
     }
   }
 
   @Override
-  public void onRoles(
-      int replica, List<PartitionDecision> decisions, Map<TopicPartition, ErrorCode> errors) {
+  public void onLeaderAndIsrResponse(
+      int replica, List<LeaderAndIsrUpdate> updates, Map<TopicPartition, ErrorCode> errors) {
     Map<TopicPartition, Boolean> failed = new HashMap<>();
-    for (PartitionDecision decision : decisions) {
-      TopicPartition partition = decision.topicPartition();
+    for (LeaderAndIsrUpdate update : updates) {
+      TopicPartition partition = update.topicPartition();
       ErrorCode error = errors.getOrDefault(partition, ErrorCode.NONE);
       failed.put(partition, error == ErrorCode.KAFKA_STORAGE_ERROR);
       // STALE_CONTROLLER_EPOCH only means that a state was resent after a failover.
       if (error != ErrorCode.NONE && error != ErrorCode.STALE_CONTROLLER_EPOCH) {
         // Only a warning without a leader: a replica with an empty disk waits until it can follow
         // one.
-        refusals.log(
+        leaderAndIsrErrorLog.log(
             log,
-            decision.state().leader() < 0 ? Level.WARN : Level.ERROR,
+            update.state().leader() < 0 ? Level.WARN : Level.ERROR,
             "LeaderAndIsr failed on a replica",
             partition,
             "broker={} leader={} leaderEpoch={} error={}; see that broker's log for the cause",
             replica,
-            decision.state().leader(),
-            decision.state().leaderEpoch(),
+            update.state().leader(),
+            update.state().leaderEpoch(),
             error);
       }
     }
-    perform(controller.onReplicasAnswered(replica, failed));
+    execute(controller.onLeaderAndIsrResponse(replica, failed));
   }
 
   @Override
-  public void onPulse(int broker, boolean gone) {
+  public void onLivenessChanged(int broker, boolean gone) {
     if (gone) {
       log.warn(
           "Broker process is down, moving its leadership before its ZooKeeper session expires"
               + " broker={}",
           broker);
-      perform(controller.onLeaving(broker));
+      execute(controller.onControlledShutdown(broker));
     } else {
       log.info("Broker that was considered down is reachable again broker={}", broker);
-      perform(controller.onStaying(broker));
+      execute(controller.onControlledShutdownCancelled(broker));
     }
   }
 
   /** Schedules the periodic preferred leader election ({@code auto.leader.rebalance.enable}). */
-  private void balanceIn(long delayMs) {
+  private void scheduleLeaderRebalance(long delayMs) {
     if (!settings.config().controller().autoRebalance()) {
       return;
     }
@@ -437,20 +446,20 @@ final class ControllerDriver implements StateWriter.Outcomes, Peers.Outcomes {
         lane.schedule(
             delayMs,
             () -> {
-              if (ended) {
+              if (stopped) {
                 return;
               }
-              List<TopicPartition> unbalanced =
+              List<TopicPartition> imbalanced =
                   controller
                       .elections()
-                      .unbalanced(settings.config().controller().imbalancePercentage());
-              if (!unbalanced.isEmpty()) {
+                      .imbalancedPartitions(settings.config().controller().imbalancePercentage());
+              if (!imbalanced.isEmpty()) {
                 log.info(
                     "Starting automatic preferred leader election partitions={}",
-                    unbalanced.size());
-                perform(controller.onElection(ElectionType.PREFERRED, unbalanced));
+                    imbalanced.size());
+                execute(controller.onElection(ElectionType.PREFERRED, imbalanced));
               }
-              balanceIn(settings.config().controller().imbalanceCheckMs());
+              scheduleLeaderRebalance(settings.config().controller().imbalanceCheckMs());
             });
   }
 }

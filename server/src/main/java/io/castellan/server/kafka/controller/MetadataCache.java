@@ -17,11 +17,11 @@ import java.util.function.Predicate;
  */
 public final class MetadataCache {
   private final Lane lane;
-  private final ImageWaiters waiters;
+  private final ClusterImageWaiters imageWaiters;
   private final Consumer<ClusterImage> onPublished;
   private volatile ClusterImage image = ClusterImage.empty("");
   private volatile int brokerId = -1;
-  private ClusterDelta pending = new ClusterDelta();
+  private ClusterDelta pendingDelta = new ClusterDelta();
   private final List<BiConsumer<ClusterImage, ClusterImage>> imageListeners = new ArrayList<>();
 
   /**
@@ -29,7 +29,7 @@ public final class MetadataCache {
    */
   MetadataCache(Lane lane, Consumer<ClusterImage> onPublished) {
     this.lane = lane;
-    this.waiters = new ImageWaiters(lane);
+    this.imageWaiters = new ClusterImageWaiters(lane);
     this.onPublished = onPublished;
   }
 
@@ -38,7 +38,7 @@ public final class MetadataCache {
     return image;
   }
 
-  /** Returns this broker's id, or -1 before {@link ClusterMember#identify} completes. */
+  /** Returns this broker's id, or -1 before {@link BrokerLifecycle#resolveIdentity} completes. */
   public int brokerId() {
     return brokerId;
   }
@@ -54,19 +54,19 @@ public final class MetadataCache {
    * @param onSatisfied runs on the controller lane with the first image that satisfies it
    * @param onTimeout runs on the controller lane instead if the timeout expires
    */
-  public void await(
-      Predicate<ClusterImage> wanted,
+  public void awaitImage(
+      Predicate<ClusterImage> condition,
       long timeoutMs,
-      Consumer<ClusterImage> shown,
-      Runnable timedOut) {
-    lane.execute(() -> awaitOnLane(wanted, timeoutMs, shown, timedOut));
+      Consumer<ClusterImage> onSatisfied,
+      Runnable onTimeout) {
+    lane.execute(() -> awaitOnLane(condition, timeoutMs, onSatisfied, onTimeout));
   }
 
   /**
    * Adds a listener that receives the previous and the new image on the controller lane. Listeners
    * run in the order in which they were added.
    */
-  public void onImage(BiConsumer<ClusterImage, ClusterImage> listener) {
+  public void setImageListener(BiConsumer<ClusterImage, ClusterImage> listener) {
     lane.execute(() -> imageListeners.add(listener));
   }
 
@@ -76,46 +76,47 @@ public final class MetadataCache {
    * @param update computes the delta from the current image
    * @param onPublished runs on the controller lane once the image contains the change
    */
-  public void onNews(Function<ClusterImage, ClusterDelta> news, Runnable whenShown) {
-    lane.execute(() -> show(news.apply(current()), whenShown));
+  public void applyMetadataUpdate(
+      Function<ClusterImage, ClusterDelta> update, Runnable onPublished) {
+    lane.execute(() -> publishNow(update.apply(currentImage()), onPublished));
   }
 
-  void show(ClusterDelta news, Runnable whenShown) {
-    publish(news);
+  void publishNow(ClusterDelta update, Runnable onPublished) {
+    publish(update);
     publishPending();
-    whenShown.run();
+    onPublished.run();
   }
 
   void publish(ClusterDelta delta) {
-    pending.add(delta);
+    pendingDelta.merge(delta);
   }
 
   void publishPending() {
-    if (!pending.isEmpty()) {
-      ClusterDelta delta = pending;
-      pending = new ClusterDelta();
+    if (!pendingDelta.isEmpty()) {
+      ClusterDelta delta = pendingDelta;
+      pendingDelta = new ClusterDelta();
       ClusterImage before = image;
       image = before.apply(delta);
       onPublished.accept(image);
       for (BiConsumer<ClusterImage, ClusterImage> listener : imageListeners) {
         listener.accept(before, image);
       }
-      waiters.onImage(image);
+      imageWaiters.onImage(image);
     }
   }
 
   /** Publishes pending changes and returns the image. Must be called on the lane. */
-  ClusterImage current() {
+  ClusterImage currentImage() {
     publishPending();
     return image;
   }
 
   void awaitOnLane(
-      Predicate<ClusterImage> wanted,
+      Predicate<ClusterImage> condition,
       long timeoutMs,
-      Consumer<ClusterImage> shown,
-      Runnable timedOut) {
-    waiters.await(current(), wanted, timeoutMs, shown, timedOut);
+      Consumer<ClusterImage> onSatisfied,
+      Runnable onTimeout) {
+    imageWaiters.await(currentImage(), condition, timeoutMs, onSatisfied, onTimeout);
   }
 
   void onIdentified(String clusterId, int id) {

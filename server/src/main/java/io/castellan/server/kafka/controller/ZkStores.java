@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.controller;
 
 import io.castellan.server.kafka.group.ZooKeeperOffsets;
-import io.castellan.server.kafka.partition.IsrRequests;
-import io.castellan.server.kafka.txn.ProducerIdBlocks;
+import io.castellan.server.kafka.partition.IsrChangeSubmitter;
+import io.castellan.server.kafka.txn.ProducerIdBlockSource;
 import io.castellan.server.kafka.znodes.ZnodeFormat;
 import io.castellan.server.lane.Lane;
 import java.util.concurrent.CompletableFuture;
@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * controller lane.
  */
 public final class ZkStores {
-  private final Znodes znodes;
+  private final RetryingZkClient znodes;
   private final Lane lane;
   private final MetadataCache metadataCache;
   private final Supplier<@Nullable ControllerDriver> activeController;
-  private final AclStore accessRules;
-  private final TokenStore tokens;
+  private final ZkAclStore aclStore;
+  private final ZkDelegationTokenStore tokenStore;
   private volatile ZnodeFormat format;
 
   /**
@@ -31,7 +31,7 @@ public final class ZkStores {
    * @param activeController returns the controller if it runs in this broker, otherwise null
    */
   ZkStores(
-      Znodes znodes,
+      RetryingZkClient znodes,
       ZnodeFormat format,
       Lane lane,
       MetadataCache metadataCache,
@@ -41,79 +41,82 @@ public final class ZkStores {
     this.lane = lane;
     this.metadataCache = metadataCache;
     this.activeController = activeController;
-    this.accessRules = new AclStore(znodes, lane, lane.clock()::wallClockMs);
-    this.tokens = new TokenStore(znodes, lane, lane.clock()::wallClockMs);
+    this.aclStore = new ZkAclStore(znodes, lane, lane.clock()::wallClockMs);
+    this.tokenStore = new ZkDelegationTokenStore(znodes, lane, lane.clock()::wallClockMs);
   }
 
-  /** Returns whether topics have ids. Valid once {@link ClusterMember#identify} has completed. */
-  public boolean givesTopicIds() {
+  /**
+   * Returns whether topics have ids. Valid once {@link BrokerLifecycle#resolveIdentity} has
+   * completed.
+   */
+  public boolean assignsTopicIds() {
     return format.topicIds();
   }
 
   /** Returns a writer for topics, partitions and their configs. */
-  public TopicAdmin topicAdmin() {
-    return new TopicAdmin(metadataCache, activeController, znodes, lane, format);
+  public ZkTopicAdmin topicAdmin() {
+    return new ZkTopicAdmin(metadataCache, activeController, znodes, lane, format);
   }
 
   /** Returns a writer for entity configs. */
-  public EntityAdmin entityAdmin() {
-    return new EntityAdmin(znodes, lane);
+  public ZkEntityConfigAdmin entityAdmin() {
+    return new ZkEntityConfigAdmin(znodes, lane);
   }
 
   /** Returns a writer for the finalized features. */
-  public FeatureAdmin featureAdmin() {
-    return new FeatureAdmin(
+  public FinalizedFeatureAdmin featureAdmin() {
+    return new FinalizedFeatureAdmin(
         znodes, lane, format, metadataCache::publish, metadataCache::publishPending);
   }
 
   /** Returns the ACL store, which loads and tracks ACLs only on request. */
-  public AclStore accessRules() {
-    return accessRules;
+  public ZkAclStore aclStore() {
+    return aclStore;
   }
 
   /** Returns the delegation token store, which loads and tracks tokens only on request. */
-  public TokenStore tokens() {
-    return tokens;
+  public ZkDelegationTokenStore tokenStore() {
+    return tokenStore;
   }
 
   /** Returns a source of producer ID blocks on behalf of another broker. */
-  public ProducerIdBlocks producerIdBlocks(int otherBrokerId) {
-    return new ZnodeProducerIds(znodes, lane, () -> otherBrokerId);
+  public ProducerIdBlockSource producerIdBlocks(int otherBrokerId) {
+    return new ZkProducerIdAllocator(znodes, lane, () -> otherBrokerId);
   }
 
   /** Returns the store for ZooKeeper-based offsets of Kafka 0.8 consumers. */
   public ZooKeeperOffsets offsets() {
-    return new ZnodeOffsets(znodes, lane);
+    return new ZkConsumerOffsetStore(znodes, lane);
   }
 
   /**
    * Loads the user configs into the image. Clients may authenticate before the broker has joined,
    * and they do not retry if their user is unknown. After joining, these configs are kept current.
    */
-  public CompletableFuture<Void> readUsers() {
-    CompletableFuture<Void> known = new CompletableFuture<>();
+  public CompletableFuture<Void> loadUserConfigs() {
+    CompletableFuture<Void> loaded = new CompletableFuture<>();
     lane.execute(
         () ->
-            new ClusterReader(znodes)
-                .users(users -> metadataCache.show(users, () -> known.complete(null))));
-    return known;
+            new ZkClusterStateReader(znodes)
+                .users(users -> metadataCache.publishNow(users, () -> loaded.complete(null))));
+    return loaded;
   }
 
   /**
    * Notifies the controller that a log directory has failed (KIP-112) or that failed logs have
    * recovered. The controller then checks each replica.
    */
-  public void reportLogDirectory() {
-    lane.execute(() -> Registration.reportDirectory(znodes, metadataCache.brokerId()));
+  public void reportLogDirEvent() {
+    lane.execute(() -> BrokerZkRegistration.reportLogDirEvent(znodes, metadataCache.brokerId()));
   }
 
-  ProducerIdBlocks ownProducerIdBlocks() {
-    return new ZnodeProducerIds(znodes, lane, metadataCache::brokerId);
+  ProducerIdBlockSource ownProducerIdBlocks() {
+    return new ZkProducerIdAllocator(znodes, lane, metadataCache::brokerId);
   }
 
   /** Returns the ISR writer for inter-broker protocol versions that have no AlterPartition. */
-  IsrRequests isrRequests() {
-    return new ZnodeIsrRequests(znodes, format, lane);
+  IsrChangeSubmitter isrRequests() {
+    return new ZkIsrUpdater(znodes, format, lane);
   }
 
   ZnodeFormat format() {
@@ -126,12 +129,12 @@ public final class ZkStores {
 
   /** Reloads the watched stores, whose watches were lost with the session. */
   void onExpired() {
-    accessRules.onExpired();
-    tokens.onExpired();
+    aclStore.onExpired();
+    tokenStore.onExpired();
   }
 
   /** Passes a watch event to the stores, and returns whether one of them watches that path. */
   boolean onEvent(String path) {
-    return accessRules.onEvent(path) || tokens.onEvent(path);
+    return aclStore.onEvent(path) || tokenStore.onEvent(path);
   }
 }

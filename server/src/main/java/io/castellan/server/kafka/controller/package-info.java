@@ -2,9 +2,9 @@
  * A broker's cluster membership, run on the controller lane: its ZooKeeper session and
  * registration, the controller election, and the I/O of an elected controller.
  *
- * <p>{@link io.castellan.server.kafka.controller.ClusterMember} is the entry point. It starts the
+ * <p>{@link io.castellan.server.kafka.controller.BrokerLifecycle} is the entry point. It starts the
  * membership, publishes the {@link io.castellan.server.kafka.cluster.ClusterImage} that event loops
- * read, and passes admin requests to {@link io.castellan.server.kafka.controller.TopicAdmin}.
+ * read, and passes admin requests to {@link io.castellan.server.kafka.controller.ZkTopicAdmin}.
  * Decisions are made in {@code kafka.cluster}; this package only does the reads and writes around
  * them.
  *

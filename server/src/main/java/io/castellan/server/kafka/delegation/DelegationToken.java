@@ -23,17 +23,17 @@ public record DelegationToken(
     long expiryMs) {
 
   /** Returns whether the principal may renew or expire this token. */
-  public boolean isOf(Principal somebody) {
-    return owner.equals(somebody) || renewers.contains(somebody);
+  public boolean isOwnerOrRenewer(Principal principal) {
+    return owner.equals(principal) || renewers.contains(principal);
   }
 
-  public boolean isOver(long nowMs) {
+  public boolean isExpired(long nowMs) {
     return expiryMs < nowMs || maxMs < nowMs;
   }
 
   /** Returns a copy with a new expiry time, capped at the token's maximum. */
-  public DelegationToken until(long wantedMs) {
+  public DelegationToken withExpiry(long requestedExpiryMs) {
     return new DelegationToken(
-        id, owner, requester, renewers, issuedMs, maxMs, Math.min(maxMs, wantedMs));
+        id, owner, requester, renewers, issuedMs, maxMs, Math.min(maxMs, requestedExpiryMs));
   }
 }

@@ -34,34 +34,39 @@ final class FetchSession {
 
   private final int id;
   private final boolean follower;
-  private final boolean byId;
+  private final boolean usesTopicIds;
   private final long createdMs;
   private final AtomicBoolean claimed = new AtomicBoolean();
-  private final Map<Key, FetchTarget> targets = new HashMap<>();
+  private final Map<Key, FetchPartition> partitions = new HashMap<>();
 
   /** The partitions that are not parked, in read order. */
-  private final LinkedHashSet<FetchTarget> awake = new LinkedHashSet<>();
+  private final LinkedHashSet<FetchPartition> active = new LinkedHashSet<>();
 
-  private final TargetNews news = new TargetNews();
-  private long allSeenMs;
+  private final FetchSessionWakeups wakeups = new FetchSessionWakeups();
+  private long lastWakeAllMs;
   private int epoch = FIRST_EPOCH;
-  private volatile long usedMs;
+  private volatile long lastUsedMs;
   private volatile int size;
 
-  FetchSession(int id, boolean follower, boolean byId, List<FetchTarget> first, long nowMs) {
+  FetchSession(
+      int id,
+      boolean follower,
+      boolean usesTopicIds,
+      List<FetchPartition> initialPartitions,
+      long nowMs) {
     this.id = id;
     this.follower = follower;
-    this.byId = byId;
+    this.usesTopicIds = usesTopicIds;
     this.createdMs = nowMs;
-    this.usedMs = nowMs;
-    this.allSeenMs = nowMs;
-    first.forEach(
-        target -> {
-          if (targets.putIfAbsent(keyOf(target), target) == null) {
-            add(target);
+    this.lastUsedMs = nowMs;
+    this.lastWakeAllMs = nowMs;
+    initialPartitions.forEach(
+        partition -> {
+          if (partitions.putIfAbsent(keyOf(partition), partition) == null) {
+            add(partition);
           }
         });
-    this.size = targets.size();
+    this.size = partitions.size();
   }
 
   int id() {
@@ -75,16 +80,16 @@ final class FetchSession {
   /**
    * Returns true if the session's requests use topic ids, which must not change within a session.
    */
-  boolean byId() {
-    return byId;
+  boolean usesTopicIds() {
+    return usesTopicIds;
   }
 
   long createdMs() {
     return createdMs;
   }
 
-  long usedMs() {
-    return usedMs;
+  long lastUsedMs() {
+    return lastUsedMs;
   }
 
   /** Returns the number of partitions in the session. */
@@ -97,7 +102,7 @@ final class FetchSession {
     return claimed.compareAndSet(false, true);
   }
 
-  void unclaim() {
+  void release() {
     claimed.set(false);
   }
 
@@ -107,89 +112,90 @@ final class FetchSession {
   }
 
   void advance(long nowMs) {
-    usedMs = nowMs;
-    news.onFetch(nowMs);
-    epoch = after(epoch);
+    lastUsedMs = nowMs;
+    wakeups.onFetch(nowMs);
+    epoch = nextEpoch(epoch);
   }
 
-  static int after(int epoch) {
+  static int nextEpoch(int epoch) {
     return epoch == Integer.MAX_VALUE ? FIRST_EPOCH : epoch + 1;
   }
 
   /** Applies the added, updated and forgotten partitions of an incremental fetch request. */
   void update(Fetch.Request request) {
     for (Fetch.Request.Topic topic : request.topics()) {
-      for (Fetch.Request.Partition wanted : topic.partitions()) {
-        Key key = new Key(topic.topic(), topic.topicId(), wanted.partition());
-        FetchTarget known = targets.get(key);
-        if (known == null) {
-          FetchTarget added = new FetchTarget(topic.topic(), topic.topicId(), wanted);
-          targets.put(key, added);
+      for (Fetch.Request.Partition requested : topic.partitions()) {
+        Key key = new Key(topic.topic(), topic.topicId(), requested.partition());
+        FetchPartition existing = partitions.get(key);
+        if (existing == null) {
+          FetchPartition added = new FetchPartition(topic.topic(), topic.topicId(), requested);
+          partitions.put(key, added);
           add(added);
         } else {
-          known.want(wanted);
-          awake.add(known);
+          existing.updateRequest(requested);
+          active.add(existing);
         }
       }
     }
     for (Fetch.Request.ForgottenTopic topic : request.forgottenTopicsData()) {
       for (int partition : topic.partitions()) {
-        FetchTarget forgotten = targets.remove(new Key(topic.topic(), topic.topicId(), partition));
+        FetchPartition forgotten =
+            partitions.remove(new Key(topic.topic(), topic.topicId(), partition));
         if (forgotten != null) {
-          awake.remove(forgotten);
-          forgotten.forget();
+          active.remove(forgotten);
+          forgotten.detachFromSession();
         }
       }
     }
-    size = targets.size();
+    size = partitions.size();
   }
 
-  private void add(FetchTarget target) {
-    target.belongTo(news);
-    awake.add(target);
+  private void add(FetchPartition partition) {
+    partition.attachToSession(wakeups);
+    active.add(partition);
   }
 
   /**
    * Wakes all parked partitions if {@code intervalMs} has passed since they were last all woken.
    */
-  void wakeAll(long nowMs, long afterMs) {
-    if (nowMs - allSeenMs >= afterMs) {
-      allSeenMs = nowMs;
-      awake.addAll(targets.values());
+  void wakeAll(long nowMs, long intervalMs) {
+    if (nowMs - lastWakeAllMs >= intervalMs) {
+      lastWakeAllMs = nowMs;
+      active.addAll(partitions.values());
     }
   }
 
   /** Returns the partitions that are not parked, in read order. */
-  List<FetchTarget> targets() {
-    news.take(
+  List<FetchPartition> activePartitions() {
+    wakeups.drain(
         woken -> {
-          if (targets.get(keyOf(woken)) == woken) {
-            awake.add(woken);
+          if (partitions.get(keyOf(woken)) == woken) {
+            active.add(woken);
           }
         });
-    return new ArrayList<>(awake);
+    return new ArrayList<>(active);
   }
 
   /** Parks the partitions, so that fetches skip them until they are woken. */
-  void rest(List<FetchTarget> settled) {
-    settled.forEach(awake::remove);
+  void park(List<FetchPartition> caughtUp) {
+    caughtUp.forEach(active::remove);
   }
 
-  TargetNews news() {
-    return news;
+  FetchSessionWakeups wakeups() {
+    return wakeups;
   }
 
   /**
    * Moves a partition that returned records to the end of the read order, so that other partitions
    * are not starved.
    */
-  void toTheEnd(FetchTarget target) {
-    if (awake.remove(target)) {
-      awake.add(target);
+  void moveToEnd(FetchPartition partition) {
+    if (active.remove(partition)) {
+      active.add(partition);
     }
   }
 
-  static Key keyOf(FetchTarget target) {
-    return new Key(target.topic(), target.topicId(), target.wanted().partition());
+  static Key keyOf(FetchPartition partition) {
+    return new Key(partition.topic(), partition.topicId(), partition.request().partition());
   }
 }

@@ -13,25 +13,25 @@ import io.castellan.server.lane.Clock;
  */
 public final class ReplicationThrottle {
   /** The dynamic throttle config: the rate and the throttled replicas. */
-  public interface Rules {
+  public interface Config {
     /** Returns the rate limit, or {@link Long#MAX_VALUE} if there is none. */
     long bytesPerSecond();
 
     /** Returns true if this broker's replica of the partition is in the throttled replicas list. */
-    boolean concern(TopicPartition partition);
+    boolean appliesTo(TopicPartition partition);
   }
 
   /** A throttle with no limit. */
   public static final ReplicationThrottle NONE =
       new ReplicationThrottle(
-          new Rules() {
+          new Config() {
             @Override
             public long bytesPerSecond() {
               return Long.MAX_VALUE;
             }
 
             @Override
-            public boolean concern(TopicPartition partition) {
+            public boolean appliesTo(TopicPartition partition) {
               return false;
             }
           },
@@ -39,7 +39,7 @@ public final class ReplicationThrottle {
           1,
           Clock.SYSTEM);
 
-  private final Rules rules;
+  private final Config config;
   private final Clock clock;
   private final WindowedRate rate;
 
@@ -49,32 +49,32 @@ public final class ReplicationThrottle {
    * @param windows {@code replication.quota.window.num}
    * @param windowSeconds {@code replication.quota.window.size.seconds}
    */
-  public ReplicationThrottle(Rules rules, int windows, int windowSeconds, Clock clock) {
-    this.rules = rules;
+  public ReplicationThrottle(Config config, int windows, int windowSeconds, Clock clock) {
+    this.config = config;
     this.clock = clock;
     this.rate = new WindowedRate(windows, windowSeconds * 1000L, clock.monotonicMs());
   }
 
   /** Returns true if a rate limit is configured. */
-  boolean isOn() {
-    return rules.bytesPerSecond() < Long.MAX_VALUE;
+  boolean isEnabled() {
+    return config.bytesPerSecond() < Long.MAX_VALUE;
   }
 
   /**
    * Returns true if the partition is throttled and the quota is exceeded. Call this only for
    * out-of-sync replicas.
    */
-  public boolean holdsBack(TopicPartition partition) {
-    long limit = rules.bytesPerSecond();
-    if (limit == Long.MAX_VALUE || !rules.concern(partition)) {
+  public boolean shouldThrottle(TopicPartition partition) {
+    long limit = config.bytesPerSecond();
+    if (limit == Long.MAX_VALUE || !config.appliesTo(partition)) {
       return false;
     }
     return rate.perSecond(clock.monotonicMs()) > limit;
   }
 
   /** Counts bytes sent or received for a partition against the quota. */
-  public void onBytes(TopicPartition partition, long bytes) {
-    if (bytes > 0 && rules.bytesPerSecond() < Long.MAX_VALUE && rules.concern(partition)) {
+  public void record(TopicPartition partition, long bytes) {
+    if (bytes > 0 && config.bytesPerSecond() < Long.MAX_VALUE && config.appliesTo(partition)) {
       rate.add((double) bytes, clock.monotonicMs());
     }
   }

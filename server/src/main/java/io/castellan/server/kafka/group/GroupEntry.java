@@ -19,24 +19,24 @@ final class GroupEntry {
   Map<TopicPartition, CommittedOffset> offsets = new HashMap<>();
 
   /** The offset commits that are being appended to the log, oldest first. */
-  final Queue<CommitRequest> committing = new ArrayDeque<>(1);
+  final Queue<CommitOffsetsRequest> inFlightCommits = new ArrayDeque<>(1);
 
   /**
    * The deadline at which the group is scheduled in the shard's timer; {@link Long#MAX_VALUE} if it
    * is not scheduled.
    */
-  long alarmMs = Long.MAX_VALUE;
+  long timerDeadlineMs = Long.MAX_VALUE;
 
   GroupEntry(Group group) {
     this.group = group;
   }
 
   /** Adds offsets and takes ownership of the map. */
-  void takeOffsets(Map<TopicPartition, CommittedOffset> more) {
+  void addOffsets(Map<TopicPartition, CommittedOffset> newOffsets) {
     if (offsets.isEmpty()) {
-      offsets = more;
+      offsets = newOffsets;
     } else {
-      offsets.putAll(more);
+      offsets.putAll(newOffsets);
     }
   }
 
@@ -46,18 +46,19 @@ final class GroupEntry {
    * tombstone would follow that commit in the log.
    */
   List<TopicPartition> expiredOffsets(long retentionMs, long nowMs) {
-    Group.Retention retention = group.retention();
-    Set<TopicPartition> renewed = new HashSet<>();
-    committing.forEach(commit -> commit.offsets().forEach(one -> renewed.add(one.partition())));
+    Group.OffsetRetention retention = group.retention();
+    Set<TopicPartition> beingCommitted = new HashSet<>();
+    inFlightCommits.forEach(
+        commit -> commit.offsets().forEach(one -> beingCommitted.add(one.partition())));
     List<TopicPartition> expired = new ArrayList<>();
     offsets.forEach(
         (partition, committed) -> {
-          long sinceMs = retention.sinceMs(partition.topic(), committed.commitTimeMs());
-          boolean over =
+          long sinceMs = retention.retentionStartMs(partition.topic(), committed.commitTimeMs());
+          boolean isExpired =
               committed.expireTimeMs() >= 0
                   ? sinceMs >= 0 && nowMs >= committed.expireTimeMs()
                   : sinceMs >= 0 && nowMs - sinceMs >= retentionMs;
-          if (over && !renewed.contains(partition)) {
+          if (isExpired && !beingCommitted.contains(partition)) {
             expired.add(partition);
           }
         });
@@ -65,7 +66,10 @@ final class GroupEntry {
   }
 
   /** Returns whether the group has no members, offsets, in-flight commits or pending members. */
-  boolean isAbandoned() {
-    return group.isEmpty() && offsets.isEmpty() && committing.isEmpty() && !group.expectsMembers();
+  boolean isUnused() {
+    return group.isEmpty()
+        && offsets.isEmpty()
+        && inFlightCommits.isEmpty()
+        && !group.hasPendingMembers();
   }
 }

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group;
 
 import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
-import io.castellan.server.kafka.group.classic.JoinRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.LongUnaryOperator;
@@ -38,12 +38,12 @@ public final class MemberMetadataBudget {
    * member can leak it. Owned by the shard's lane.
    */
   final class Account {
-    private final GroupTable groups;
+    private final GroupRegistry groups;
     private final Set<String> largeGroups = new HashSet<>();
     private long bytes;
     private boolean rejecting;
 
-    Account(GroupTable groups) {
+    Account(GroupRegistry groups) {
       this.groups = groups;
     }
 
@@ -51,7 +51,7 @@ public final class MemberMetadataBudget {
      * Returns whether a join fits in the budget. A join that does not enlarge the member's metadata
      * always fits.
      */
-    boolean admit(ClassicGroup group, JoinRequest request) {
+    boolean admit(ClassicGroup group, ClassicJoinRequest request) {
       if (request.metadataBytes() <= LARGE_BYTES) {
         return true;
       }
@@ -63,7 +63,7 @@ public final class MemberMetadataBudget {
               "Rejecting JoinGroup requests with large metadata, because group members already hold"
                   + " too much of it. Their clients will retry. Raise the broker's heap or -D{}"
                   + " group={} client={} requestBytes={} usedBytes={} maxBytes={}",
-              RequestLimits.HELD_BYTES,
+              RequestLimits.MAX_HELD_BYTES_PROPERTY,
               group.id(),
               request.clientId(),
               request.metadataBytes(),
@@ -84,9 +84,9 @@ public final class MemberMetadataBudget {
         return;
       }
       largeGroups.removeIf(groupId -> bytesOf(groupId) <= LARGE_BYTES);
-      long now = largeGroups.stream().mapToLong(this::bytesOf).sum();
-      long unused = addAndGet.applyAsLong(now - bytes);
-      bytes = now;
+      long totalBytes = largeGroups.stream().mapToLong(this::bytesOf).sum();
+      long unused = addAndGet.applyAsLong(totalBytes - bytes);
+      bytes = totalBytes;
     }
 
     private long bytesOf(String groupId) {

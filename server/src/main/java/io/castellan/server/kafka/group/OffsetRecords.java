@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.OffsetCommitRecord;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.group.base.RecordForm;
+import io.castellan.server.kafka.group.base.GroupRecordSerde;
 import io.castellan.server.kafka.shard.CoordinatorRecord;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ final class OffsetRecords {
     boolean expires = committed.expireTimeMs() >= 0;
     return new CoordinatorRecord(
         key(groupId, partition),
-        RecordForm.bytes(
+        GroupRecordSerde.serialize(
             expires ? EXPIRING_VALUE_VERSION : VALUE_VERSION,
             new OffsetCommitRecord.Value(
                 committed.offset(),
@@ -47,7 +47,7 @@ final class OffsetRecords {
   }
 
   static CommittedOffset readOffset(ByteBuf value) {
-    OffsetCommitRecord.Value offset = RecordForm.read(OffsetCommitRecord.Value.class, value);
+    OffsetCommitRecord.Value offset = GroupRecordSerde.read(OffsetCommitRecord.Value.class, value);
     return new CommittedOffset(
         offset.offset(),
         offset.leaderEpoch(),
@@ -62,7 +62,7 @@ final class OffsetRecords {
     short version = in.readableBytes() < Short.BYTES ? -1 : in.readShort();
     try {
       return version >= 0 && version <= LAST_KEY_VERSION
-          ? RecordForm.read(OffsetCommitRecord.Key.class, version, in)
+          ? GroupRecordSerde.read(OffsetCommitRecord.Key.class, version, in)
           : null;
     } catch (DecodeException e) {
       return null;
@@ -70,7 +70,7 @@ final class OffsetRecords {
   }
 
   static byte[] key(String groupId, TopicPartition partition) {
-    return RecordForm.bytes(
+    return GroupRecordSerde.serialize(
         LAST_KEY_VERSION,
         new OffsetCommitRecord.Key(groupId, partition.topic(), partition.partition()));
   }

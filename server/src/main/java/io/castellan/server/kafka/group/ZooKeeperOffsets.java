@@ -14,14 +14,14 @@ public interface ZooKeeperOffsets {
   /**
    * Commits a group's offset for a partition.
    *
-   * @param done receives {@code NONE} once ZooKeeper has stored the offset, or the error
+   * @param callback receives {@code NONE} once ZooKeeper has stored the offset, or the error
    */
-  void commit(String group, TopicPartition partition, long offset, Consumer<ErrorCode> done);
+  void commit(String group, TopicPartition partition, long offset, Consumer<ErrorCode> callback);
 
   /**
    * Fetches a group's committed offset for a partition.
    *
-   * @param done receives {@code NONE} and the offset (-1 if there is none), or the error
+   * @param callback receives {@code NONE} and the offset (-1 if there is none), or the error
    */
-  void fetch(String group, TopicPartition partition, BiConsumer<ErrorCode, Long> done);
+  void fetch(String group, TopicPartition partition, BiConsumer<ErrorCode, Long> callback);
 }

@@ -4,8 +4,8 @@
  * socket or file. The shard runtime calls it on the lane of the group's {@code __consumer_offsets}
  * partition and applies the effects it returns.
  *
- * <p>A {@link io.castellan.server.kafka.group.GroupShard} holds the groups and their committed
- * offsets. Each group type has its own subpackage, built on {@code base}.
+ * <p>A {@link io.castellan.server.kafka.group.GroupCoordinatorShard} holds the groups and their
+ * committed offsets. Each group type has its own subpackage, built on {@code base}.
  *
  * <p>Request costs: a heartbeat from a reconciled member takes a few map lookups, regardless of the
  * number of members or partitions, and writes nothing. An offset commit costs the same plus its

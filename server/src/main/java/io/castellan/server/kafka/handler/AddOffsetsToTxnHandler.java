@@ -2,15 +2,15 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AddOffsetsToTxn;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.group.OffsetsTopic;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.txn.TransactionCoordinatorShard;
 import io.castellan.server.kafka.txn.TxnProducer;
-import io.castellan.server.kafka.txn.TxnShard;
 import java.util.List;
 import java.util.function.IntSupplier;
 
@@ -21,10 +21,10 @@ import java.util.function.IntSupplier;
  * <p>Versions 0 to 4. Version 2 adds {@code PRODUCER_FENCED}.
  */
 public final class AddOffsetsToTxnHandler
-    implements Handler<AddOffsetsToTxn.Request, AddOffsetsToTxn.Response> {
+    implements ApiHandler<AddOffsetsToTxn.Request, AddOffsetsToTxn.Response> {
   private static final int FENCED_SINCE = 2;
 
-  private final KeyedShards<TxnShard> transactions;
+  private final CoordinatorRouter<TransactionCoordinatorShard> transactions;
   private final IntSupplier offsetsPartitions;
 
   /**
@@ -33,7 +33,8 @@ public final class AddOffsetsToTxnHandler
    * @param offsetsPartitions supplies the partition count that {@code __consumer_offsets} has, or
    *     will have once created
    */
-  public AddOffsetsToTxnHandler(KeyedShards<TxnShard> transactions, IntSupplier offsetsPartitions) {
+  public AddOffsetsToTxnHandler(
+      CoordinatorRouter<TransactionCoordinatorShard> transactions, IntSupplier offsetsPartitions) {
     this.transactions = transactions;
     this.offsetsPartitions = offsetsPartitions;
   }
@@ -42,23 +43,23 @@ public final class AddOffsetsToTxnHandler
   public void handle(
       RequestContext context,
       AddOffsetsToTxn.Request request,
-      Answer<AddOffsetsToTxn.Response> answer) {
+      KafkaResponder<AddOffsetsToTxn.Response> responder) {
     if (request.transactionalId().isEmpty()) {
-      send(answer, context, ErrorCode.INVALID_REQUEST);
+      send(responder, context, ErrorCode.INVALID_REQUEST);
       return;
     }
-    if (!context.mayWithTransaction(Operation.WRITE, request.transactionalId())) {
-      send(answer, context, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    if (!context.authorizeTransactionalId(KafkaAclOperation.WRITE, request.transactionalId())) {
+      send(responder, context, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
       return;
     }
-    if (!context.mayWithGroup(Operation.READ, request.groupId())) {
-      send(answer, context, ErrorCode.GROUP_AUTHORIZATION_FAILED);
+    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
+      send(responder, context, ErrorCode.GROUP_AUTHORIZATION_FAILED);
       return;
     }
     TopicPartition offsets =
         new TopicPartition(
             OffsetsTopic.NAME,
-            KeyedShards.partitionOf(request.groupId(), offsetsPartitions.getAsInt()));
+            CoordinatorRouter.partitionOf(request.groupId(), offsetsPartitions.getAsInt()));
     TxnProducer producer =
         new TxnProducer(request.transactionalId(), request.producerId(), request.producerEpoch());
     transactions.submit(
@@ -68,15 +69,15 @@ public final class AddOffsetsToTxnHandler
                 producer,
                 List.of(offsets),
                 false,
-                error -> send(answer, context, error),
+                error -> send(responder, context, error),
                 nowMs,
                 out),
-        error -> send(answer, context, error));
+        error -> send(responder, context, error));
   }
 
   private static void send(
-      Answer<AddOffsetsToTxn.Response> answer, RequestContext context, ErrorCode error) {
-    answer.send(
+      KafkaResponder<AddOffsetsToTxn.Response> responder, RequestContext context, ErrorCode error) {
+    responder.send(
         new AddOffsetsToTxn.Response(0, TxnErrors.code(error, context.version(), FENCED_SINCE)));
   }
 }

@@ -7,15 +7,15 @@ import io.castellan.kafka.protocol.message.AddPartitionsToTxn.Request.Transactio
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn.Response.PartitionResult;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn.Response.Result;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn.Response.TopicResult;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.txn.TransactionCoordinatorShard;
 import io.castellan.server.kafka.txn.TxnProducer;
-import io.castellan.server.kafka.txn.TxnShard;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,16 +34,16 @@ import java.util.function.Supplier;
  * {@code TRANSACTION_ABORTABLE} for a partition that is not in the transaction.
  */
 public final class AddPartitionsToTxnHandler
-    implements Handler<AddPartitionsToTxn.Request, AddPartitionsToTxn.Response> {
+    implements ApiHandler<AddPartitionsToTxn.Request, AddPartitionsToTxn.Response> {
   private static final int FENCED_SINCE = 2;
   private static final int BATCHED_SINCE = 4;
   private static final int ABORTABLE_SINCE = 5;
 
-  private final KeyedShards<TxnShard> transactions;
+  private final CoordinatorRouter<TransactionCoordinatorShard> transactions;
   private final Supplier<ClusterImage> cluster;
 
   public AddPartitionsToTxnHandler(
-      KeyedShards<TxnShard> transactions, Supplier<ClusterImage> cluster) {
+      CoordinatorRouter<TransactionCoordinatorShard> transactions, Supplier<ClusterImage> cluster) {
     this.transactions = transactions;
     this.cluster = cluster;
   }
@@ -52,93 +52,103 @@ public final class AddPartitionsToTxnHandler
   public void handle(
       RequestContext context,
       AddPartitionsToTxn.Request request,
-      Answer<AddPartitionsToTxn.Response> answer) {
+      KafkaResponder<AddPartitionsToTxn.Response> responder) {
     int version = context.version();
     if (version < BATCHED_SINCE) {
-      Transaction one =
+      Transaction transaction =
           new Transaction(
               request.v3AndBelowTransactionalId(),
               request.v3AndBelowProducerId(),
               request.v3AndBelowProducerEpoch(),
               false,
               request.v3AndBelowTopics());
-      answer(
+      handleTransaction(
           context,
-          one,
-          topics -> answer.send(new AddPartitionsToTxn.Response(0, (short) 0, List.of(), topics)));
+          transaction,
+          topics ->
+              responder.send(new AddPartitionsToTxn.Response(0, (short) 0, List.of(), topics)));
       return;
     }
     List<Transaction> all = request.transactions();
-    Outcomes<Result> results =
-        new Outcomes<>(
+    ResultCollector<Result> results =
+        new ResultCollector<>(
             all.size(),
-            done -> answer.send(new AddPartitionsToTxn.Response(0, (short) 0, done, List.of())));
+            done -> responder.send(new AddPartitionsToTxn.Response(0, (short) 0, done, List.of())));
     for (int i = 0; i < all.size(); i++) {
-      int place = i;
+      int resultIndex = i;
       String id = all.get(i).transactionalId();
-      answer(context, all.get(i), topics -> results.set(place, new Result(id, topics)));
+      handleTransaction(
+          context, all.get(i), topics -> results.set(resultIndex, new Result(id, topics)));
     }
   }
 
-  private void answer(
-      RequestContext context, Transaction asked, Consumer<List<TopicResult>> answer) {
+  private void handleTransaction(
+      RequestContext context, Transaction transaction, Consumer<List<TopicResult>> responder) {
     int version = context.version();
     Function<ErrorCode, List<TopicResult>> all =
-        error -> results(asked, partition -> TxnErrors.code(error, version, FENCED_SINCE));
-    if (asked.transactionalId().isEmpty()) {
-      answer.accept(all.apply(ErrorCode.INVALID_REQUEST));
+        error -> results(transaction, partition -> TxnErrors.code(error, version, FENCED_SINCE));
+    if (transaction.transactionalId().isEmpty()) {
+      responder.accept(all.apply(ErrorCode.INVALID_REQUEST));
       return;
     }
     // From version 4 on, only brokers send this request.
-    if (version >= BATCHED_SINCE && !context.mayInCluster(Operation.CLUSTER_ACTION)) {
-      answer.accept(all.apply(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
+    if (version >= BATCHED_SINCE && !context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION)) {
+      responder.accept(all.apply(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;
     }
     if (version < BATCHED_SINCE
-        && !context.mayWithTransaction(Operation.WRITE, asked.transactionalId())) {
-      answer.accept(all.apply(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
+        && !context.authorizeTransactionalId(
+            KafkaAclOperation.WRITE, transaction.transactionalId())) {
+      responder.accept(all.apply(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
       return;
     }
     TxnProducer producer =
-        new TxnProducer(asked.transactionalId(), asked.producerId(), asked.producerEpoch());
-    if (asked.verifyOnly()) {
+        new TxnProducer(
+            transaction.transactionalId(), transaction.producerId(), transaction.producerEpoch());
+    if (transaction.verifyOnly()) {
       transactions.submit(
-          asked.transactionalId(),
-          (shard, nowMs, out) -> out.answer(answer, verified(shard, producer, asked, version)),
-          error -> answer.accept(all.apply(error)));
+          transaction.transactionalId(),
+          (shard, nowMs, out) ->
+              out.respond(responder, verify(shard, producer, transaction, version)),
+          error -> responder.accept(all.apply(error)));
       return;
     }
     ClusterImage image = cluster.get();
-    List<TopicPartition> partitions = partitions(asked);
+    List<TopicPartition> partitions = partitions(transaction);
     Set<String> denied = new HashSet<>();
-    for (Topic topic : asked.topics()) {
+    for (Topic topic : transaction.topics()) {
       // From version 4 on, the sending broker has already authorized the producer.
-      if (version < BATCHED_SINCE && !context.mayWithTopic(Operation.WRITE, topic.name())) {
+      if (version < BATCHED_SINCE
+          && !context.authorizeTopic(KafkaAclOperation.WRITE, topic.name())) {
         denied.add(topic.name());
       }
     }
     if (!denied.isEmpty()
         || partitions.stream().anyMatch(partition -> isMissing(image, partition))) {
-      answer.accept(results(asked, partition -> obstacle(image, denied, partition).code()));
+      responder.accept(
+          results(transaction, partition -> partitionError(image, denied, partition).code()));
       return;
     }
     transactions.submit(
-        asked.transactionalId(),
+        transaction.transactionalId(),
         (shard, nowMs, out) ->
             shard.addPartitions(
                 producer,
                 partitions,
                 version >= BATCHED_SINCE,
-                error -> answer.accept(all.apply(error)),
+                error -> responder.accept(all.apply(error)),
                 nowMs,
                 out),
-        error -> answer.accept(all.apply(error)));
+        error -> responder.accept(all.apply(error)));
   }
 
-  private static List<TopicResult> verified(
-      TxnShard shard, TxnProducer producer, Transaction asked, int version) {
+  private static List<TopicResult> verify(
+      TransactionCoordinatorShard shard,
+      TxnProducer producer,
+      Transaction transaction,
+      int version) {
     return results(
-        asked,
+        transaction,
         partition -> {
           ErrorCode error = shard.verify(producer, partition);
           return (error == ErrorCode.TRANSACTION_ABORTABLE && version < ABORTABLE_SINCE
@@ -152,7 +162,7 @@ public final class AddPartitionsToTxnHandler
    * Returns a partition's error when the request fails because some partition is unauthorized or
    * unknown.
    */
-  private static ErrorCode obstacle(
+  private static ErrorCode partitionError(
       ClusterImage image, Set<String> denied, TopicPartition partition) {
     if (denied.contains(partition.topic())) {
       return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
@@ -166,18 +176,18 @@ public final class AddPartitionsToTxnHandler
     return image.partition(partition.topic(), partition.partition()) == null;
   }
 
-  private static List<TopicPartition> partitions(Transaction asked) {
+  private static List<TopicPartition> partitions(Transaction transaction) {
     List<TopicPartition> partitions = new ArrayList<>();
-    for (Topic topic : asked.topics()) {
+    for (Topic topic : transaction.topics()) {
       topic.partitions().forEach(p -> partitions.add(new TopicPartition(topic.name(), p)));
     }
     return partitions;
   }
 
   private static List<TopicResult> results(
-      Transaction asked, Function<TopicPartition, Short> code) {
-    List<TopicResult> topics = new ArrayList<>(asked.topics().size());
-    for (Topic topic : asked.topics()) {
+      Transaction transaction, Function<TopicPartition, Short> code) {
+    List<TopicResult> topics = new ArrayList<>(transaction.topics().size());
+    for (Topic topic : transaction.topics()) {
       List<PartitionResult> partitions = new ArrayList<>(topic.partitions().size());
       for (int p : topic.partitions()) {
         partitions.add(new PartitionResult(p, code.apply(new TopicPartition(topic.name(), p))));

@@ -2,10 +2,10 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.controller.ControllerClient;
 import io.castellan.server.kafka.controller.ZkStores;
 
@@ -17,7 +17,7 @@ import io.castellan.server.kafka.controller.ZkStores;
  * controller responds. Both paths use the same conditional write to the same znode.
  */
 public final class AllocateProducerIdsHandler
-    implements Handler<AllocateProducerIds.Request, AllocateProducerIds.Response> {
+    implements ApiHandler<AllocateProducerIds.Request, AllocateProducerIds.Response> {
   private final ZkStores zkStores;
   private final ControllerClient controllerClient;
 
@@ -30,32 +30,32 @@ public final class AllocateProducerIdsHandler
   public void handle(
       RequestContext context,
       AllocateProducerIds.Request request,
-      Answer<AllocateProducerIds.Response> answer) {
-    if (!context.mayInCluster(Operation.CLUSTER_ACTION)) {
-      answer.send(failed(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
+      KafkaResponder<AllocateProducerIds.Response> responder) {
+    if (!context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION)) {
+      responder.send(errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;
     }
-    controllerClient.askController(
-        desk -> {
-          if (desk == null) {
-            answer.send(failed(ErrorCode.NOT_CONTROLLER));
-          } else if (!desk.knows(request.brokerId(), request.brokerEpoch())) {
-            answer.send(failed(ErrorCode.STALE_BROKER_EPOCH));
+    controllerClient.withController(
+        controller -> {
+          if (controller == null) {
+            responder.send(errorResponse(ErrorCode.NOT_CONTROLLER));
+          } else if (!controller.isBrokerEpochCurrent(request.brokerId(), request.brokerEpoch())) {
+            responder.send(errorResponse(ErrorCode.STALE_BROKER_EPOCH));
           } else {
             zkStores
                 .producerIdBlocks(request.brokerId())
                 .reserve(
                     block ->
-                        answer.send(
+                        responder.send(
                             block == null
-                                ? failed(ErrorCode.UNKNOWN_SERVER_ERROR)
+                                ? errorResponse(ErrorCode.UNKNOWN_SERVER_ERROR)
                                 : new AllocateProducerIds.Response(
                                     0, ErrorCode.NONE.code(), block.first(), (int) block.size())));
           }
         });
   }
 
-  private static AllocateProducerIds.Response failed(ErrorCode error) {
+  private static AllocateProducerIds.Response errorResponse(ErrorCode error) {
     return new AllocateProducerIds.Response(0, error.code(), 0, 0);
   }
 }

@@ -5,20 +5,20 @@ import io.castellan.kafka.protocol.message.AlterClientQuotas;
 import io.castellan.kafka.protocol.message.AlterClientQuotas.Request;
 import io.castellan.kafka.protocol.message.AlterClientQuotas.Response.EntityData;
 import io.castellan.kafka.protocol.message.AlterClientQuotas.Response.EntryData;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.QuotaChange;
-import io.castellan.server.kafka.admin.QuotaFilter;
-import io.castellan.server.kafka.admin.QuotaPaths;
-import io.castellan.server.kafka.admin.RefusedException;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.ClientQuotaEntityFilter;
+import io.castellan.server.kafka.admin.ClientQuotaValidator;
+import io.castellan.server.kafka.admin.QuotaConfigPaths;
 import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.controller.ZkStores;
+import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.QuotaEntity;
-import io.castellan.server.kafka.quota.QuotaRules;
-import io.castellan.server.net.SlowTasks;
+import io.castellan.server.net.BlockingTaskPools;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Versions 0 and 1 behave the same.
  */
 public final class AlterClientQuotasHandler
-    implements Handler<Request, AlterClientQuotas.Response> {
+    implements ApiHandler<Request, AlterClientQuotas.Response> {
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
 
@@ -51,27 +51,30 @@ public final class AlterClientQuotasHandler
 
   @Override
   public void handle(
-      RequestContext context, Request request, Answer<AlterClientQuotas.Response> answer) {
-    List<Request.EntryData> entries = merged(request.entries());
-    AdminError tooMany = ChangeBudget.checkResources(entries.size());
-    Outcomes<EntryData> outcomes =
-        new Outcomes<>(entries.size(), all -> answer.send(new AlterClientQuotas.Response(0, all)));
-    boolean allowed = context.mayInCluster(Operation.ALTER_CONFIGS);
+      RequestContext context,
+      Request request,
+      KafkaResponder<AlterClientQuotas.Response> responder) {
+    List<Request.EntryData> entries = mergeByEntity(request.entries());
+    AdminError limitError = AdminChangeLimiter.checkResources(entries.size());
+    ResultCollector<EntryData> outcomes =
+        new ResultCollector<>(
+            entries.size(), all -> responder.send(new AlterClientQuotas.Response(0, all)));
+    boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER_CONFIGS);
     for (int i = 0; i < entries.size(); i++) {
       int slot = i;
       Request.EntryData entry = entries.get(i);
-      Consumer<AdminError> done = error -> outcomes.set(slot, answered(entry, error));
+      Consumer<AdminError> done = error -> outcomes.set(slot, toResult(entry, error));
       if (!allowed) {
         done.accept(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
         continue;
       }
-      if (tooMany != null) {
-        done.accept(tooMany);
+      if (limitError != null) {
+        done.accept(limitError);
         continue;
       }
       try {
         alter(entry, request.validateOnly(), done);
-      } catch (RefusedException e) {
+      } catch (AdminValidationException e) {
         done.accept(e.error());
       }
     }
@@ -81,7 +84,7 @@ public final class AlterClientQuotasHandler
    * Merges the entries of each entity, keeping the order of operations, because concurrent writes
    * to one entity would conflict.
    */
-  private static List<Request.EntryData> merged(List<Request.EntryData> entries) {
+  private static List<Request.EntryData> mergeByEntity(List<Request.EntryData> entries) {
     Map<String, Request.EntryData> byEntity = new LinkedHashMap<>();
     for (Request.EntryData entry : entries) {
       String key =
@@ -105,7 +108,7 @@ public final class AlterClientQuotasHandler
         + (name == null ? "-" : name.length() + ":" + name);
   }
 
-  private static EntryData answered(Request.EntryData entry, AdminError error) {
+  private static EntryData toResult(Request.EntryData entry, AdminError error) {
     return new EntryData(
         error.code().code(),
         error.message(),
@@ -115,31 +118,33 @@ public final class AlterClientQuotasHandler
   }
 
   private void alter(Request.EntryData entry, boolean validateOnly, Consumer<AdminError> done)
-      throws RefusedException {
+      throws AdminValidationException {
     Map<String, @Nullable String> parts = new HashMap<>();
     entry.entity().forEach(part -> parts.put(part.entityType(), part.entityName()));
-    QuotaEntity entity = QuotaChange.entity(parts);
+    QuotaEntity entity = ClientQuotaValidator.parseEntity(parts);
     Map<String, @Nullable Double> changes = new TreeMap<>();
     entry.ops().forEach(op -> changes.put(op.key(), op.remove() ? null : op.value()));
-    EntityChange change = new EntityChange(metadataCache, zkStores, QuotaPaths.of(entity));
+    EntityConfigUpdater change =
+        new EntityConfigUpdater(metadataCache, zkStores, QuotaConfigPaths.pathOf(entity));
     Runnable apply =
         () ->
-            change.apply(before -> QuotaChange.apply(entity, before, changes), validateOnly, done);
-    String address = parts.get(QuotaFilter.ADDRESS);
-    boolean sets = changes.values().stream().anyMatch(Objects::nonNull);
+            change.apply(
+                before -> ClientQuotaValidator.apply(entity, before, changes), validateOnly, done);
+    String address = parts.get(ClientQuotaEntityFilter.ADDRESS);
+    boolean setsValue = changes.values().stream().anyMatch(Objects::nonNull);
     // A host's quota can be removed even if its name no longer resolves.
-    if (address != null && !QuotaRules.isAddress(address) && sets) {
-      SlowTasks.names().execute(() -> applyIfKnown(address, apply, done));
+    if (address != null && !ClientQuotaSnapshot.isAddress(address) && setsValue) {
+      BlockingTaskPools.dns().execute(() -> applyIfResolvable(address, apply, done));
     } else {
       apply.run();
     }
   }
 
-  private static void applyIfKnown(String host, Runnable apply, Consumer<AdminError> unknown) {
+  private static void applyIfResolvable(String host, Runnable apply, Consumer<AdminError> onError) {
     try {
       InetAddress unused = InetAddress.getByName(host);
     } catch (UnknownHostException e) {
-      unknown.accept(
+      onError.accept(
           new AdminError(
               ErrorCode.INVALID_REQUEST, host + " is not a valid IP or resolvable host."));
       return;

@@ -4,11 +4,11 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterConfigs;
 import io.castellan.kafka.protocol.message.AlterConfigs.Response.ResourceResponse;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.RefusedException;
+import io.castellan.server.kafka.admin.AdminValidationException;
 import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.controller.ZkStores;
 import java.util.List;
@@ -20,32 +20,39 @@ import java.util.function.Consumer;
  * Handles AlterConfigs: replaces a resource's whole config, so that omitted keys revert to their
  * defaults (KIP-133). The API is deprecated, but tools up to Kafka 2.2 use it.
  *
- * <p>Versions 0 to 2 behave the same. See {@link ConfigAlteration} for broker configs.
+ * <p>Versions 0 to 2 behave the same. See {@link ConfigAlterer} for broker configs.
  */
 public final class AlterConfigsHandler
-    implements Handler<AlterConfigs.Request, AlterConfigs.Response> {
-  private final ConfigAlteration alteration;
+    implements ApiHandler<AlterConfigs.Request, AlterConfigs.Response> {
+  private final ConfigAlterer alterer;
 
   /**
    * Creates the handler.
    *
    * @param member writes the configs
    * @param config provides the defaults that topics inherit
-   * @param trial validates listener changes
+   * @param listenerValidator validates listener changes
    */
   public AlterConfigsHandler(
-      MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config, ListenerTrial trial) {
-    this.alteration = new ConfigAlteration(metadataCache, zkStores, config, trial);
+      MetadataCache metadataCache,
+      ZkStores zkStores,
+      BrokerConfig config,
+      ListenerConfigValidator listenerValidator) {
+    this.alterer = new ConfigAlterer(metadataCache, zkStores, config, listenerValidator);
   }
 
   @Override
   public void handle(
-      RequestContext context, AlterConfigs.Request request, Answer<AlterConfigs.Response> answer) {
+      RequestContext context,
+      AlterConfigs.Request request,
+      KafkaResponder<AlterConfigs.Response> responder) {
     List<AlterConfigs.Request.Resource> resources = request.resources();
-    Outcomes<ResourceResponse> outcomes =
-        new Outcomes<>(resources.size(), all -> answer.send(new AlterConfigs.Response(0, all)));
-    Repeats<?> named =
-        Repeats.of(resources, resource -> resource.resourceType() + "/" + resource.resourceName());
+    ResultCollector<ResourceResponse> outcomes =
+        new ResultCollector<>(
+            resources.size(), all -> responder.send(new AlterConfigs.Response(0, all)));
+    RequestDeduplicator<?> duplicates =
+        RequestDeduplicator.of(
+            resources, resource -> resource.resourceType() + "/" + resource.resourceName());
     for (int i = 0; i < resources.size(); i++) {
       int slot = i;
       AlterConfigs.Request.Resource resource = resources.get(i);
@@ -58,33 +65,34 @@ public final class AlterConfigsHandler
                       error.message(),
                       resource.resourceType(),
                       resource.resourceName()));
-      AdminError refusal = ChangeBudget.checkConfigResource(named, i);
-      if (refusal != null) {
-        done.accept(refusal);
+      AdminError rejection = AdminChangeLimiter.checkConfigResource(duplicates, i);
+      if (rejection != null) {
+        done.accept(rejection);
         continue;
       }
-      alteration.alter(
+      alterer.alter(
           context,
           resource.resourceType(),
           resource.resourceName(),
           resource.configs().stream().map(AlterConfigs.Request.AlterableConfig::name).toList(),
           request.validateOnly(),
-          before -> replaced(resource),
+          before -> newConfig(resource),
           done);
     }
   }
 
-  private static Map<String, String> replaced(AlterConfigs.Request.Resource resource)
-      throws RefusedException {
+  private static Map<String, String> newConfig(AlterConfigs.Request.Resource resource)
+      throws AdminValidationException {
     Map<String, String> settings = new TreeMap<>();
     for (AlterConfigs.Request.AlterableConfig config : resource.configs()) {
       String value = config.value();
       if (value == null) {
-        throw new RefusedException(
+        throw new AdminValidationException(
             ErrorCode.INVALID_REQUEST, "Null value not supported for : " + config.name());
       }
       if (settings.put(config.name(), value) != null) {
-        throw new RefusedException(ErrorCode.INVALID_REQUEST, "Error due to duplicate config keys");
+        throw new AdminValidationException(
+            ErrorCode.INVALID_REQUEST, "Error due to duplicate config keys");
       }
     }
     return settings;

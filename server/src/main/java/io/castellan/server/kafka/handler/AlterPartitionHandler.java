@@ -8,16 +8,16 @@ import io.castellan.kafka.protocol.message.AlterPartition;
 import io.castellan.kafka.protocol.message.AlterPartition.Request.BrokerState;
 import io.castellan.kafka.protocol.message.AlterPartition.Request.PartitionData;
 import io.castellan.kafka.protocol.message.AlterPartition.Response;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.cluster.IsrAsk;
-import io.castellan.server.kafka.cluster.IsrVerdict;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.cluster.IsrChangeRequest;
+import io.castellan.server.kafka.cluster.IsrChangeResult;
 import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.controller.ActiveControllerApi;
 import io.castellan.server.kafka.controller.ControllerClient;
-import io.castellan.server.kafka.controller.ControllerDesk;
 import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.znodes.PartitionStateZnode;
 import java.util.LinkedHashMap;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * checks (KIP-903).
  */
 public final class AlterPartitionHandler
-    implements Handler<AlterPartition.Request, AlterPartition.Response> {
+    implements ApiHandler<AlterPartition.Request, AlterPartition.Response> {
   private static final int FIRST_WITH_TOPIC_IDS = 2;
   private static final int FIRST_WITH_EPOCHS = 3;
 
@@ -50,63 +50,73 @@ public final class AlterPartitionHandler
   public void handle(
       RequestContext context,
       AlterPartition.Request request,
-      Answer<AlterPartition.Response> answer) {
-    if (!context.mayInCluster(Operation.CLUSTER_ACTION)) {
-      answer.send(new Response(0, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), List.of()));
+      KafkaResponder<AlterPartition.Response> responder) {
+    if (!context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION)) {
+      responder.send(new Response(0, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), List.of()));
       return;
     }
-    controllerClient.askController(
-        desk -> {
-          if (desk == null) {
-            answer.send(new Response(0, ErrorCode.NOT_CONTROLLER.code(), List.of()));
-          } else if (!desk.knows(request.brokerId(), request.brokerEpoch())) {
-            answer.send(new Response(0, ErrorCode.STALE_BROKER_EPOCH.code(), List.of()));
+    controllerClient.withController(
+        controller -> {
+          if (controller == null) {
+            responder.send(new Response(0, ErrorCode.NOT_CONTROLLER.code(), List.of()));
+          } else if (!controller.isBrokerEpochCurrent(request.brokerId(), request.brokerEpoch())) {
+            responder.send(new Response(0, ErrorCode.STALE_BROKER_EPOCH.code(), List.of()));
           } else {
-            change(desk, context.version(), request, answer);
+            alterIsrs(controller, context.version(), request, responder);
           }
         });
   }
 
-  private void change(
-      ControllerDesk desk,
+  private void alterIsrs(
+      ActiveControllerApi controller,
       int version,
       AlterPartition.Request request,
-      Answer<AlterPartition.Response> answer) {
-    Outcomes<Response.TopicData> topics =
-        new Outcomes<>(
+      KafkaResponder<AlterPartition.Response> responder) {
+    ResultCollector<Response.TopicData> topics =
+        new ResultCollector<>(
             request.topics().size(),
-            all -> answer.send(new Response(0, ErrorCode.NONE.code(), all)));
-    Map<IsrAsk, Consumer<IsrVerdict>> asks = new LinkedHashMap<>();
+            all -> responder.send(new Response(0, ErrorCode.NONE.code(), all)));
+    Map<IsrChangeRequest, Consumer<IsrChangeResult>> changes = new LinkedHashMap<>();
     for (int i = 0; i < request.topics().size(); i++) {
       AlterPartition.Request.TopicData topic = request.topics().get(i);
       int slot = i;
-      Outcomes<Response.PartitionData> partitions =
-          new Outcomes<>(
+      ResultCollector<Response.PartitionData> partitions =
+          new ResultCollector<>(
               topic.partitions().size(),
               all ->
                   topics.set(
                       slot, new Response.TopicData(topic.topicName(), topic.topicId(), all)));
       String name =
-          version < FIRST_WITH_TOPIC_IDS ? topic.topicName() : name(desk, topic.topicId());
+          version < FIRST_WITH_TOPIC_IDS
+              ? topic.topicName()
+              : topicName(controller, topic.topicId());
       for (int j = 0; j < topic.partitions().size(); j++) {
         PartitionData partition = topic.partitions().get(j);
-        int place = j;
-        int number = partition.partitionIndex();
-        IsrAsk ask =
+        int resultIndex = j;
+        int partitionIndex = partition.partitionIndex();
+        IsrChangeRequest change =
             name == null
                 ? null
-                : ask(request.brokerId(), new TopicPartition(name, number), version, partition);
-        if (ask == null) {
-          partitions.set(place, refused(number, ErrorCode.UNKNOWN_TOPIC_ID));
-        } else if (asks.putIfAbsent(
-                ask, verdict -> partitions.set(place, outcome(version, number, verdict)))
+                : toIsrChange(
+                    request.brokerId(),
+                    new TopicPartition(name, partitionIndex),
+                    version,
+                    partition);
+        if (change == null) {
+          partitions.set(resultIndex, errorResult(partitionIndex, ErrorCode.UNKNOWN_TOPIC_ID));
+        } else if (changes.putIfAbsent(
+                change,
+                result ->
+                    partitions.set(
+                        resultIndex, toPartitionResponse(version, partitionIndex, result)))
             != null) {
           // duplicate entry
-          partitions.set(place, refused(number, ErrorCode.INVALID_REQUEST));
+          partitions.set(resultIndex, errorResult(partitionIndex, ErrorCode.INVALID_REQUEST));
         }
       }
     }
-    desk.changeIsrs(asks.keySet(), (ask, verdict) -> requireNonNull(asks.get(ask)).accept(verdict));
+    controller.alterIsrs(
+        changes.keySet(), (change, result) -> requireNonNull(changes.get(change)).accept(result));
   }
 
   /**
@@ -114,15 +124,15 @@ public final class AlterPartitionHandler
    * image may lag behind a newly elected controller, and an Apache Kafka leader that gets an
    * unknown topic error does not retry until its epoch changes.
    */
-  private @Nullable String name(ControllerDesk desk, Uuid topicId) {
+  private @Nullable String topicName(ActiveControllerApi controller, Uuid topicId) {
     TopicImage topic = metadataCache.image().topic(topicId);
-    return topic == null ? desk.topicName(topicId) : topic.name();
+    return topic == null ? controller.topicName(topicId) : topic.name();
   }
 
-  private static IsrAsk ask(
+  private static IsrChangeRequest toIsrChange(
       int leader, TopicPartition topicPartition, int version, PartitionData partition) {
     boolean epochs = version >= FIRST_WITH_EPOCHS;
-    return new IsrAsk(
+    return new IsrChangeRequest(
         topicPartition,
         leader,
         epochs
@@ -137,12 +147,14 @@ public final class AlterPartitionHandler
         version < FIRST_WITH_TOPIC_IDS);
   }
 
-  private static Response.PartitionData outcome(int version, int partition, IsrVerdict verdict) {
-    PartitionStateZnode state = verdict.state();
-    if (verdict.error() != ErrorCode.NONE || state == null) {
-      boolean unknownToOld =
-          verdict.error() == ErrorCode.INELIGIBLE_REPLICA && version < FIRST_WITH_TOPIC_IDS;
-      return refused(partition, unknownToOld ? ErrorCode.OPERATION_NOT_ATTEMPTED : verdict.error());
+  private static Response.PartitionData toPartitionResponse(
+      int version, int partition, IsrChangeResult result) {
+    PartitionStateZnode state = result.state();
+    if (result.error() != ErrorCode.NONE || state == null) {
+      boolean unsupportedError =
+          result.error() == ErrorCode.INELIGIBLE_REPLICA && version < FIRST_WITH_TOPIC_IDS;
+      return errorResult(
+          partition, unsupportedError ? ErrorCode.OPERATION_NOT_ATTEMPTED : result.error());
     }
     return new Response.PartitionData(
         partition,
@@ -151,10 +163,10 @@ public final class AlterPartitionHandler
         state.leaderEpoch(),
         state.isr(),
         (byte) (state.recovering() ? 1 : 0),
-        verdict.partitionEpoch());
+        result.partitionEpoch());
   }
 
-  private static Response.PartitionData refused(int partition, ErrorCode error) {
+  private static Response.PartitionData errorResult(int partition, ErrorCode error) {
     return new Response.PartitionData(partition, error.code(), 0, 0, List.of(), (byte) 0, 0);
   }
 }

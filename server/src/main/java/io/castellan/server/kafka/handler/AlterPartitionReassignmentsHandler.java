@@ -6,15 +6,15 @@ import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.R
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignableTopic;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Response.ReassignablePartitionResponse;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Response.ReassignableTopicResponse;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.cluster.Objection;
+import io.castellan.server.kafka.cluster.ReassignmentError;
+import io.castellan.server.kafka.controller.ActiveControllerApi;
 import io.castellan.server.kafka.controller.ControllerClient;
-import io.castellan.server.kafka.controller.ControllerDesk;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Versions 0 and 1. Version 1 adds {@code AllowReplicationFactorChange}.
  */
 public final class AlterPartitionReassignmentsHandler
-    implements Handler<AlterPartitionReassignments.Request, AlterPartitionReassignments.Response> {
+    implements ApiHandler<
+        AlterPartitionReassignments.Request, AlterPartitionReassignments.Response> {
   private final ControllerClient controllerClient;
 
   public AlterPartitionReassignmentsHandler(ControllerClient controllerClient) {
@@ -37,72 +38,79 @@ public final class AlterPartitionReassignmentsHandler
   public void handle(
       RequestContext context,
       AlterPartitionReassignments.Request request,
-      Answer<AlterPartitionReassignments.Response> answer) {
-    if (!context.mayInCluster(Operation.ALTER)) {
-      answer.send(failed(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
+      KafkaResponder<AlterPartitionReassignments.Response> responder) {
+    if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
+      responder.send(
+          errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
       return;
     }
     List<ReassignableTopic> merged =
-        MergedPartitions.lastWins(
+        PartitionDeduplicator.lastWins(
             request.topics(),
             ReassignableTopic::name,
             ReassignableTopic::partitions,
             ReassignablePartition::partitionIndex,
             ReassignableTopic::new);
-    controllerClient.askController(
-        desk -> {
-          if (desk == null) {
-            answer.send(notController());
+    controllerClient.withController(
+        controller -> {
+          if (controller == null) {
+            responder.send(notController());
             return;
           }
-          List<TopicPartition> begun = new ArrayList<>();
+          List<TopicPartition> started = new ArrayList<>();
           List<ReassignableTopicResponse> topics =
-              merged.stream().map(topic -> topic(desk, request, topic, begun)).toList();
-          desk.whenSettled(
-              begun,
+              merged.stream()
+                  .map(topic -> reassignTopic(controller, request, topic, started))
+                  .toList();
+          controller.whenWritesComplete(
+              started,
               () ->
-                  answer.send(
-                      desk.isActive()
+                  responder.send(
+                      controller.isActive()
                           ? new AlterPartitionReassignments.Response(
                               0,
                               request.allowReplicationFactorChange(),
                               ErrorCode.NONE.code(),
                               null,
-                              topics.stream().map(topic -> outcome(desk, topic)).toList())
+                              topics.stream()
+                                  .map(topic -> withWriteErrors(controller, topic))
+                                  .toList())
                           : notController()));
         });
   }
 
   private static AlterPartitionReassignments.Response notController() {
-    return failed(ErrorCode.NOT_CONTROLLER, "This is not the correct controller for this cluster.");
+    return errorResponse(
+        ErrorCode.NOT_CONTROLLER, "This is not the correct controller for this cluster.");
   }
 
-  private static AlterPartitionReassignments.Response failed(ErrorCode error, String message) {
+  private static AlterPartitionReassignments.Response errorResponse(
+      ErrorCode error, String message) {
     return new AlterPartitionReassignments.Response(0, true, error.code(), message, List.of());
   }
 
-  private static ReassignableTopicResponse topic(
-      ControllerDesk desk,
+  private static ReassignableTopicResponse reassignTopic(
+      ActiveControllerApi controller,
       AlterPartitionReassignments.Request request,
       ReassignableTopic topic,
-      List<TopicPartition> begun) {
+      List<TopicPartition> started) {
     List<ReassignablePartitionResponse> partitions = new ArrayList<>();
     for (ReassignablePartition partition : topic.partitions()) {
       TopicPartition name = new TopicPartition(topic.name(), partition.partitionIndex());
-      Objection refusal =
-          judge(desk, name, partition.replicas(), request.allowReplicationFactorChange());
-      if (refusal == null) {
-        desk.reassign(name, partition.replicas());
-        begun.add(name);
+      ReassignmentError rejection =
+          validate(controller, name, partition.replicas(), request.allowReplicationFactorChange());
+      if (rejection == null) {
+        controller.reassign(name, partition.replicas());
+        started.add(name);
       }
-      partitions.add(response(partition.partitionIndex(), refusal));
+      partitions.add(response(partition.partitionIndex(), rejection));
     }
     return new ReassignableTopicResponse(topic.name(), partitions);
   }
 
   /** Adds the errors of reassignments that were valid but too large to write to ZooKeeper. */
-  private static ReassignableTopicResponse outcome(
-      ControllerDesk desk, ReassignableTopicResponse topic) {
+  private static ReassignableTopicResponse withWriteErrors(
+      ActiveControllerApi controller, ReassignableTopicResponse topic) {
     return new ReassignableTopicResponse(
         topic.name(),
         topic.partitions().stream()
@@ -111,30 +119,35 @@ public final class AlterPartitionReassignmentsHandler
                     partition.errorCode() == ErrorCode.NONE.code()
                         ? response(
                             partition.partitionIndex(),
-                            desk.refusal(
+                            controller.reassignmentFailure(
                                 new TopicPartition(topic.name(), partition.partitionIndex())))
                         : partition)
             .toList());
   }
 
   private static ReassignablePartitionResponse response(
-      int partition, @Nullable Objection refusal) {
+      int partition, @Nullable ReassignmentError rejection) {
     return new ReassignablePartitionResponse(
         partition,
-        (refusal == null ? ErrorCode.NONE : refusal.error()).code(),
-        refusal == null ? null : new AdminError(refusal.error(), refusal.message()).message());
+        (rejection == null ? ErrorCode.NONE : rejection.error()).code(),
+        rejection == null
+            ? null
+            : new AdminError(rejection.error(), rejection.message()).message());
   }
 
-  private static @Nullable Objection judge(
-      ControllerDesk desk,
+  private static @Nullable ReassignmentError validate(
+      ActiveControllerApi controller,
       TopicPartition partition,
       @Nullable List<Integer> target,
-      boolean anyFactor) {
-    Objection refusal = desk.judge(partition, target);
-    return refusal == null && !anyFactor && target != null && desk.changesFactor(partition, target)
-        ? new Objection(
+      boolean allowReplicationFactorChange) {
+    ReassignmentError rejection = controller.validateReassignment(partition, target);
+    return rejection == null
+            && !allowReplicationFactorChange
+            && target != null
+            && controller.changesReplicationFactor(partition, target)
+        ? new ReassignmentError(
             ErrorCode.INVALID_REPLICATION_FACTOR,
             "The replication factor is changed from the partition's.")
-        : refusal;
+        : rejection;
   }
 }

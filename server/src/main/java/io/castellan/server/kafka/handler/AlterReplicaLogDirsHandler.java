@@ -6,13 +6,13 @@ import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Request.AlterRepl
 import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Request.AlterReplicaLogDirTopic;
 import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Response.AlterReplicaLogDirPartitionResult;
 import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Response.AlterReplicaLogDirTopicResult;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.partition.LogMover;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.partition.ReplicaAlterLogDirsManager;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,8 +27,8 @@ import java.util.Map;
  * remembered until the next restart, in case the replica is assigned to this broker.
  */
 public final class AlterReplicaLogDirsHandler
-    implements Handler<AlterReplicaLogDirs.Request, AlterReplicaLogDirs.Response> {
-  private final LogMover mover;
+    implements ApiHandler<AlterReplicaLogDirs.Request, AlterReplicaLogDirs.Response> {
+  private final ReplicaAlterLogDirsManager mover;
   private final ClusterLookup cluster;
 
   /**
@@ -37,7 +37,7 @@ public final class AlterReplicaLogDirsHandler
    * @param mover performs the moves
    * @param cluster looks up partitions that this broker does not host
    */
-  public AlterReplicaLogDirsHandler(LogMover mover, ClusterLookup cluster) {
+  public AlterReplicaLogDirsHandler(ReplicaAlterLogDirsManager mover, ClusterLookup cluster) {
     this.mover = mover;
     this.cluster = cluster;
   }
@@ -46,8 +46,8 @@ public final class AlterReplicaLogDirsHandler
   public void handle(
       RequestContext context,
       AlterReplicaLogDirs.Request request,
-      Answer<AlterReplicaLogDirs.Response> answer) {
-    boolean allowed = context.mayInCluster(Operation.ALTER);
+      KafkaResponder<AlterReplicaLogDirs.Response> responder) {
+    boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER);
     // the last entry for a partition wins
     Map<TopicPartition, String> targets = new LinkedHashMap<>();
     for (AlterReplicaLogDir directory : request.dirs()) {
@@ -58,9 +58,9 @@ public final class AlterReplicaLogDirsHandler
       }
     }
     Map<String, List<AlterReplicaLogDirPartitionResult>> topics = new LinkedHashMap<>();
-    String excess = RequestLimits.get().checkChanges(targets.size());
-    if (excess != null) {
-      answer.reject(excess);
+    String limitViolation = RequestLimits.get().checkChanges(targets.size());
+    if (limitViolation != null) {
+      responder.reject(limitViolation);
       return;
     }
     targets.forEach(
@@ -75,7 +75,7 @@ public final class AlterReplicaLogDirsHandler
         });
     List<AlterReplicaLogDirTopicResult> results = new ArrayList<>();
     topics.forEach((name, each) -> results.add(new AlterReplicaLogDirTopicResult(name, each)));
-    answer.send(new AlterReplicaLogDirs.Response(0, results));
+    responder.send(new AlterReplicaLogDirs.Response(0, results));
   }
 
   private ErrorCode move(String topic, int partition, String directory) {

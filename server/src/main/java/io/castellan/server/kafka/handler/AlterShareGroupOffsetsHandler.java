@@ -3,16 +3,16 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.group.GroupShard;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.share.ShareKey;
-import io.castellan.server.kafka.sharehost.StateStore;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.sharehost.ShareStatePersister;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -27,17 +27,17 @@ import java.util.function.Supplier;
  * <p>Version 0.
  */
 public final class AlterShareGroupOffsetsHandler
-    implements Handler<AlterShareGroupOffsets.Request, AlterShareGroupOffsets.Response> {
+    implements ApiHandler<AlterShareGroupOffsets.Request, AlterShareGroupOffsets.Response> {
   /** Errors that go away once the share state topic is created or its new leader has loaded it. */
-  private static final Set<ErrorCode> PASSING =
+  private static final Set<ErrorCode> RETRIABLE_ERRORS =
       Set.of(
           ErrorCode.COORDINATOR_NOT_AVAILABLE,
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
           ErrorCode.NOT_COORDINATOR);
 
-  private final ShareGroups groups;
+  private final ShareGroupRouter groups;
   private final Supplier<ClusterImage> cluster;
-  private final StateStore store;
+  private final ShareStatePersister store;
 
   /**
    * Creates the handler.
@@ -47,8 +47,10 @@ public final class AlterShareGroupOffsetsHandler
    * @param store holds the groups' offsets
    */
   public AlterShareGroupOffsetsHandler(
-      KeyedShards<GroupShard> shards, Supplier<ClusterImage> cluster, StateStore store) {
-    this.groups = new ShareGroups(shards);
+      CoordinatorRouter<GroupCoordinatorShard> shards,
+      Supplier<ClusterImage> cluster,
+      ShareStatePersister store) {
+    this.groups = new ShareGroupRouter(shards);
     this.cluster = cluster;
     this.store = store;
   }
@@ -57,50 +59,56 @@ public final class AlterShareGroupOffsetsHandler
   public void handle(
       RequestContext context,
       AlterShareGroupOffsets.Request request,
-      Answer<AlterShareGroupOffsets.Response> answer) {
+      KafkaResponder<AlterShareGroupOffsets.Response> responder) {
     String groupId = request.groupId();
-    if (!context.mayWithGroup(Operation.READ, groupId)) {
-      answer.send(failed(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED));
+    if (!context.authorizeGroup(KafkaAclOperation.READ, groupId)) {
+      responder.send(errorResponse(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED));
       return;
     }
     if (groupId.isEmpty()) {
-      answer.send(failed(groupId, ErrorCode.INVALID_GROUP_ID));
+      responder.send(errorResponse(groupId, ErrorCode.INVALID_GROUP_ID));
       return;
     }
-    groups.askOrMake(
+    groups.submitOrCreate(
         groupId,
         (group, nowMs, out) ->
-            group.renew(
+            group.bumpStateEpoch(
                 (error, epoch) -> {
                   if (error == ErrorCode.NONE) {
-                    alter(context, request, epoch, answer);
+                    alter(context, request, epoch, responder);
                   } else {
-                    answer.send(failed(groupId, error));
+                    responder.send(errorResponse(groupId, error));
                   }
                 },
                 nowMs,
                 out),
-        error -> answer.send(failed(groupId, error)));
+        error -> responder.send(errorResponse(groupId, error)));
   }
 
   private void alter(
       RequestContext context,
       AlterShareGroupOffsets.Request request,
       int stateEpoch,
-      Answer<AlterShareGroupOffsets.Response> answer) {
+      KafkaResponder<AlterShareGroupOffsets.Response> responder) {
     List<AlterShareGroupOffsets.Request.Topic> topics = request.topics();
-    Outcomes<AlterShareGroupOffsets.Response.Topic> outcomes =
-        new Outcomes<>(topics.size(), all -> answer.send(response(request.groupId(), all)));
+    ResultCollector<AlterShareGroupOffsets.Response.Topic> outcomes =
+        new ResultCollector<>(
+            topics.size(), all -> responder.send(response(request.groupId(), all)));
     for (int i = 0; i < topics.size(); i++) {
-      int part = i;
+      int index = i;
       AlterShareGroupOffsets.Request.Topic topic = topics.get(i);
-      TopicImage known = cluster.get().topic(topic.topicName());
-      if (!context.mayWithTopic(Operation.READ, topic.topicName())) {
-        outcomes.set(part, all(topic, Uuid.ZERO, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
-      } else if (known == null) {
-        outcomes.set(part, all(topic, Uuid.ZERO, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
+      TopicImage topicImage = cluster.get().topic(topic.topicName());
+      if (!context.authorizeTopic(KafkaAclOperation.READ, topic.topicName())) {
+        outcomes.set(index, topicError(topic, Uuid.ZERO, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
+      } else if (topicImage == null) {
+        outcomes.set(index, topicError(topic, Uuid.ZERO, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
       } else {
-        alter(request.groupId(), topic, known, stateEpoch, altered -> outcomes.set(part, altered));
+        alter(
+            request.groupId(),
+            topic,
+            topicImage,
+            stateEpoch,
+            altered -> outcomes.set(index, altered));
       }
     }
   }
@@ -108,25 +116,26 @@ public final class AlterShareGroupOffsetsHandler
   private void alter(
       String groupId,
       AlterShareGroupOffsets.Request.Topic topic,
-      TopicImage known,
+      TopicImage topicImage,
       int stateEpoch,
-      Consumer<AlterShareGroupOffsets.Response.Topic> answer) {
+      Consumer<AlterShareGroupOffsets.Response.Topic> responder) {
     List<AlterShareGroupOffsets.Request.Partition> partitions = topic.partitions();
-    Outcomes<ErrorCode> outcomes =
-        new Outcomes<>(
+    ResultCollector<ErrorCode> outcomes =
+        new ResultCollector<>(
             partitions.size(),
-            errors -> remember(groupId, topic, known.id(), List.copyOf(errors), answer));
+            errors ->
+                markInitialized(groupId, topic, topicImage.id(), List.copyOf(errors), responder));
     for (int i = 0; i < partitions.size(); i++) {
-      int part = i;
+      int index = i;
       AlterShareGroupOffsets.Request.Partition partition = partitions.get(i);
-      if (known.partition(partition.partitionIndex()) == null) {
-        outcomes.set(part, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      if (topicImage.partition(partition.partitionIndex()) == null) {
+        outcomes.set(index, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
       } else {
         store.initialize(
-            new ShareKey(groupId, known.id(), partition.partitionIndex()),
+            new SharePartitionKey(groupId, topicImage.id(), partition.partitionIndex()),
             stateEpoch,
             partition.startOffset(),
-            error -> outcomes.set(part, error));
+            error -> outcomes.set(index, error));
       }
     }
   }
@@ -135,38 +144,40 @@ public final class AlterShareGroupOffsetsHandler
    * Records in the group that the partitions are initialized, so that it does not initialize them
    * again when it first consumes them.
    */
-  private void remember(
+  private void markInitialized(
       String groupId,
       AlterShareGroupOffsets.Request.Topic topic,
       Uuid topicId,
       List<ErrorCode> errors,
-      Consumer<AlterShareGroupOffsets.Response.Topic> answer) {
+      Consumer<AlterShareGroupOffsets.Response.Topic> responder) {
     Set<Integer> altered = new TreeSet<>();
     List<AlterShareGroupOffsets.Response.Partition> partitions = new ArrayList<>();
     for (int i = 0; i < errors.size(); i++) {
-      int number = topic.partitions().get(i).partitionIndex();
+      int partitionIndex = topic.partitions().get(i).partitionIndex();
       if (errors.get(i) == ErrorCode.NONE) {
-        altered.add(number);
+        altered.add(partitionIndex);
       }
-      partitions.add(partition(number, errors.get(i)));
+      partitions.add(partition(partitionIndex, errors.get(i)));
     }
     AlterShareGroupOffsets.Response.Topic done =
         new AlterShareGroupOffsets.Response.Topic(topic.topicName(), topicId, partitions);
-    groups.ask(
+    groups.submit(
         groupId,
         false,
         (group, nowMs, out) ->
-            group.remember(
+            group.markInitialized(
                 topicId,
                 topic.topicName(),
                 altered,
-                error -> answer.accept(error == ErrorCode.NONE ? done : all(topic, topicId, error)),
+                error ->
+                    responder.accept(
+                        error == ErrorCode.NONE ? done : topicError(topic, topicId, error)),
                 nowMs,
                 out),
-        error -> answer.accept(all(topic, topicId, error)));
+        error -> responder.accept(topicError(topic, topicId, error)));
   }
 
-  private static AlterShareGroupOffsets.Response.Topic all(
+  private static AlterShareGroupOffsets.Response.Topic topicError(
       AlterShareGroupOffsets.Request.Topic topic, Uuid topicId, ErrorCode error) {
     return new AlterShareGroupOffsets.Response.Topic(
         topic.topicName(),
@@ -176,8 +187,9 @@ public final class AlterShareGroupOffsetsHandler
             .toList());
   }
 
-  private static AlterShareGroupOffsets.Response.Partition partition(int number, ErrorCode error) {
-    return new AlterShareGroupOffsets.Response.Partition(number, error.code(), null);
+  private static AlterShareGroupOffsets.Response.Partition partition(
+      int partitionIndex, ErrorCode error) {
+    return new AlterShareGroupOffsets.Response.Partition(partitionIndex, error.code(), null);
   }
 
   /**
@@ -186,17 +198,18 @@ public final class AlterShareGroupOffsetsHandler
    */
   private static AlterShareGroupOffsets.Response response(
       String groupId, List<AlterShareGroupOffsets.Response.Topic> topics) {
-    boolean again =
+    boolean retriable =
         topics.stream()
             .flatMap(topic -> topic.partitions().stream())
-            .anyMatch(partition -> PASSING.contains(ErrorCode.forCode(partition.errorCode())));
-    return again
-        ? failed(groupId, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+            .anyMatch(
+                partition -> RETRIABLE_ERRORS.contains(ErrorCode.forCode(partition.errorCode())));
+    return retriable
+        ? errorResponse(groupId, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
         : new AlterShareGroupOffsets.Response(0, ErrorCode.NONE.code(), null, topics);
   }
 
-  private static AlterShareGroupOffsets.Response failed(String groupId, ErrorCode error) {
+  private static AlterShareGroupOffsets.Response errorResponse(String groupId, ErrorCode error) {
     return new AlterShareGroupOffsets.Response(
-        0, error.code(), ShareGroupErrors.text(groupId, error), List.of());
+        0, error.code(), ShareGroupErrors.message(groupId, error), List.of());
   }
 }

@@ -6,15 +6,15 @@ import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Request.Scr
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Request.ScramCredentialUpsertion;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Response.Result;
 import io.castellan.server.auth.ScramHash;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.RefusedException;
+import io.castellan.server.kafka.admin.AdminValidationException;
 import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.controller.ZkStores;
-import io.castellan.server.kafka.znodes.EntityName;
+import io.castellan.server.kafka.znodes.EntityNameSanitizer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * already salted (KIP-554). Only the controller handles it. Version 0.
  */
 public final class AlterUserScramCredentialsHandler
-    implements Handler<AlterUserScramCredentials.Request, AlterUserScramCredentials.Response> {
+    implements ApiHandler<AlterUserScramCredentials.Request, AlterUserScramCredentials.Response> {
   private static final int MIN_ITERATIONS = 4096;
   private static final int MAX_ITERATIONS = 16_384;
 
@@ -47,13 +47,13 @@ public final class AlterUserScramCredentialsHandler
   public void handle(
       RequestContext context,
       AlterUserScramCredentials.Request request,
-      Answer<AlterUserScramCredentials.Response> answer) {
+      KafkaResponder<AlterUserScramCredentials.Response> responder) {
     Map<String, AlterUserScramCredentials.Request> byUser = byUser(request);
     List<String> users = new ArrayList<>(byUser.keySet());
-    AdminError tooMany = ChangeBudget.checkResources(users.size());
-    Outcomes<Result> outcomes =
-        new Outcomes<>(
-            users.size(), all -> answer.send(new AlterUserScramCredentials.Response(0, all)));
+    AdminError limitError = AdminChangeLimiter.checkResources(users.size());
+    ResultCollector<Result> outcomes =
+        new ResultCollector<>(
+            users.size(), all -> responder.send(new AlterUserScramCredentials.Response(0, all)));
     for (int i = 0; i < users.size(); i++) {
       int slot = i;
       String user = users.get(i);
@@ -61,14 +61,14 @@ public final class AlterUserScramCredentialsHandler
           error -> outcomes.set(slot, new Result(user, error.code().code(), error.message()));
       if (!metadataCache.isController()) {
         done.accept(new AdminError(ErrorCode.NOT_CONTROLLER, null));
-      } else if (!context.mayInCluster(Operation.ALTER)) {
+      } else if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
         done.accept(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
-      } else if (tooMany != null) {
-        done.accept(tooMany);
+      } else if (limitError != null) {
+        done.accept(limitError);
       } else {
         try {
           alter(user, changes(user, Objects.requireNonNull(byUser.get(user))), done);
-        } catch (RefusedException e) {
+        } catch (AdminValidationException e) {
           done.accept(e.error());
         }
       }
@@ -83,18 +83,19 @@ public final class AlterUserScramCredentialsHandler
         user -> new AlterUserScramCredentials.Request(new ArrayList<>(), new ArrayList<>());
     request
         .deletions()
-        .forEach(one -> parts.computeIfAbsent(one.name(), empty).deletions().add(one));
+        .forEach(entry -> parts.computeIfAbsent(entry.name(), empty).deletions().add(entry));
     request
         .upsertions()
-        .forEach(one -> parts.computeIfAbsent(one.name(), empty).upsertions().add(one));
+        .forEach(entry -> parts.computeIfAbsent(entry.name(), empty).upsertions().add(entry));
     return parts;
   }
 
   /** Returns the new credentials by mechanism; a null value deletes the credential. */
   private static Map<String, @Nullable String> changes(
-      String user, AlterUserScramCredentials.Request request) throws RefusedException {
+      String user, AlterUserScramCredentials.Request request) throws AdminValidationException {
     if (user.isEmpty()) {
-      throw new RefusedException(ErrorCode.UNACCEPTABLE_CREDENTIAL, "Username must not be empty");
+      throw new AdminValidationException(
+          ErrorCode.UNACCEPTABLE_CREDENTIAL, "Username must not be empty");
     }
     Map<String, @Nullable String> changes = new TreeMap<>();
     Set<ScramHash> seen = new HashSet<>();
@@ -105,7 +106,7 @@ public final class AlterUserScramCredentialsHandler
 
       ScramHash hash = hash(upsertion.mechanism(), seen);
       if (upsertion.iterations() < MIN_ITERATIONS || upsertion.iterations() > MAX_ITERATIONS) {
-        throw new RefusedException(
+        throw new AdminValidationException(
             ErrorCode.UNACCEPTABLE_CREDENTIAL,
             upsertion.iterations() < MIN_ITERATIONS ? "Too few iterations" : "Too many iterations");
       }
@@ -120,13 +121,14 @@ public final class AlterUserScramCredentialsHandler
     return changes;
   }
 
-  private static ScramHash hash(byte code, Set<ScramHash> seen) throws RefusedException {
-    ScramHash hash = ScramHash.of(code);
+  private static ScramHash hash(byte code, Set<ScramHash> seen) throws AdminValidationException {
+    ScramHash hash = ScramHash.forCode(code);
     if (hash == null) {
-      throw new RefusedException(ErrorCode.UNSUPPORTED_SASL_MECHANISM, "Unknown SCRAM mechanism");
+      throw new AdminValidationException(
+          ErrorCode.UNSUPPORTED_SASL_MECHANISM, "Unknown SCRAM mechanism");
     }
     if (!seen.add(hash)) {
-      throw new RefusedException(
+      throw new AdminValidationException(
           ErrorCode.DUPLICATE_RESOURCE,
           "A user credential cannot be altered twice in the same request");
     }
@@ -139,18 +141,19 @@ public final class AlterUserScramCredentialsHandler
    */
   private void alter(
       String user, Map<String, @Nullable String> changes, Consumer<AdminError> done) {
-    new EntityChange(metadataCache, zkStores, "users/" + EntityName.write(user))
-        .apply(settings -> changed(settings, changes), false, done);
+    new EntityConfigUpdater(metadataCache, zkStores, "users/" + EntityNameSanitizer.sanitize(user))
+        .apply(settings -> applyChanges(settings, changes), false, done);
   }
 
-  private static Map<String, String> changed(
-      Map<String, String> settings, Map<String, @Nullable String> changes) throws RefusedException {
+  private static Map<String, String> applyChanges(
+      Map<String, String> settings, Map<String, @Nullable String> changes)
+      throws AdminValidationException {
     for (Map.Entry<String, @Nullable String> change : changes.entrySet()) {
       String value = change.getValue();
       if (value != null) {
         settings.put(change.getKey(), value);
       } else if (settings.remove(change.getKey()) == null) {
-        throw new RefusedException(
+        throw new AdminValidationException(
             ErrorCode.RESOURCE_NOT_FOUND,
             "Attempt to delete a user credential that does not exist");
       }

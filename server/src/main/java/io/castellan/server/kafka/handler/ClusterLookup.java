@@ -36,7 +36,7 @@ public interface ClusterLookup {
    * @return a broker in that rack, or -1 if this broker is in it, no candidate is, or fetching from
    *     followers is disabled
    */
-  default int nearer(List<Integer> brokers, String rack, int choice) {
+  default int preferredReadReplica(List<Integer> brokers, String rack, int choice) {
     return -1;
   }
 

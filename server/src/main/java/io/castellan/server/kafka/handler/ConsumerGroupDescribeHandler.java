@@ -3,19 +3,19 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.base.GroupKind;
 import io.castellan.server.kafka.group.base.TopicIdPartition;
 import io.castellan.server.kafka.group.consumer.ConsumerGroup;
-import io.castellan.server.kafka.group.consumer.Description;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.group.consumer.DescribedConsumerGroup;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,15 +32,15 @@ import org.jspecify.annotations.Nullable;
  * gets GROUP_ID_NOT_FOUND, which makes clients fall back to DescribeGroups.
  */
 public final class ConsumerGroupDescribeHandler
-    implements Handler<ConsumerGroupDescribe.Request, ConsumerGroupDescribe.Response> {
+    implements ApiHandler<ConsumerGroupDescribe.Request, ConsumerGroupDescribe.Response> {
   private static final byte CLASSIC = 0;
   private static final byte CONSUMER = 1;
 
-  private final KeyedShards<GroupShard> groups;
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
   private final Supplier<ClusterImage> cluster;
 
   public ConsumerGroupDescribeHandler(
-      KeyedShards<GroupShard> groups, Supplier<ClusterImage> cluster) {
+      CoordinatorRouter<GroupCoordinatorShard> groups, Supplier<ClusterImage> cluster) {
     this.groups = groups;
     this.cluster = cluster;
   }
@@ -49,58 +49,61 @@ public final class ConsumerGroupDescribeHandler
   public void handle(
       RequestContext context,
       ConsumerGroupDescribe.Request request,
-      Answer<ConsumerGroupDescribe.Response> answer) {
-    Repeats<String> named = Repeats.of(request.groupIds());
-    List<String> groupIds = named.distinct();
-    Outcomes<ConsumerGroupDescribe.Response.DescribedGroup> outcomes =
-        new Outcomes<>(
+      KafkaResponder<ConsumerGroupDescribe.Response> responder) {
+    RequestDeduplicator<String> duplicates = RequestDeduplicator.of(request.groupIds());
+    List<String> groupIds = duplicates.distinct();
+    ResultCollector<ConsumerGroupDescribe.Response.DescribedGroup> outcomes =
+        new ResultCollector<>(
             groupIds.size(),
             described ->
-                answer.send(
-                    new ConsumerGroupDescribe.Response(0, named.expand(context, described))));
+                responder.send(
+                    new ConsumerGroupDescribe.Response(0, duplicates.expand(context, described))));
     for (int i = 0; i < groupIds.size(); i++) {
-      int place = i;
+      int resultIndex = i;
       String groupId = groupIds.get(i);
-      if (!context.mayWithGroup(Operation.DESCRIBE, groupId)) {
-        outcomes.set(place, without(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED, null));
+      if (!context.authorizeGroup(KafkaAclOperation.DESCRIBE, groupId)) {
+        outcomes.set(resultIndex, errorResult(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED, null));
         continue;
       }
       int operations =
           request.includeAuthorizedOperations()
-              ? AuthorizedOperations.of(context, ResourceType.GROUP, groupId)
-              : AuthorizedOperations.NOT_ASKED;
+              ? AuthorizedOperations.forResource(context, ResourceType.GROUP, groupId)
+              : AuthorizedOperations.OMITTED;
       groups.submit(
           groupId,
           (shard, nowMs, out) ->
-              shard.ask(
+              shard.withGroup(
                   groupId,
                   GroupKind.CONSUMER,
                   ConsumerGroup.class,
                   false,
                   group ->
                       group.describe(
-                          found ->
-                              outcomes.set(place, described(context, groupId, found, operations)),
-                          error -> outcomes.set(place, without(groupId, error, null)),
+                          description ->
+                              outcomes.set(
+                                  resultIndex,
+                                  toDescribedGroup(context, groupId, description, operations)),
+                          error -> outcomes.set(resultIndex, errorResult(groupId, error, null)),
                           nowMs,
                           out),
-                  error -> outcomes.set(place, missing(groupId, shard.group(groupId) != null)),
+                  error ->
+                      outcomes.set(resultIndex, notFound(groupId, shard.group(groupId) != null)),
                   nowMs,
                   out),
-          error -> outcomes.set(place, without(groupId, error, null)));
+          error -> outcomes.set(resultIndex, errorResult(groupId, error, null)));
     }
   }
 
-  private ConsumerGroupDescribe.Response.DescribedGroup described(
-      RequestContext context, String groupId, Description group, int operations) {
+  private ConsumerGroupDescribe.Response.DescribedGroup toDescribedGroup(
+      RequestContext context, String groupId, DescribedConsumerGroup group, int operations) {
     ClusterImage image = cluster.get();
-    for (Description.Member member : group.members()) {
-      Set<TopicIdPartition> shown = new TreeSet<>(member.has());
-      shown.addAll(member.target());
-      for (TopicIdPartition partition : shown) {
+    for (DescribedConsumerGroup.Member member : group.members()) {
+      Set<TopicIdPartition> partitionsToCheck = new TreeSet<>(member.assignment());
+      partitionsToCheck.addAll(member.target());
+      for (TopicIdPartition partition : partitionsToCheck) {
         TopicImage topic = image.topic(partition.topicId());
-        if (topic != null && !context.mayWithTopic(Operation.DESCRIBE, topic.name())) {
-          return without(
+        if (topic != null && !context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic.name())) {
+          return errorResult(
               groupId,
               ErrorCode.TOPIC_AUTHORIZATION_FAILED,
               "The group has described topic(s) that the client is not authorized to describe.");
@@ -120,7 +123,7 @@ public final class ConsumerGroupDescribeHandler
   }
 
   private static ConsumerGroupDescribe.Response.Member encode(
-      Description.Member member, ClusterImage image) {
+      DescribedConsumerGroup.Member member, ClusterImage image) {
     return new ConsumerGroupDescribe.Response.Member(
         member.memberId(),
         member.instanceId(),
@@ -130,7 +133,7 @@ public final class ConsumerGroupDescribeHandler
         member.clientHost(),
         member.topics(),
         member.regex(),
-        encode(member.has(), image),
+        encode(member.assignment(), image),
         encode(member.target(), image),
         member.classic() ? CLASSIC : CONSUMER);
   }
@@ -156,17 +159,17 @@ public final class ConsumerGroupDescribeHandler
     return new ConsumerGroupDescribe.Response.Assignment(topics);
   }
 
-  private static ConsumerGroupDescribe.Response.DescribedGroup missing(
-      String groupId, boolean isOther) {
-    return without(
+  private static ConsumerGroupDescribe.Response.DescribedGroup notFound(
+      String groupId, boolean isOtherType) {
+    return errorResult(
         groupId,
         ErrorCode.GROUP_ID_NOT_FOUND,
-        "Group " + groupId + (isOther ? " is not a consumer group." : " not found."));
+        "Group " + groupId + (isOtherType ? " is not a consumer group." : " not found."));
   }
 
-  private static ConsumerGroupDescribe.Response.DescribedGroup without(
+  private static ConsumerGroupDescribe.Response.DescribedGroup errorResult(
       String groupId, ErrorCode error, @Nullable String message) {
     return new ConsumerGroupDescribe.Response.DescribedGroup(
-        error.code(), message, groupId, "", 0, 0, "", List.of(), AuthorizedOperations.NOT_ASKED);
+        error.code(), message, groupId, "", 0, 0, "", List.of(), AuthorizedOperations.OMITTED);
   }
 }

@@ -3,18 +3,18 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
-import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.base.GroupKind;
 import io.castellan.server.kafka.group.base.TopicIdPartition;
 import io.castellan.server.kafka.group.consumer.ConsumerGroup;
-import io.castellan.server.kafka.group.consumer.HeartbeatRequest;
-import io.castellan.server.kafka.group.consumer.HeartbeatResult;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.group.consumer.ConsumerHeartbeatRequest;
+import io.castellan.server.kafka.group.consumer.ConsumerHeartbeatResult;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * member provides it, and may subscribe with a regular expression.
  */
 public final class ConsumerGroupHeartbeatHandler
-    implements Handler<ConsumerGroupHeartbeat.Request, ConsumerGroupHeartbeat.Response> {
-  private final KeyedShards<GroupShard> groups;
+    implements ApiHandler<ConsumerGroupHeartbeat.Request, ConsumerGroupHeartbeat.Response> {
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
   private final Supplier<String> memberIds;
 
   /**
@@ -42,7 +42,8 @@ public final class ConsumerGroupHeartbeatHandler
    *
    * @param memberIds generates IDs for members that send none
    */
-  public ConsumerGroupHeartbeatHandler(KeyedShards<GroupShard> groups, Supplier<String> memberIds) {
+  public ConsumerGroupHeartbeatHandler(
+      CoordinatorRouter<GroupCoordinatorShard> groups, Supplier<String> memberIds) {
     this.groups = groups;
     this.memberIds = memberIds;
   }
@@ -51,57 +52,61 @@ public final class ConsumerGroupHeartbeatHandler
   public void handle(
       RequestContext context,
       ConsumerGroupHeartbeat.Request request,
-      Answer<ConsumerGroupHeartbeat.Response> answer) {
-    HeartbeatResult refusal = refuse(context, request);
-    if (refusal != null) {
-      answer.send(encode(refusal));
+      KafkaResponder<ConsumerGroupHeartbeat.Response> responder) {
+    ConsumerHeartbeatResult rejection = validate(context, request);
+    if (rejection != null) {
+      responder.send(encode(rejection));
       return;
     }
-    HeartbeatRequest heartbeat = decode(context, request);
+    ConsumerHeartbeatRequest heartbeat = decode(context, request);
     context.releaseFrame();
     groups.submit(
         request.groupId(),
         (shard, nowMs, out) ->
-            shard.ask(
+            shard.withGroup(
                 request.groupId(),
                 GroupKind.CONSUMER,
                 ConsumerGroup.class,
                 request.memberEpoch() == 0,
                 group ->
-                    group.heartbeat(heartbeat, result -> answer.send(encode(result)), nowMs, out),
+                    group.heartbeat(
+                        heartbeat, result -> responder.send(encode(result)), nowMs, out),
                 error ->
-                    out.answer(
-                        answer::send,
+                    out.respond(
+                        responder::send,
                         encode(
-                            HeartbeatResult.refused(
+                            ConsumerHeartbeatResult.forError(
                                 error,
                                 error == ErrorCode.GROUP_ID_NOT_FOUND
                                     ? "Consumer group " + request.groupId() + " not found."
                                     : null))),
                 nowMs,
                 out),
-        error -> answer.send(encode(HeartbeatResult.refused(error, null))));
+        error -> responder.send(encode(ConsumerHeartbeatResult.forError(error, null))));
   }
 
-  private static @Nullable HeartbeatResult refuse(
+  private static @Nullable ConsumerHeartbeatResult validate(
       RequestContext context, ConsumerGroupHeartbeat.Request request) {
-    if (!context.mayWithGroup(Operation.READ, request.groupId())) {
-      return HeartbeatResult.refused(ErrorCode.GROUP_AUTHORIZATION_FAILED, null);
+    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
+      return ConsumerHeartbeatResult.forError(ErrorCode.GROUP_AUTHORIZATION_FAILED, null);
     }
     List<String> topics = request.subscribedTopicNames();
     if (topics != null) {
       for (String topic : topics) {
-        if (!context.mayWithTopic(Operation.DESCRIBE, topic)) {
-          return HeartbeatResult.refused(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null);
+        if (!context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic)) {
+          return ConsumerHeartbeatResult.forError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null);
         }
       }
     }
-    String wrong = HeartbeatForm.complain(request, context.version());
-    return wrong == null ? null : HeartbeatResult.refused(ErrorCode.INVALID_REQUEST, wrong);
+    String problem = ConsumerGroupHeartbeatValidator.validate(request, context.version());
+    return problem == null
+        ? null
+        : ConsumerHeartbeatResult.forError(ErrorCode.INVALID_REQUEST, problem);
   }
 
-  private HeartbeatRequest decode(RequestContext context, ConsumerGroupHeartbeat.Request request) {
-    return new HeartbeatRequest(
+  private ConsumerHeartbeatRequest decode(
+      RequestContext context, ConsumerGroupHeartbeat.Request request) {
+    return new ConsumerHeartbeatRequest(
         request.memberId().isEmpty() ? memberIds.get() : request.memberId(),
         request.memberEpoch(),
         request.instanceId(),
@@ -113,7 +118,7 @@ public final class ConsumerGroupHeartbeatHandler
         request.subscribedTopicRegex(),
         request.serverAssignor(),
         owned(request.topicPartitions()),
-        topic -> context.sees(ResourceType.TOPIC, topic));
+        topic -> context.canDescribe(ResourceType.TOPIC, topic));
   }
 
   private static @Nullable Set<TopicIdPartition> owned(
@@ -126,11 +131,13 @@ public final class ConsumerGroupHeartbeatHandler
         topic ->
             topic
                 .partitions()
-                .forEach(number -> owned.add(new TopicIdPartition(topic.topicId(), number))));
+                .forEach(
+                    partitionIndex ->
+                        owned.add(new TopicIdPartition(topic.topicId(), partitionIndex))));
     return owned;
   }
 
-  private static ConsumerGroupHeartbeat.Response encode(HeartbeatResult result) {
+  private static ConsumerGroupHeartbeat.Response encode(ConsumerHeartbeatResult result) {
     Set<TopicIdPartition> assignment = result.assignment();
     return new ConsumerGroupHeartbeat.Response(
         0,

@@ -3,10 +3,10 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ControlledShutdown;
 import io.castellan.kafka.protocol.message.ControlledShutdown.Response.RemainingPartition;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.controller.ControllerClient;
 import java.util.List;
 
@@ -18,7 +18,7 @@ import java.util.List;
  * incarnation is rejected.
  */
 public final class ControlledShutdownHandler
-    implements Handler<ControlledShutdown.Request, ControlledShutdown.Response> {
+    implements ApiHandler<ControlledShutdown.Request, ControlledShutdown.Response> {
   private final ControllerClient controllerClient;
 
   public ControlledShutdownHandler(ControllerClient controllerClient) {
@@ -29,24 +29,24 @@ public final class ControlledShutdownHandler
   public void handle(
       RequestContext context,
       ControlledShutdown.Request request,
-      Answer<ControlledShutdown.Response> answer) {
-    if (!context.mayInCluster(Operation.CLUSTER_ACTION)) {
-      answer.send(failed(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
+      KafkaResponder<ControlledShutdown.Response> responder) {
+    if (!context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION)) {
+      responder.send(errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;
     }
-    controllerClient.askController(
-        desk -> {
-          if (desk == null) {
-            answer.send(failed(ErrorCode.NOT_CONTROLLER));
-          } else if (!desk.knows(request.brokerId(), request.brokerEpoch())) {
-            answer.send(failed(ErrorCode.STALE_BROKER_EPOCH));
+    controllerClient.withController(
+        controller -> {
+          if (controller == null) {
+            responder.send(errorResponse(ErrorCode.NOT_CONTROLLER));
+          } else if (!controller.isBrokerEpochCurrent(request.brokerId(), request.brokerEpoch())) {
+            responder.send(errorResponse(ErrorCode.STALE_BROKER_EPOCH));
           } else {
-            desk.relieve(
+            controller.controlledShutdown(
                 request.brokerId(),
                 remaining ->
-                    answer.send(
+                    responder.send(
                         remaining == null
-                            ? failed(ErrorCode.NOT_CONTROLLER)
+                            ? errorResponse(ErrorCode.NOT_CONTROLLER)
                             : new ControlledShutdown.Response(
                                 ErrorCode.NONE.code(),
                                 remaining.stream()
@@ -56,7 +56,7 @@ public final class ControlledShutdownHandler
         });
   }
 
-  private static ControlledShutdown.Response failed(ErrorCode error) {
+  private static ControlledShutdown.Response errorResponse(ErrorCode error) {
     return new ControlledShutdown.Response(error.code(), List.of());
   }
 }

@@ -4,16 +4,16 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreateAcls;
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
 import io.castellan.kafka.protocol.message.CreateAcls.Response.AclCreationResult;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.AccessRule;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclEntry;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourcePattern;
 import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.RefusedException;
-import io.castellan.server.kafka.controller.AclStore;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.controller.ZkAclStore;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,26 +25,30 @@ import java.util.TreeMap;
  *
  * <p>Versions 0 to 3. Version 1 adds prefixed patterns.
  */
-public final class CreateAclsHandler implements Handler<CreateAcls.Request, CreateAcls.Response> {
+public final class CreateAclsHandler
+    implements ApiHandler<CreateAcls.Request, CreateAcls.Response> {
   private static final byte LITERAL = 3;
   private static final byte PREFIXED = 4;
 
-  private final AclStore store;
+  private final ZkAclStore store;
 
-  public CreateAclsHandler(AclStore store) {
+  public CreateAclsHandler(ZkAclStore store) {
     this.store = store;
   }
 
   /** The ACLs to add to one resource, and the indexes of their results in the response. */
-  private record Addition(List<AccessRule> rules, List<Integer> slots) {}
+  private record Addition(List<KafkaAclEntry> rules, List<Integer> resultIndexes) {}
 
   @Override
   public void handle(
-      RequestContext context, CreateAcls.Request request, Answer<CreateAcls.Response> answer) {
+      RequestContext context,
+      CreateAcls.Request request,
+      KafkaResponder<CreateAcls.Response> responder) {
     List<AclCreation> creations = request.creations();
-    Outcomes<AclCreationResult> outcomes =
-        new Outcomes<>(creations.size(), all -> answer.send(new CreateAcls.Response(0, all)));
-    boolean allowed = context.mayInCluster(Operation.ALTER);
+    ResultCollector<AclCreationResult> outcomes =
+        new ResultCollector<>(
+            creations.size(), all -> responder.send(new CreateAcls.Response(0, all)));
+    boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER);
     Map<ResourcePattern, Addition> additions =
         new TreeMap<>(
             Comparator.comparing(ResourcePattern::name)
@@ -53,41 +57,43 @@ public final class CreateAclsHandler implements Handler<CreateAcls.Request, Crea
     for (int i = 0; i < creations.size(); i++) {
       try {
         if (!allowed) {
-          throw new RefusedException(
+          throw new AdminValidationException(
               ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed.");
         }
         if (!context.authorizer().isConfigured()) {
-          throw new RefusedException(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER);
+          throw new AdminValidationException(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER);
         }
-        AccessRule rule = rule(creations.get(i));
+        KafkaAclEntry rule = toAclEntry(creations.get(i));
         Addition addition =
             additions.computeIfAbsent(
-                pattern(creations.get(i)),
+                toResourcePattern(creations.get(i)),
                 key -> new Addition(new ArrayList<>(), new ArrayList<>()));
         addition.rules.add(rule);
-        addition.slots.add(i);
-      } catch (RefusedException e) {
+        addition.resultIndexes.add(i);
+      } catch (AdminValidationException e) {
         outcomes.set(i, new AclCreationResult(e.error().code().code(), e.error().message()));
       }
     }
-    AdminError tooMany = ChangeBudget.checkResources(additions.size());
-    if (tooMany != null) {
-      AclCreationResult refused = new AclCreationResult(tooMany.code().code(), tooMany.message());
+    AdminError limitError = AdminChangeLimiter.checkResources(additions.size());
+    if (limitError != null) {
+      AclCreationResult errorResult =
+          new AclCreationResult(limitError.code().code(), limitError.message());
       additions
           .values()
-          .forEach(addition -> addition.slots.forEach(slot -> outcomes.set(slot, refused)));
+          .forEach(
+              addition -> addition.resultIndexes.forEach(slot -> outcomes.set(slot, errorResult)));
       return;
     }
     additions.forEach(
         (pattern, addition) ->
-            store.change(
+            store.update(
                 pattern,
                 list -> {
                   list.addAll(addition.rules);
                   return list;
                 },
                 error ->
-                    addition.slots.forEach(
+                    addition.resultIndexes.forEach(
                         slot ->
                             outcomes.set(
                                 slot,
@@ -95,41 +101,42 @@ public final class CreateAclsHandler implements Handler<CreateAcls.Request, Crea
                                     error.code(), AdminError.of(error).message())))));
   }
 
-  private static ResourcePattern pattern(AclCreation creation) throws RefusedException {
-    ResourceType type = ResourceType.of(creation.resourceType());
+  private static ResourcePattern toResourcePattern(AclCreation creation)
+      throws AdminValidationException {
+    ResourceType type = ResourceType.fromCode(creation.resourceType());
     byte kind = creation.resourcePatternType();
     if (type == null || (kind != LITERAL && kind != PREFIXED)) {
-      throw new RefusedException(
+      throw new AdminValidationException(
           ErrorCode.INVALID_REQUEST, "The ACL has an unknown resource type or pattern type.");
     }
     if (type == ResourceType.CLUSTER
         && !creation.resourceName().equals(ResourceType.CLUSTER_NAME)) {
-      throw new RefusedException(
+      throw new AdminValidationException(
           ErrorCode.INVALID_REQUEST,
           "The only valid name for the CLUSTER resource is " + ResourceType.CLUSTER_NAME);
     }
     if (creation.resourceName().isEmpty()) {
-      throw new RefusedException(ErrorCode.INVALID_REQUEST, "Invalid empty resource name");
+      throw new AdminValidationException(ErrorCode.INVALID_REQUEST, "Invalid empty resource name");
     }
     return new ResourcePattern(type, creation.resourceName(), kind == PREFIXED);
   }
 
-  private static AccessRule rule(AclCreation creation) throws RefusedException {
-    Operation operation = Operation.of(creation.operation());
-    if (operation == null || !AccessRule.isPermission(creation.permissionType())) {
-      throw new RefusedException(
+  private static KafkaAclEntry toAclEntry(AclCreation creation) throws AdminValidationException {
+    KafkaAclOperation operation = KafkaAclOperation.fromCode(creation.operation());
+    if (operation == null || !KafkaAclEntry.isPermission(creation.permissionType())) {
+      throw new AdminValidationException(
           ErrorCode.INVALID_REQUEST, "The ACL has an unknown operation or permission type.");
     }
     if (creation.principal().indexOf(':') <= 0) {
-      throw new RefusedException(
+      throw new AdminValidationException(
           ErrorCode.INVALID_REQUEST,
           "expected a string in format principalType:principalName but got "
               + creation.principal());
     }
-    return new AccessRule(
+    return new KafkaAclEntry(
         creation.principal(),
         creation.host(),
         operation,
-        AccessRule.isAllow(creation.permissionType()));
+        KafkaAclEntry.isAllow(creation.permissionType()));
   }
 }

@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreateDelegationToken;
 import io.castellan.server.auth.Principal;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.delegation.DelegationToken;
 import java.util.List;
@@ -19,20 +19,20 @@ import java.util.List;
  * <p>Versions 0 to 3. Version 3 allows creating a token for another principal (KIP-373).
  */
 public final class CreateDelegationTokenHandler
-    implements Handler<CreateDelegationToken.Request, CreateDelegationToken.Response> {
-  private final TokenDesk desk;
+    implements ApiHandler<CreateDelegationToken.Request, CreateDelegationToken.Response> {
+  private final DelegationTokenService tokenService;
 
-  public CreateDelegationTokenHandler(TokenDesk desk) {
-    this.desk = desk;
+  public CreateDelegationTokenHandler(DelegationTokenService tokenService) {
+    this.tokenService = tokenService;
   }
 
   @Override
   public void handle(
       RequestContext context,
       CreateDelegationToken.Request request,
-      Answer<CreateDelegationToken.Response> answer) {
+      KafkaResponder<CreateDelegationToken.Response> responder) {
     Principal requester = context.principal();
-    Principal told = TokenDesk.told(requester, context);
+    Principal reportedRequester = DelegationTokenService.requesterForResponse(requester, context);
     String type = request.ownerPrincipalType();
     String name = request.ownerPrincipalName();
     Principal owner =
@@ -41,28 +41,31 @@ public final class CreateDelegationTokenHandler
         request.renewers().stream()
             .map(renewer -> new Principal(renewer.principalType(), renewer.principalName()))
             .toList();
-    ErrorCode objection = objection(context, owner, renewers);
-    if (objection != ErrorCode.NONE) {
-      answer.send(failed(objection, owner, told));
+    ErrorCode accessError = validate(context, owner, renewers);
+    if (accessError != ErrorCode.NONE) {
+      responder.send(errorResponse(accessError, owner, reportedRequester));
       return;
     }
-    desk.create(
+    tokenService.create(
         owner,
         requester,
         renewers,
         request.maxLifetimeMs(),
         (error, token) ->
-            answer.send(
-                error == ErrorCode.NONE ? created(token, told) : failed(error, owner, told)));
+            responder.send(
+                error == ErrorCode.NONE
+                    ? successResponse(token, reportedRequester)
+                    : errorResponse(error, owner, reportedRequester)));
   }
 
-  private ErrorCode objection(RequestContext context, Principal owner, List<Principal> renewers) {
-    ErrorCode objection = desk.objection(context, true);
-    if (objection != ErrorCode.NONE) {
-      return objection;
+  private ErrorCode validate(RequestContext context, Principal owner, List<Principal> renewers) {
+    ErrorCode accessError = tokenService.checkAccess(context, true);
+    if (accessError != ErrorCode.NONE) {
+      return accessError;
     }
     if (!owner.equals(context.principal())
-        && !context.may(Operation.CREATE_TOKENS, ResourceType.USER, owner.toString())) {
+        && !context.authorize(
+            KafkaAclOperation.CREATE_TOKENS, ResourceType.USER, owner.toString())) {
       return ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED;
     }
     return renewers.stream().allMatch(renewer -> renewer.type().equals(Principal.USER))
@@ -70,29 +73,30 @@ public final class CreateDelegationTokenHandler
         : ErrorCode.INVALID_PRINCIPAL_TYPE;
   }
 
-  private CreateDelegationToken.Response created(DelegationToken token, Principal told) {
+  private CreateDelegationToken.Response successResponse(
+      DelegationToken token, Principal reportedRequester) {
     return new CreateDelegationToken.Response(
         ErrorCode.NONE.code(),
         token.owner().type(),
         token.owner().name(),
-        told.type(),
-        told.name(),
+        reportedRequester.type(),
+        reportedRequester.name(),
         token.issuedMs(),
         token.expiryMs(),
         token.maxMs(),
         token.id(),
-        Bytes.wrap(desk.secret(token)),
+        Bytes.wrap(tokenService.secret(token)),
         0);
   }
 
-  private static CreateDelegationToken.Response failed(
-      ErrorCode error, Principal owner, Principal told) {
+  private static CreateDelegationToken.Response errorResponse(
+      ErrorCode error, Principal owner, Principal reportedRequester) {
     return new CreateDelegationToken.Response(
         error.code(),
         owner.type(),
         owner.name(),
-        told.type(),
-        told.name(),
+        reportedRequester.type(),
+        reportedRequester.name(),
         -1,
         -1,
         -1,

@@ -4,13 +4,13 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreatePartitions;
 import io.castellan.kafka.protocol.message.CreatePartitions.Request.Assignment;
 import io.castellan.kafka.protocol.message.CreatePartitions.Response.TopicResult;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.NewPartitions;
-import io.castellan.server.kafka.admin.RefusedException;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.CreatePartitionsValidator;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.controller.MetadataCache;
@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Versions 0 to 3 behave the same.
  */
 public final class CreatePartitionsHandler
-    implements Handler<CreatePartitions.Request, CreatePartitions.Response> {
+    implements ApiHandler<CreatePartitions.Request, CreatePartitions.Response> {
   /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
-  private static final int FIRST_STRICT = 3;
+  private static final int FIRST_WITH_QUOTA_ERROR = 3;
 
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
@@ -46,7 +46,7 @@ public final class CreatePartitionsHandler
   public void handle(
       RequestContext context,
       CreatePartitions.Request request,
-      Answer<CreatePartitions.Response> answer) {
+      KafkaResponder<CreatePartitions.Response> responder) {
     Map<String, Integer> occurrences = new HashMap<>();
     Map<String, CreatePartitions.Request.Topic> distinct = new LinkedHashMap<>();
     for (CreatePartitions.Request.Topic topic : request.topics()) {
@@ -54,25 +54,25 @@ public final class CreatePartitionsHandler
       distinct.put(topic.name(), topic);
     }
     ClusterImage image = metadataCache.image();
-    Outcomes<TopicResult> outcomes =
-        new Outcomes<>(
-            distinct.size(), results -> answer.send(new CreatePartitions.Response(0, results)));
-    ChangeBudget budget = new ChangeBudget();
+    ResultCollector<TopicResult> outcomes =
+        new ResultCollector<>(
+            distinct.size(), results -> responder.send(new CreatePartitions.Response(0, results)));
+    AdminChangeLimiter limiter = new AdminChangeLimiter();
     int slot = 0;
     for (CreatePartitions.Request.Topic topic : distinct.values()) {
-      int mine = slot++;
+      int resultIndex = slot++;
       Consumer<AdminError> done =
           error ->
               outcomes.set(
-                  mine, new TopicResult(topic.name(), error.code().code(), error.message()));
+                  resultIndex, new TopicResult(topic.name(), error.code().code(), error.message()));
       if (!metadataCache.isController()) {
         done.accept(new AdminError(ErrorCode.NOT_CONTROLLER, null));
       } else if (occurrences.getOrDefault(topic.name(), 1) > 1) {
         done.accept(new AdminError(ErrorCode.INVALID_REQUEST, "Duplicate topic in request."));
-      } else if (!context.mayWithTopic(Operation.ALTER, topic.name())) {
+      } else if (!context.authorizeTopic(KafkaAclOperation.ALTER, topic.name())) {
         done.accept(new AdminError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null));
       } else {
-        add(topic, request, image, context, budget, done);
+        add(topic, request, image, context, limiter, done);
       }
     }
   }
@@ -82,25 +82,25 @@ public final class CreatePartitionsHandler
       CreatePartitions.Request request,
       ClusterImage image,
       RequestContext context,
-      ChangeBudget budget,
+      AdminChangeLimiter limiter,
       Consumer<AdminError> done) {
     SortedMap<Integer, List<Integer>> added;
     try {
       TopicImage existing = image.topic(topic.name());
       if (existing != null) {
-        budget.addPartitions((long) topic.count() - existing.partitions().size());
+        limiter.addPartitions((long) topic.count() - existing.partitions().size());
       }
       List<Assignment> assignments = topic.assignments();
       added =
-          NewPartitions.of(
+          CreatePartitionsValidator.assignReplicas(
               topic.name(),
               topic.count(),
               assignments == null ? null : assignments.stream().map(Assignment::brokerIds).toList(),
               image);
       if (!request.validateOnly()) {
-        MutationQuota.charge(context, added.size(), FIRST_STRICT);
+        ControllerMutationQuota.charge(context, added.size(), FIRST_WITH_QUOTA_ERROR);
       }
-    } catch (RefusedException e) {
+    } catch (AdminValidationException e) {
       done.accept(e.error());
       return;
     }
@@ -118,10 +118,12 @@ public final class CreatePartitionsHandler
                 done.accept(new AdminError(error, message(error, topic.name())));
                 return;
               }
-              metadataCache.await(
-                  now -> NewPartitions.areLed(now, topic.name(), added.keySet()),
+              metadataCache.awaitImage(
+                  current ->
+                      CreatePartitionsValidator.allHaveLeaders(
+                          current, topic.name(), added.keySet()),
                   request.timeoutMs(),
-                  now -> done.accept(new AdminError(ErrorCode.NONE, null)),
+                  current -> done.accept(new AdminError(ErrorCode.NONE, null)),
                   () -> done.accept(new AdminError(ErrorCode.REQUEST_TIMED_OUT, null)));
             });
   }

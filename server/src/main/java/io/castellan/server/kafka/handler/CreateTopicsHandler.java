@@ -6,18 +6,18 @@ import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.CreateTopics.Response.CreatableTopicConfigs;
 import io.castellan.kafka.protocol.message.CreateTopics.Response.CreatableTopicResult;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.BrokerLayers;
+import io.castellan.server.config.BrokerConfigLayers;
 import io.castellan.server.config.ConfigDescription;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.NewPartitions;
-import io.castellan.server.kafka.admin.NewTopic;
-import io.castellan.server.kafka.admin.RefusedException;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.CreatePartitionsValidator;
 import io.castellan.server.kafka.admin.TopicNames;
+import io.castellan.server.kafka.admin.ValidatedTopic;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.controller.MetadataCache;
@@ -41,9 +41,9 @@ import org.jspecify.annotations.Nullable;
  * its creation continues.
  */
 public final class CreateTopicsHandler
-    implements Handler<CreateTopics.Request, CreateTopics.Response> {
+    implements ApiHandler<CreateTopics.Request, CreateTopics.Response> {
   /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
-  private static final int FIRST_STRICT = 6;
+  private static final int FIRST_WITH_QUOTA_ERROR = 6;
 
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
@@ -57,13 +57,17 @@ public final class CreateTopicsHandler
 
   @Override
   public void handle(
-      RequestContext context, CreateTopics.Request request, Answer<CreateTopics.Response> answer) {
-    BulkWork.run(
-        request.topics().size(), context, answer, () -> createAll(context, request, answer));
+      RequestContext context,
+      CreateTopics.Request request,
+      KafkaResponder<CreateTopics.Response> responder) {
+    BulkRequestExecutor.run(
+        request.topics().size(), context, responder, () -> createAll(context, request, responder));
   }
 
   private void createAll(
-      RequestContext context, CreateTopics.Request request, Answer<CreateTopics.Response> answer) {
+      RequestContext context,
+      CreateTopics.Request request,
+      KafkaResponder<CreateTopics.Response> responder) {
     Map<String, Integer> occurrences = new HashMap<>();
     request.topics().forEach(topic -> occurrences.merge(topic.name(), 1, Integer::sum));
     List<CreateTopics.Request.CreatableTopic> distinct = new ArrayList<>();
@@ -73,44 +77,46 @@ public final class CreateTopicsHandler
         distinct.add(topic);
       }
     }
-    AdminError tooMany = ChangeBudget.checkResources(distinct.size());
-    ChangeBudget budget = new ChangeBudget();
+    AdminError limitError = AdminChangeLimiter.checkResources(distinct.size());
+    AdminChangeLimiter limiter = new AdminChangeLimiter();
     ClusterImage image = metadataCache.image();
-    Outcomes<CreatableTopicResult> outcomes =
-        new Outcomes<>(
-            distinct.size(), topics -> answer.send(new CreateTopics.Response(0, topics)));
+    ResultCollector<CreatableTopicResult> outcomes =
+        new ResultCollector<>(
+            distinct.size(), topics -> responder.send(new CreateTopics.Response(0, topics)));
     for (int i = 0; i < distinct.size(); i++) {
       CreateTopics.Request.CreatableTopic topic = distinct.get(i);
       int slot = i;
-      AdminError refusal =
-          tooMany != null
-              ? tooMany
-              : refusal(context, topic, occurrences.getOrDefault(topic.name(), 1));
-      if (refusal != null) {
-        outcomes.set(slot, failed(topic.name(), refusal));
+      AdminError rejection =
+          limitError != null
+              ? limitError
+              : validate(context, topic, occurrences.getOrDefault(topic.name(), 1));
+      if (rejection != null) {
+        outcomes.set(slot, errorResult(topic.name(), rejection));
         continue;
       }
       try {
         if (image.topic(topic.name()) == null) {
-          budget.addPartitions(partitionCount(topic));
+          limiter.addPartitions(partitionCount(topic));
         }
-        NewTopic planned = NewTopic.of(wish(topic), image, config);
+        ValidatedTopic planned = ValidatedTopic.validate(toTopicSpec(topic), image, config);
 
         if (!request.validateOnly()) {
-          MutationQuota.charge(context, planned.replicas().size(), FIRST_STRICT);
+          ControllerMutationQuota.charge(
+              context, planned.replicas().size(), FIRST_WITH_QUOTA_ERROR);
         }
-        BrokerLayers layers =
-            context.mayQuietly(Operation.DESCRIBE_CONFIGS, ResourceType.TOPIC, planned.name())
+        BrokerConfigLayers layers =
+            context.authorizeWithoutLogging(
+                    KafkaAclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, planned.name())
                 ? ConfigResources.layers(metadataCache, config)
                 : null;
-        create(planned, layers, request, made -> outcomes.set(slot, made));
-      } catch (RefusedException e) {
-        outcomes.set(slot, failed(topic.name(), e.error()));
+        create(planned, layers, request, result -> outcomes.set(slot, result));
+      } catch (AdminValidationException e) {
+        outcomes.set(slot, errorResult(topic.name(), e.error()));
       }
     }
   }
 
-  private @Nullable AdminError refusal(
+  private @Nullable AdminError validate(
       RequestContext context, CreateTopics.Request.CreatableTopic topic, int occurrences) {
     if (!metadataCache.isController()) {
       return new AdminError(ErrorCode.NOT_CONTROLLER, null);
@@ -119,8 +125,8 @@ public final class CreateTopicsHandler
       return new AdminError(ErrorCode.INVALID_REQUEST, "Found multiple entries for this topic.");
     }
     if (topic.name().equals(TopicNames.CLUSTER_METADATA)
-        || !(context.mayQuietlyInCluster(Operation.CREATE)
-            || context.mayWithTopic(Operation.CREATE, topic.name()))) {
+        || !(context.authorizeClusterWithoutLogging(KafkaAclOperation.CREATE)
+            || context.authorizeTopic(KafkaAclOperation.CREATE, topic.name()))) {
       return new AdminError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
     }
     return null;
@@ -130,12 +136,12 @@ public final class CreateTopicsHandler
     if (!topic.assignments().isEmpty()) {
       return topic.assignments().size();
     }
-    return topic.numPartitions() == NewTopic.DEFAULT
+    return topic.numPartitions() == ValidatedTopic.DEFAULT
         ? config.topicCreation().partitionCount()
         : topic.numPartitions();
   }
 
-  private static NewTopic.Wish wish(CreateTopics.Request.CreatableTopic topic) {
+  private static ValidatedTopic.Spec toTopicSpec(CreateTopics.Request.CreatableTopic topic) {
     Map<Integer, List<Integer>> assignments = new HashMap<>();
     topic
         .assignments()
@@ -143,7 +149,7 @@ public final class CreateTopicsHandler
             assignment -> assignments.put(assignment.partitionIndex(), assignment.brokerIds()));
     Map<String, @Nullable String> settings = new HashMap<>();
     topic.configs().forEach(setting -> settings.put(setting.name(), setting.value()));
-    return new NewTopic.Wish(
+    return new ValidatedTopic.Spec(
         topic.name(), topic.numPartitions(), topic.replicationFactor(), assignments, settings);
   }
 
@@ -154,12 +160,12 @@ public final class CreateTopicsHandler
    *     the topic's config
    */
   private void create(
-      NewTopic planned,
-      @Nullable BrokerLayers layers,
+      ValidatedTopic planned,
+      @Nullable BrokerConfigLayers layers,
       CreateTopics.Request request,
       Consumer<CreatableTopicResult> done) {
     if (request.validateOnly()) {
-      done.accept(made(planned, layers, Uuid.ZERO, ErrorCode.NONE));
+      done.accept(createdResult(planned, layers, Uuid.ZERO, ErrorCode.NONE));
       return;
     }
     String name = planned.name();
@@ -172,17 +178,22 @@ public final class CreateTopicsHandler
             error -> {
               if (error == ErrorCode.TOPIC_ALREADY_EXISTS) {
                 done.accept(
-                    failed(name, new AdminError(error, "Topic '" + name + "' already exists.")));
+                    errorResult(
+                        name, new AdminError(error, "Topic '" + name + "' already exists.")));
               } else if (error != ErrorCode.NONE) {
-                done.accept(failed(name, AdminError.of(error)));
+                done.accept(errorResult(name, AdminError.of(error)));
               } else {
-                metadataCache.await(
-                    now -> NewPartitions.areLed(now, name, planned.replicas().keySet()),
+                metadataCache.awaitImage(
+                    current ->
+                        CreatePartitionsValidator.allHaveLeaders(
+                            current, name, planned.replicas().keySet()),
                     request.timeoutMs(),
-                    now -> done.accept(made(planned, layers, id(now, name), ErrorCode.NONE)),
+                    current ->
+                        done.accept(
+                            createdResult(planned, layers, id(current, name), ErrorCode.NONE)),
                     () ->
                         done.accept(
-                            made(
+                            createdResult(
                                 planned,
                                 layers,
                                 id(metadataCache.image(), name),
@@ -192,12 +203,12 @@ public final class CreateTopicsHandler
   }
 
   private static Uuid id(ClusterImage image, String topic) {
-    TopicImage known = image.topic(topic);
-    return known == null ? Uuid.ZERO : known.id();
+    TopicImage existing = image.topic(topic);
+    return existing == null ? Uuid.ZERO : existing.id();
   }
 
-  private static CreatableTopicResult made(
-      NewTopic planned, @Nullable BrokerLayers layers, Uuid id, ErrorCode error) {
+  private static CreatableTopicResult createdResult(
+      ValidatedTopic planned, @Nullable BrokerConfigLayers layers, Uuid id, ErrorCode error) {
     List<CreatableTopicConfigs> configs = new ArrayList<>();
     if (layers == null) {
       return new CreatableTopicResult(
@@ -206,8 +217,8 @@ public final class CreateTopicsHandler
           error.code(),
           null,
           ErrorCode.TOPIC_AUTHORIZATION_FAILED.code(),
-          NewTopic.DEFAULT,
-          (short) NewTopic.DEFAULT,
+          ValidatedTopic.DEFAULT,
+          (short) ValidatedTopic.DEFAULT,
           configs);
     }
     for (ConfigDescription description : ConfigDescription.ofTopic(planned.config(), layers)) {
@@ -230,15 +241,15 @@ public final class CreateTopicsHandler
         configs);
   }
 
-  private static CreatableTopicResult failed(String name, AdminError error) {
+  private static CreatableTopicResult errorResult(String name, AdminError error) {
     return new CreatableTopicResult(
         name,
         Uuid.ZERO,
         error.code().code(),
         error.message(),
         ErrorCode.NONE.code(),
-        NewTopic.DEFAULT,
-        (short) NewTopic.DEFAULT,
+        ValidatedTopic.DEFAULT,
+        (short) ValidatedTopic.DEFAULT,
         null);
   }
 }

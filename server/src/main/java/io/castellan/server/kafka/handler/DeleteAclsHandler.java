@@ -5,15 +5,15 @@ import io.castellan.kafka.protocol.message.DeleteAcls;
 import io.castellan.kafka.protocol.message.DeleteAcls.Request.Filter;
 import io.castellan.kafka.protocol.message.DeleteAcls.Response.FilterResult;
 import io.castellan.kafka.protocol.message.DeleteAcls.Response.MatchingAcl;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.AccessRule;
 import io.castellan.server.kafka.acl.AclFilter;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclEntry;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourcePattern;
 import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.controller.AclStore;
+import io.castellan.server.kafka.controller.ZkAclStore;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -26,45 +26,52 @@ import java.util.Map;
  *
  * <p>Versions 0 to 3. Version 1 adds prefixed patterns.
  */
-public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, DeleteAcls.Response> {
-  private final AclStore store;
+public final class DeleteAclsHandler
+    implements ApiHandler<DeleteAcls.Request, DeleteAcls.Response> {
+  private final ZkAclStore store;
 
   /** A filter and its index in the request. */
-  private record Slot(int index, AclFilter filter) {}
+  private record IndexedFilter(int index, AclFilter filter) {}
 
   /** A deleted ACL and the index of the first filter that matches it. */
-  private record Deleted(int index, MatchingAcl acl) {}
+  private record DeletedAcl(int index, MatchingAcl acl) {}
 
-  public DeleteAclsHandler(AclStore store) {
+  public DeleteAclsHandler(ZkAclStore store) {
     this.store = store;
   }
 
   @Override
   public void handle(
-      RequestContext context, DeleteAcls.Request request, Answer<DeleteAcls.Response> answer) {
+      RequestContext context,
+      DeleteAcls.Request request,
+      KafkaResponder<DeleteAcls.Response> responder) {
     List<Filter> filters = request.filters();
-    Outcomes<FilterResult> outcomes =
-        new Outcomes<>(filters.size(), all -> answer.send(new DeleteAcls.Response(0, all)));
-    boolean allowed = context.mayInCluster(Operation.ALTER);
-    AdminError tooMany = ChangeBudget.checkResources(filters.size());
-    List<Slot> accepted = new ArrayList<>();
+    ResultCollector<FilterResult> outcomes =
+        new ResultCollector<>(
+            filters.size(), all -> responder.send(new DeleteAcls.Response(0, all)));
+    boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER);
+    AdminError limitError = AdminChangeLimiter.checkResources(filters.size());
+    List<IndexedFilter> accepted = new ArrayList<>();
     for (int slot = 0; slot < filters.size(); slot++) {
       AclFilter filter = filter(filters.get(slot));
       if (!allowed) {
         outcomes.set(
-            slot, refused(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
+            slot,
+            errorResult(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
       } else if (!context.authorizer().isConfigured()) {
-        outcomes.set(slot, refused(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER));
-      } else if (!filter.isUnderstood()) {
+        outcomes.set(slot, errorResult(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER));
+      } else if (!filter.isValid()) {
         outcomes.set(
-            slot, refused(ErrorCode.INVALID_REQUEST, "The ACL filter contains unknown elements."));
-      } else if (tooMany != null) {
-        outcomes.set(slot, new FilterResult(tooMany.code().code(), tooMany.message(), List.of()));
+            slot,
+            errorResult(ErrorCode.INVALID_REQUEST, "The ACL filter contains unknown elements."));
+      } else if (limitError != null) {
+        outcomes.set(
+            slot, new FilterResult(limitError.code().code(), limitError.message(), List.of()));
       } else {
-        accepted.add(new Slot(slot, filter));
+        accepted.add(new IndexedFilter(slot, filter));
       }
     }
-    BulkWork.run(accepted.size(), context, answer, () -> delete(accepted, outcomes));
+    BulkRequestExecutor.run(accepted.size(), context, responder, () -> delete(accepted, outcomes));
   }
 
   private static AclFilter filter(Filter filter) {
@@ -79,25 +86,25 @@ public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, Dele
   }
 
   /** Changes each resource once, however many filters match it. */
-  private void delete(List<Slot> filters, Outcomes<FilterResult> results) {
+  private void delete(List<IndexedFilter> filters, ResultCollector<FilterResult> results) {
     List<ResourcePattern> patterns =
-        store.table().rules().keySet().stream()
+        store.snapshot().acls().keySet().stream()
             .filter(pattern -> filters.stream().anyMatch(slot -> slot.filter.matches(pattern)))
             .toList();
-    Outcomes<List<Deleted>> outcomes =
-        new Outcomes<>(patterns.size(), all -> report(filters, all, results));
+    ResultCollector<List<DeletedAcl>> outcomes =
+        new ResultCollector<>(patterns.size(), all -> report(filters, all, results));
     for (int i = 0; i < patterns.size(); i++) {
-      int part = i;
+      int resultIndex = i;
       ResourcePattern pattern = patterns.get(i);
-      Map<AccessRule, Integer> deleted = new LinkedHashMap<>();
-      store.change(
+      Map<KafkaAclEntry, Integer> deleted = new LinkedHashMap<>();
+      store.update(
           pattern,
           list -> {
             deleted.clear();
-            List<Slot> ofPattern =
+            List<IndexedFilter> matchingFilters =
                 filters.stream().filter(slot -> slot.filter.matches(pattern)).toList();
-            for (AccessRule rule : list) {
-              ofPattern.stream()
+            for (KafkaAclEntry rule : list) {
+              matchingFilters.stream()
                   .filter(slot -> slot.filter.matches(rule))
                   .findFirst()
                   .ifPresent(slot -> deleted.put(rule, slot.index));
@@ -105,18 +112,21 @@ public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, Dele
             list.removeAll(deleted.keySet());
             return list;
           },
-          error -> outcomes.set(part, matching(pattern, deleted, error)));
+          error -> outcomes.set(resultIndex, matching(pattern, deleted, error)));
     }
   }
 
   private static void report(
-      List<Slot> filters, List<List<Deleted>> deleted, Outcomes<FilterResult> results) {
+      List<IndexedFilter> filters,
+      List<List<DeletedAcl>> deleted,
+      ResultCollector<FilterResult> results) {
     Map<Integer, List<MatchingAcl>> byFilter = new HashMap<>();
     deleted.stream()
         .flatMap(List::stream)
         .forEach(
-            one -> byFilter.computeIfAbsent(one.index, absent -> new ArrayList<>()).add(one.acl));
-    for (Slot slot : filters) {
+            entry ->
+                byFilter.computeIfAbsent(entry.index, absent -> new ArrayList<>()).add(entry.acl));
+    for (IndexedFilter slot : filters) {
       results.set(
           slot.index,
           new FilterResult(
@@ -124,13 +134,13 @@ public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, Dele
     }
   }
 
-  private static List<Deleted> matching(
-      ResourcePattern pattern, Map<AccessRule, Integer> rules, ErrorCode error) {
-    List<Deleted> matching = new ArrayList<>();
+  private static List<DeletedAcl> matching(
+      ResourcePattern pattern, Map<KafkaAclEntry, Integer> rules, ErrorCode error) {
+    List<DeletedAcl> matching = new ArrayList<>();
     rules.forEach(
         (rule, index) ->
             matching.add(
-                new Deleted(
+                new DeletedAcl(
                     index,
                     new MatchingAcl(
                         error.code(),
@@ -145,7 +155,7 @@ public final class DeleteAclsHandler implements Handler<DeleteAcls.Request, Dele
     return matching;
   }
 
-  private static FilterResult refused(ErrorCode error, String text) {
+  private static FilterResult errorResult(ErrorCode error, String text) {
     return new FilterResult(error.code(), text, List.of());
   }
 }

@@ -2,12 +2,12 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DeleteGroups;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.group.GroupShard;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -21,57 +21,63 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  * GROUP_ID_NOT_FOUND.
  */
 public final class DeleteGroupsHandler
-    implements Handler<DeleteGroups.Request, DeleteGroups.Response> {
-  private final KeyedShards<GroupShard> groups;
+    implements ApiHandler<DeleteGroups.Request, DeleteGroups.Response> {
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
-  public DeleteGroupsHandler(KeyedShards<GroupShard> groups) {
+  public DeleteGroupsHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
     this.groups = groups;
   }
 
   @Override
   public void handle(
-      RequestContext context, DeleteGroups.Request request, Answer<DeleteGroups.Response> answer) {
+      RequestContext context,
+      DeleteGroups.Request request,
+      KafkaResponder<DeleteGroups.Response> responder) {
     // A duplicate group ID is deleted once and appears once in the response.
     List<String> names = request.groupsNames().stream().distinct().toList();
     if (names.isEmpty()) {
-      answer.send(new DeleteGroups.Response(0, List.of()));
+      responder.send(new DeleteGroups.Response(0, List.of()));
       return;
     }
-    AtomicReferenceArray<ErrorCode> outcome = new AtomicReferenceArray<>(names.size());
-    AtomicInteger left = new AtomicInteger(names.size());
+    AtomicReferenceArray<ErrorCode> errors = new AtomicReferenceArray<>(names.size());
+    AtomicInteger remaining = new AtomicInteger(names.size());
     for (int i = 0; i < names.size(); i++) {
-      int place = i;
+      int resultIndex = i;
       String groupId = names.get(i);
-      if (!context.mayWithGroup(Operation.DELETE, groupId)) {
-        finish(ErrorCode.GROUP_AUTHORIZATION_FAILED, place, names, outcome, left, answer);
+      if (!context.authorizeGroup(KafkaAclOperation.DELETE, groupId)) {
+        finish(
+            ErrorCode.GROUP_AUTHORIZATION_FAILED, resultIndex, names, errors, remaining, responder);
         continue;
       }
       groups.submit(
           groupId,
           (shard, nowMs, out) ->
               shard.deleteGroup(
-                  groupId, error -> finish(error, place, names, outcome, left, answer), nowMs, out),
-          error -> finish(error, place, names, outcome, left, answer));
+                  groupId,
+                  error -> finish(error, resultIndex, names, errors, remaining, responder),
+                  nowMs,
+                  out),
+          error -> finish(error, resultIndex, names, errors, remaining, responder));
     }
   }
 
   /** Records one group's result, and sends the response after the last one. */
   private static void finish(
       ErrorCode error,
-      int place,
+      int resultIndex,
       List<String> names,
-      AtomicReferenceArray<ErrorCode> outcome,
-      AtomicInteger left,
-      Answer<DeleteGroups.Response> answer) {
-    outcome.set(place, error);
-    if (left.decrementAndGet() == 0) {
+      AtomicReferenceArray<ErrorCode> errors,
+      AtomicInteger remaining,
+      KafkaResponder<DeleteGroups.Response> responder) {
+    errors.set(resultIndex, error);
+    if (remaining.decrementAndGet() == 0) {
       List<DeleteGroups.Response.DeletableGroupResult> results = new ArrayList<>();
       for (int i = 0; i < names.size(); i++) {
         results.add(
             new DeleteGroups.Response.DeletableGroupResult(
-                names.get(i), outcome.get(i).code(), null));
+                names.get(i), errors.get(i).code(), null));
       }
-      answer.send(new DeleteGroups.Response(0, results));
+      responder.send(new DeleteGroups.Response(0, results));
     }
   }
 }

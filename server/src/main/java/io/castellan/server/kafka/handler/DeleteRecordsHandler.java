@@ -2,10 +2,10 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DeleteRecords;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.partition.PartitionTable;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * INVALID_TOPIC_EXCEPTION}.
  */
 public final class DeleteRecordsHandler
-    implements Handler<DeleteRecords.Request, DeleteRecords.Response> {
+    implements ApiHandler<DeleteRecords.Request, DeleteRecords.Response> {
   private final PartitionLookup partitions;
 
   public DeleteRecordsHandler(PartitionTable table, ClusterLookup cluster) {
@@ -32,21 +32,21 @@ public final class DeleteRecordsHandler
   public void handle(
       RequestContext context,
       DeleteRecords.Request request,
-      Answer<DeleteRecords.Response> answer) {
+      KafkaResponder<DeleteRecords.Response> responder) {
     List<DeleteRecords.Request.Topic> topics =
-        MergedPartitions.lastWins(
+        PartitionDeduplicator.lastWins(
             request.topics(),
             DeleteRecords.Request.Topic::name,
             DeleteRecords.Request.Topic::partitions,
             DeleteRecords.Request.Partition::partitionIndex,
             DeleteRecords.Request.Topic::new);
-    deleteAll(context, new DeleteRecords.Request(topics, request.timeoutMs()), answer);
+    deleteAll(context, new DeleteRecords.Request(topics, request.timeoutMs()), responder);
   }
 
   private void deleteAll(
       RequestContext context,
       DeleteRecords.Request request,
-      Answer<DeleteRecords.Response> answer) {
+      KafkaResponder<DeleteRecords.Response> responder) {
     int topics = request.topics().size();
     DeleteRecords.Response.PartitionResult[][] results =
         new DeleteRecords.Response.PartitionResult[topics][];
@@ -57,61 +57,66 @@ public final class DeleteRecordsHandler
       count += results[t].length;
     }
     AtomicInteger pending = new AtomicInteger(count);
-    Runnable oneDone =
+    Runnable onPartitionDone =
         () -> {
           if (pending.decrementAndGet() == 0) {
-            answer.send(response(request, results));
+            responder.send(response(request, results));
           }
         };
     for (int t = 0; t < topics; t++) {
       DeleteRecords.Request.Topic topic = request.topics().get(t);
-      boolean allowed = context.mayWithTopic(Operation.DELETE, topic.name());
+      boolean allowed = context.authorizeTopic(KafkaAclOperation.DELETE, topic.name());
       for (int p = 0; p < results[t].length; p++) {
         if (!allowed) {
           results[t][p] =
               result(topic.partitions().get(p), -1, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-          oneDone.run();
+          onPartitionDone.run();
           continue;
         }
         delete(
-            topic.name(), topic.partitions().get(p), request.timeoutMs(), results[t], p, oneDone);
+            topic.name(),
+            topic.partitions().get(p),
+            request.timeoutMs(),
+            results[t],
+            p,
+            onPartitionDone);
       }
     }
-    oneDone.run();
+    onPartitionDone.run();
   }
 
   private void delete(
       String topic,
-      DeleteRecords.Request.Partition wanted,
+      DeleteRecords.Request.Partition requested,
       int timeoutMs,
       DeleteRecords.Response.PartitionResult[] results,
       int p,
-      Runnable oneDone) {
-    PartitionLookup.Found found = partitions.leading(topic, wanted.partitionIndex());
+      Runnable onPartitionDone) {
+    PartitionLookup.Result found = partitions.findLeader(topic, requested.partitionIndex());
     ErrorCode error = found.error();
     if (TopicNames.isInternal(topic) && error != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
       error = ErrorCode.INVALID_TOPIC_EXCEPTION; // internal topics hold coordinator state
     }
     if (found.partition() == null || error != ErrorCode.NONE) {
-      results[p] = result(wanted, -1, error);
-      oneDone.run();
+      results[p] = result(requested, -1, error);
+      onPartitionDone.run();
       return;
     }
     found
         .partition()
         .deleteRecords(
-            wanted.offset(),
+            requested.offset(),
             timeoutMs,
             (failure, start) -> {
-              results[p] = result(wanted, start, failure);
-              oneDone.run();
+              results[p] = result(requested, start, failure);
+              onPartitionDone.run();
             });
   }
 
   private static DeleteRecords.Response.PartitionResult result(
-      DeleteRecords.Request.Partition wanted, long lowWatermark, ErrorCode error) {
+      DeleteRecords.Request.Partition requested, long lowWatermark, ErrorCode error) {
     return new DeleteRecords.Response.PartitionResult(
-        wanted.partitionIndex(), lowWatermark, error.code());
+        requested.partitionIndex(), lowWatermark, error.code());
   }
 
   private static DeleteRecords.Response response(

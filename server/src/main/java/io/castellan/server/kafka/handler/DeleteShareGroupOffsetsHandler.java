@@ -3,16 +3,16 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DeleteShareGroupOffsets;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.group.GroupShard;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.share.ShareKey;
-import io.castellan.server.kafka.sharehost.StateStore;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.sharehost.ShareStatePersister;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,12 +29,12 @@ import org.slf4j.LoggerFactory;
  * <p>Version 0.
  */
 public final class DeleteShareGroupOffsetsHandler
-    implements Handler<DeleteShareGroupOffsets.Request, DeleteShareGroupOffsets.Response> {
+    implements ApiHandler<DeleteShareGroupOffsets.Request, DeleteShareGroupOffsets.Response> {
   private static final Logger log = LoggerFactory.getLogger(DeleteShareGroupOffsetsHandler.class);
 
-  private final ShareGroups groups;
+  private final ShareGroupRouter groups;
   private final Supplier<ClusterImage> cluster;
-  private final StateStore store;
+  private final ShareStatePersister store;
 
   /**
    * Creates the handler.
@@ -44,8 +44,10 @@ public final class DeleteShareGroupOffsetsHandler
    * @param store holds the groups' offsets
    */
   public DeleteShareGroupOffsetsHandler(
-      KeyedShards<GroupShard> shards, Supplier<ClusterImage> cluster, StateStore store) {
-    this.groups = new ShareGroups(shards);
+      CoordinatorRouter<GroupCoordinatorShard> shards,
+      Supplier<ClusterImage> cluster,
+      ShareStatePersister store) {
+    this.groups = new ShareGroupRouter(shards);
     this.cluster = cluster;
     this.store = store;
   }
@@ -54,51 +56,53 @@ public final class DeleteShareGroupOffsetsHandler
   public void handle(
       RequestContext context,
       DeleteShareGroupOffsets.Request request,
-      Answer<DeleteShareGroupOffsets.Response> answer) {
+      KafkaResponder<DeleteShareGroupOffsets.Response> responder) {
     String groupId = request.groupId();
-    if (!context.mayWithGroup(Operation.DELETE, groupId)) {
-      answer.send(failed(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED));
+    if (!context.authorizeGroup(KafkaAclOperation.DELETE, groupId)) {
+      responder.send(errorResponse(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED));
       return;
     }
     ClusterImage image = cluster.get();
     Map<String, Uuid> ids = new HashMap<>();
     for (DeleteShareGroupOffsets.Request.Topic topic : request.topics()) {
-      TopicImage known = image.topic(topic.topicName());
-      if (known != null && context.mayWithTopic(Operation.READ, topic.topicName())) {
-        ids.put(topic.topicName(), known.id());
+      TopicImage existing = image.topic(topic.topicName());
+      if (existing != null && context.authorizeTopic(KafkaAclOperation.READ, topic.topicName())) {
+        ids.put(topic.topicName(), existing.id());
       }
     }
-    groups.ask(
+    groups.submit(
         groupId,
         false,
         (group, nowMs, out) -> {
-          Map<Uuid, Set<Integer>> begun = group.begun();
-          group.forget(
+          Map<Uuid, Set<Integer>> initialized = group.initializedPartitions();
+          group.removeTopicMetadata(
               Set.copyOf(ids.values()),
               error -> {
                 if (error == ErrorCode.NONE) {
-                  delete(context, request, ids, begun, answer);
+                  delete(context, request, ids, initialized, responder);
                 } else {
-                  answer.send(failed(groupId, error));
+                  responder.send(errorResponse(groupId, error));
                 }
               },
               nowMs,
               out);
         },
-        error -> answer.send(failed(groupId, error)));
+        error -> responder.send(errorResponse(groupId, error)));
   }
 
   private void delete(
       RequestContext context,
       DeleteShareGroupOffsets.Request request,
       Map<String, Uuid> ids,
-      Map<Uuid, Set<Integer>> begun,
-      Answer<DeleteShareGroupOffsets.Response> answer) {
-    List<ShareKey> keys = new ArrayList<>();
+      Map<Uuid, Set<Integer>> initialized,
+      KafkaResponder<DeleteShareGroupOffsets.Response> responder) {
+    List<SharePartitionKey> keys = new ArrayList<>();
     for (Uuid topicId : ids.values()) {
-      begun
+      initialized
           .getOrDefault(topicId, Set.of())
-          .forEach(number -> keys.add(new ShareKey(request.groupId(), topicId, number)));
+          .forEach(
+              partitionIndex ->
+                  keys.add(new SharePartitionKey(request.groupId(), topicId, partitionIndex)));
     }
     if (!keys.isEmpty()) {
       log.info(
@@ -108,13 +112,14 @@ public final class DeleteShareGroupOffsetsHandler
           keys.size(),
           ids.keySet());
     }
-    Outcomes<ErrorCode> outcomes =
-        new Outcomes<>(keys.size(), errors -> answer.send(response(context, request, ids, begun)));
+    ResultCollector<ErrorCode> outcomes =
+        new ResultCollector<>(
+            keys.size(), errors -> responder.send(response(context, request, ids, initialized)));
     for (int i = 0; i < keys.size(); i++) {
-      int part = i;
+      int resultIndex = i;
       // Errors are ignored: leftover state is overwritten when the group initializes the partition
       // again.
-      store.delete(keys.get(i), error -> outcomes.set(part, error));
+      store.delete(keys.get(i), error -> outcomes.set(resultIndex, error));
     }
   }
 
@@ -122,15 +127,15 @@ public final class DeleteShareGroupOffsetsHandler
       RequestContext context,
       DeleteShareGroupOffsets.Request request,
       Map<String, Uuid> ids,
-      Map<Uuid, Set<Integer>> begun) {
+      Map<Uuid, Set<Integer>> initialized) {
     List<DeleteShareGroupOffsets.Response.Topic> topics = new ArrayList<>();
     for (DeleteShareGroupOffsets.Request.Topic topic : request.topics()) {
       String name = topic.topicName();
       Uuid id = ids.getOrDefault(name, Uuid.ZERO);
       ErrorCode error =
-          !context.mayWithTopic(Operation.READ, name)
+          !context.authorizeTopic(KafkaAclOperation.READ, name)
               ? ErrorCode.TOPIC_AUTHORIZATION_FAILED
-              : begun.containsKey(id) ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+              : initialized.containsKey(id) ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       topics.add(
           new DeleteShareGroupOffsets.Response.Topic(
               name,
@@ -143,8 +148,8 @@ public final class DeleteShareGroupOffsetsHandler
     return new DeleteShareGroupOffsets.Response(0, ErrorCode.NONE.code(), null, topics);
   }
 
-  private static DeleteShareGroupOffsets.Response failed(String groupId, ErrorCode error) {
+  private static DeleteShareGroupOffsets.Response errorResponse(String groupId, ErrorCode error) {
     return new DeleteShareGroupOffsets.Response(
-        0, error.code(), ShareGroupErrors.text(groupId, error), List.of());
+        0, error.code(), ShareGroupErrors.message(groupId, error), List.of());
   }
 }

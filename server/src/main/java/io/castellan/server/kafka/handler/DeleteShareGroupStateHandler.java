@@ -2,35 +2,35 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DeleteShareGroupState;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.share.ShareKey;
-import io.castellan.server.kafka.share.state.ShareStateShard;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.share.state.ShareCoordinatorShard;
 import java.util.function.Consumer;
 
 /**
  * Handles DeleteShareGroupState: deletes a share group's state for some partitions (KIP-932). See
- * {@link ShareStateShard#delete}.
+ * {@link ShareCoordinatorShard#delete}.
  *
  * <p>Version 0. Sent only by brokers.
  */
 public final class DeleteShareGroupStateHandler
-    implements Handler<DeleteShareGroupState.Request, DeleteShareGroupState.Response> {
-  private static final ShareStateParts<
+    implements ApiHandler<DeleteShareGroupState.Request, DeleteShareGroupState.Response> {
+  private static final ShareStateRequestDispatcher<
           DeleteShareGroupState.Request.DeleteStateData,
           DeleteShareGroupState.Request.PartitionData,
           DeleteShareGroupState.Response.PartitionResult>
-      PARTS =
-          new ShareStateParts<>(
+      DISPATCHER =
+          new ShareStateRequestDispatcher<>(
               DeleteShareGroupState.Request.DeleteStateData::topicId,
               DeleteShareGroupState.Request.DeleteStateData::partitions,
               DeleteShareGroupState.Request.PartitionData::partition);
 
-  private final KeyedShards<ShareStateShard> shards;
+  private final CoordinatorRouter<ShareCoordinatorShard> shards;
 
-  public DeleteShareGroupStateHandler(KeyedShards<ShareStateShard> shards) {
+  public DeleteShareGroupStateHandler(CoordinatorRouter<ShareCoordinatorShard> shards) {
     this.shards = shards;
   }
 
@@ -38,27 +38,28 @@ public final class DeleteShareGroupStateHandler
   public void handle(
       RequestContext context,
       DeleteShareGroupState.Request request,
-      Answer<DeleteShareGroupState.Response> answer) {
-    PARTS.ask(
+      KafkaResponder<DeleteShareGroupState.Response> responder) {
+    DISPATCHER.dispatch(
         context,
         request.groupId(),
         request.topics(),
-        (key, partition, told) -> ask(key, told),
-        DeleteShareGroupStateHandler::failed,
+        (key, partition, callback) -> delete(key, callback),
+        DeleteShareGroupStateHandler::toResult,
         DeleteShareGroupState.Response.DeleteStateResult::new,
-        results -> answer.send(new DeleteShareGroupState.Response(results)));
+        results -> responder.send(new DeleteShareGroupState.Response(results)));
   }
 
-  private void ask(ShareKey key, Consumer<DeleteShareGroupState.Response.PartitionResult> told) {
+  private void delete(
+      SharePartitionKey key, Consumer<DeleteShareGroupState.Response.PartitionResult> callback) {
     shards.submit(
-        key.text(),
+        key.asCoordinatorKey(),
         (shard, nowMs, out) ->
-            shard.delete(key, error -> told.accept(failed(key, error)), nowMs, out),
-        error -> told.accept(failed(key, error)));
+            shard.delete(key, error -> callback.accept(toResult(key, error)), nowMs, out),
+        error -> callback.accept(toResult(key, error)));
   }
 
-  private static DeleteShareGroupState.Response.PartitionResult failed(
-      ShareKey key, ErrorCode error) {
+  private static DeleteShareGroupState.Response.PartitionResult toResult(
+      SharePartitionKey key, ErrorCode error) {
     return new DeleteShareGroupState.Response.PartitionResult(key.partition(), error.code(), null);
   }
 }

@@ -4,16 +4,16 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DeleteTopics;
 import io.castellan.kafka.protocol.message.DeleteTopics.Response.DeletableTopicResult;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.admin.RefusedException;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.admin.AdminValidationException;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.controller.MetadataCache;
-import io.castellan.server.kafka.controller.TopicAdmin;
 import io.castellan.server.kafka.controller.ZkStores;
+import io.castellan.server.kafka.controller.ZkTopicAdmin;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -29,158 +29,167 @@ import org.jspecify.annotations.Nullable;
  * INVALID_REQUEST}. Version 6 adds topic IDs.
  */
 public final class DeleteTopicsHandler
-    implements Handler<DeleteTopics.Request, DeleteTopics.Response> {
+    implements ApiHandler<DeleteTopics.Request, DeleteTopics.Response> {
   private static final int FIRST_WITH_DISABLED_ERROR = 3;
   private static final int FIRST_WITH_TOPIC_IDS = 6;
 
   /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
-  private static final int FIRST_STRICT = 5;
+  private static final int FIRST_WITH_QUOTA_ERROR = 5;
 
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
-  private final boolean deletable;
+  private final boolean deletionEnabled;
 
   /**
    * Creates the handler.
    *
-   * @param deletable the value of {@code delete.topic.enable}
+   * @param deletionEnabled the value of {@code delete.topic.enable}
    */
-  public DeleteTopicsHandler(MetadataCache metadataCache, ZkStores zkStores, boolean deletable) {
+  public DeleteTopicsHandler(
+      MetadataCache metadataCache, ZkStores zkStores, boolean deletionEnabled) {
     this.metadataCache = metadataCache;
     this.zkStores = zkStores;
-    this.deletable = deletable;
+    this.deletionEnabled = deletionEnabled;
   }
 
   @Override
   public void handle(
-      RequestContext context, DeleteTopics.Request request, Answer<DeleteTopics.Response> answer) {
-    Repeats<DeleteTopics.Request.DeleteTopicState> named =
-        Repeats.of(
-            wanted(context, request),
+      RequestContext context,
+      DeleteTopics.Request request,
+      KafkaResponder<DeleteTopics.Response> responder) {
+    RequestDeduplicator<DeleteTopics.Request.DeleteTopicState> duplicates =
+        RequestDeduplicator.of(
+            requestedTopics(context, request),
             topic -> topic.topicId() + (topic.name() == null ? "" : "/" + topic.name()));
-    List<DeleteTopics.Request.DeleteTopicState> wanted = named.distinct();
+    List<DeleteTopics.Request.DeleteTopicState> requested = duplicates.distinct();
     ClusterImage image = metadataCache.image();
-    Outcomes<DeletableTopicResult> outcomes =
-        new Outcomes<>(
-            wanted.size(),
-            topics -> answer.send(new DeleteTopics.Response(0, named.expand(context, topics))));
-    for (int i = 0; i < wanted.size(); i++) {
+    ResultCollector<DeletableTopicResult> outcomes =
+        new ResultCollector<>(
+            requested.size(),
+            topics ->
+                responder.send(new DeleteTopics.Response(0, duplicates.expand(context, topics))));
+    for (int i = 0; i < requested.size(); i++) {
       int slot = i;
       delete(
-          wanted.get(i),
+          requested.get(i),
           image,
           context,
           request.timeoutMs(),
-          outcome -> outcomes.set(slot, outcome));
+          result -> outcomes.set(slot, result));
     }
   }
 
-  private static List<DeleteTopics.Request.DeleteTopicState> wanted(
+  private static List<DeleteTopics.Request.DeleteTopicState> requestedTopics(
       RequestContext context, DeleteTopics.Request request) {
     if (context.version() >= FIRST_WITH_TOPIC_IDS) {
       return request.topics();
     }
-    List<DeleteTopics.Request.DeleteTopicState> wanted = new ArrayList<>();
+    List<DeleteTopics.Request.DeleteTopicState> requested = new ArrayList<>();
     request
         .topicNames()
-        .forEach(name -> wanted.add(new DeleteTopics.Request.DeleteTopicState(name, Uuid.ZERO)));
-    return wanted;
+        .forEach(name -> requested.add(new DeleteTopics.Request.DeleteTopicState(name, Uuid.ZERO)));
+    return requested;
   }
 
   private void delete(
-      DeleteTopics.Request.DeleteTopicState wanted,
+      DeleteTopics.Request.DeleteTopicState requested,
       ClusterImage image,
       RequestContext context,
       int timeoutMs,
       Consumer<DeletableTopicResult> done) {
-    String asked = wanted.name();
+    String requestedName = requested.name();
     if (!metadataCache.isController()) {
-      done.accept(outcome(asked, wanted.topicId(), ErrorCode.NOT_CONTROLLER, null));
+      done.accept(toResult(requestedName, requested.topicId(), ErrorCode.NOT_CONTROLLER, null));
       return;
     }
-    if (!deletable) {
+    if (!deletionEnabled) {
       done.accept(
-          outcome(
-              asked,
-              wanted.topicId(),
+          toResult(
+              requestedName,
+              requested.topicId(),
               context.version() < FIRST_WITH_DISABLED_ERROR
                   ? ErrorCode.INVALID_REQUEST
                   : ErrorCode.TOPIC_DELETION_DISABLED,
               null));
       return;
     }
-    if ((asked == null) == wanted.topicId().isZero()) {
+    if ((requestedName == null) == requested.topicId().isZero()) {
       done.accept(
-          outcome(
-              asked,
-              wanted.topicId(),
+          toResult(
+              requestedName,
+              requested.topicId(),
               ErrorCode.INVALID_REQUEST,
               "Topic name and topic ID can not both be specified."));
       return;
     }
-    TopicImage topic = asked == null ? image.topic(wanted.topicId()) : image.topic(asked);
-    String name = topic == null ? asked : topic.name();
-    if (name != null && !context.mayWithTopic(Operation.DELETE, name)) {
+    TopicImage topic =
+        requestedName == null ? image.topic(requested.topicId()) : image.topic(requestedName);
+    String name = topic == null ? requestedName : topic.name();
+    if (name != null && !context.authorizeTopic(KafkaAclOperation.DELETE, name)) {
       // Do not reveal the name of a topic requested by ID unless the client may describe it. As in
       // Apache Kafka, IDs are not secret.
-      boolean revealName = asked != null || context.mayWithTopic(Operation.DESCRIBE, name);
+      boolean revealName =
+          requestedName != null || context.authorizeTopic(KafkaAclOperation.DESCRIBE, name);
       done.accept(
-          outcome(
+          toResult(
               revealName ? name : null,
-              wanted.topicId(),
+              requested.topicId(),
               ErrorCode.TOPIC_AUTHORIZATION_FAILED,
               null));
       return;
     }
     if (topic == null) {
       done.accept(
-          outcome(
-              asked,
-              wanted.topicId(),
-              asked == null ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          toResult(
+              requestedName,
+              requested.topicId(),
+              requestedName == null
+                  ? ErrorCode.UNKNOWN_TOPIC_ID
+                  : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
               null));
       return;
     }
     try {
-      MutationQuota.charge(context, topic.partitions().size(), FIRST_STRICT);
-    } catch (RefusedException e) {
-      done.accept(outcome(topic.name(), topic.id(), e.error().code(), e.error().message()));
+      ControllerMutationQuota.charge(context, topic.partitions().size(), FIRST_WITH_QUOTA_ERROR);
+    } catch (AdminValidationException e) {
+      done.accept(toResult(topic.name(), topic.id(), e.error().code(), e.error().message()));
       return;
     }
-    request(topic, timeoutMs, done);
+    requestDeletion(topic, timeoutMs, done);
   }
 
-  private void request(TopicImage topic, int timeoutMs, Consumer<DeletableTopicResult> done) {
-    TopicAdmin admin = zkStores.topicAdmin();
+  private void requestDeletion(
+      TopicImage topic, int timeoutMs, Consumer<DeletableTopicResult> done) {
+    ZkTopicAdmin admin = zkStores.topicAdmin();
     admin.requestDeletion(
         topic.name(),
         error -> {
           if (error != ErrorCode.NONE) {
-            done.accept(outcome(topic.name(), topic.id(), error, null));
+            done.accept(toResult(topic.name(), topic.id(), error, null));
             return;
           }
-          metadataCache.await(
-              now ->
-                  isGone(now, topic)
-                      && (!admin.isToBeDeleted(topic.name())
-                          || admin.isDeletionHeldUp(topic.name())),
+          metadataCache.awaitImage(
+              current ->
+                  isDeleted(current, topic)
+                      && (!admin.isMarkedForDeletion(topic.name())
+                          || admin.isDeletionBlocked(topic.name())),
               timeoutMs,
-              now -> done.accept(outcome(topic.name(), topic.id(), ErrorCode.NONE, null)),
+              current -> done.accept(toResult(topic.name(), topic.id(), ErrorCode.NONE, null)),
               () ->
                   done.accept(
-                      outcome(topic.name(), topic.id(), ErrorCode.REQUEST_TIMED_OUT, null)));
+                      toResult(topic.name(), topic.id(), ErrorCode.REQUEST_TIMED_OUT, null)));
         });
   }
 
   /**
    * Returns whether the topic was deleted, or already replaced by another topic of the same name.
    */
-  private static boolean isGone(ClusterImage now, TopicImage topic) {
-    TopicImage there = now.topic(topic.name());
-    return there == null || !there.id().equals(topic.id());
+  private static boolean isDeleted(ClusterImage current, TopicImage topic) {
+    TopicImage existing = current.topic(topic.name());
+    return existing == null || !existing.id().equals(topic.id());
   }
 
-  private static DeletableTopicResult outcome(
+  private static DeletableTopicResult toResult(
       @Nullable String name, Uuid id, ErrorCode error, @Nullable String message) {
     return new DeletableTopicResult(name, id, error.code(), message);
   }

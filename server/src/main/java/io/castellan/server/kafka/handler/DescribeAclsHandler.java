@@ -4,12 +4,12 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeAcls;
 import io.castellan.kafka.protocol.message.DescribeAcls.Response.AclDescription;
 import io.castellan.kafka.protocol.message.DescribeAcls.Response.Resource;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.AclFilter;
-import io.castellan.server.kafka.acl.AclTable;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.acl.KafkaAclSnapshot;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -20,16 +20,18 @@ import java.util.function.Supplier;
  * <p>Versions 0 to 3. Version 1 adds prefixed patterns.
  */
 public final class DescribeAclsHandler
-    implements Handler<DescribeAcls.Request, DescribeAcls.Response> {
-  private final Supplier<AclTable> rules;
+    implements ApiHandler<DescribeAcls.Request, DescribeAcls.Response> {
+  private final Supplier<KafkaAclSnapshot> acls;
 
-  public DescribeAclsHandler(Supplier<AclTable> rules) {
-    this.rules = rules;
+  public DescribeAclsHandler(Supplier<KafkaAclSnapshot> acls) {
+    this.acls = acls;
   }
 
   @Override
   public void handle(
-      RequestContext context, DescribeAcls.Request request, Answer<DescribeAcls.Response> answer) {
+      RequestContext context,
+      DescribeAcls.Request request,
+      KafkaResponder<DescribeAcls.Response> responder) {
     AclFilter filter =
         new AclFilter(
             request.resourceTypeFilter(),
@@ -39,22 +41,23 @@ public final class DescribeAclsHandler
             request.hostFilter(),
             request.operation(),
             request.permissionType());
-    if (!context.mayInCluster(Operation.DESCRIBE)) {
-      answer.send(refused(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
+    if (!context.authorizeCluster(KafkaAclOperation.DESCRIBE)) {
+      responder.send(
+          errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
     } else if (!context.authorizer().isConfigured()) {
-      answer.send(refused(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER));
-    } else if (!filter.isUnderstood()) {
-      answer.send(refused(ErrorCode.INVALID_REQUEST, "The ACL filter contains unknown elements."));
+      responder.send(errorResponse(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER));
+    } else if (!filter.isValid()) {
+      responder.send(
+          errorResponse(ErrorCode.INVALID_REQUEST, "The ACL filter contains unknown elements."));
     } else {
-      answer.send(new DescribeAcls.Response(0, ErrorCode.NONE.code(), null, find(filter)));
+      responder.send(new DescribeAcls.Response(0, ErrorCode.NONE.code(), null, find(filter)));
     }
   }
 
   private List<Resource> find(AclFilter filter) {
     List<Resource> resources = new ArrayList<>();
-    rules
-        .get()
-        .rules()
+    acls.get()
+        .acls()
         .forEach(
             (pattern, list) -> {
               List<AclDescription> found =
@@ -79,7 +82,7 @@ public final class DescribeAclsHandler
     return resources;
   }
 
-  private static DescribeAcls.Response refused(ErrorCode error, String text) {
+  private static DescribeAcls.Response errorResponse(ErrorCode error, String text) {
     return new DescribeAcls.Response(0, error.code(), text, List.of());
   }
 }

@@ -6,15 +6,15 @@ import io.castellan.kafka.protocol.message.DescribeClientQuotas.Request.Componen
 import io.castellan.kafka.protocol.message.DescribeClientQuotas.Response.EntityData;
 import io.castellan.kafka.protocol.message.DescribeClientQuotas.Response.EntryData;
 import io.castellan.kafka.protocol.message.DescribeClientQuotas.Response.ValueData;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.QuotaFilter;
-import io.castellan.server.kafka.admin.RefusedException;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.ClientQuotaEntityFilter;
+import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.QuotaEntity;
-import io.castellan.server.kafka.quota.QuotaRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Versions 0 and 1 behave the same.
  */
 public final class DescribeClientQuotasHandler
-    implements Handler<DescribeClientQuotas.Request, DescribeClientQuotas.Response> {
-  private final Supplier<QuotaRules> rules;
+    implements ApiHandler<DescribeClientQuotas.Request, DescribeClientQuotas.Response> {
+  private final Supplier<ClientQuotaSnapshot> rules;
 
-  public DescribeClientQuotasHandler(Supplier<QuotaRules> rules) {
+  public DescribeClientQuotasHandler(Supplier<ClientQuotaSnapshot> rules) {
     this.rules = rules;
   }
 
@@ -38,19 +38,19 @@ public final class DescribeClientQuotasHandler
   public void handle(
       RequestContext context,
       DescribeClientQuotas.Request request,
-      Answer<DescribeClientQuotas.Response> answer) {
-    if (!context.mayInCluster(Operation.DESCRIBE_CONFIGS)) {
-      answer.send(failed(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null)));
+      KafkaResponder<DescribeClientQuotas.Response> responder) {
+    if (!context.authorizeCluster(KafkaAclOperation.DESCRIBE_CONFIGS)) {
+      responder.send(errorResponse(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null)));
       return;
     }
-    QuotaFilter filter = new QuotaFilter(request.strict());
+    ClientQuotaEntityFilter filter = new ClientQuotaEntityFilter(request.strict());
     try {
       for (ComponentData part : request.components()) {
         filter.add(part.entityType(), part.matchType(), part.match());
       }
-      filter.check();
-    } catch (RefusedException e) {
-      answer.send(failed(e.error()));
+      filter.validate();
+    } catch (AdminValidationException e) {
+      responder.send(errorResponse(e.error()));
       return;
     }
     List<EntryData> entries = new ArrayList<>();
@@ -65,14 +65,14 @@ public final class DescribeClientQuotasHandler
                 entries.add(new EntryData(parts(entity), values));
               }
             });
-    answer.send(new DescribeClientQuotas.Response(0, ErrorCode.NONE.code(), null, entries));
+    responder.send(new DescribeClientQuotas.Response(0, ErrorCode.NONE.code(), null, entries));
   }
 
   private static List<EntityData> parts(QuotaEntity entity) {
     List<EntityData> parts = new ArrayList<>();
-    add(parts, QuotaFilter.USER, entity.user());
-    add(parts, QuotaFilter.CLIENT, entity.client());
-    add(parts, QuotaFilter.ADDRESS, entity.address());
+    add(parts, ClientQuotaEntityFilter.USER, entity.user());
+    add(parts, ClientQuotaEntityFilter.CLIENT, entity.client());
+    add(parts, ClientQuotaEntityFilter.ADDRESS, entity.address());
     return parts;
   }
 
@@ -82,7 +82,7 @@ public final class DescribeClientQuotasHandler
     }
   }
 
-  private static DescribeClientQuotas.Response failed(AdminError error) {
+  private static DescribeClientQuotas.Response errorResponse(AdminError error) {
     return new DescribeClientQuotas.Response(0, error.code().code(), error.message(), null);
   }
 }

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.DescribeCluster.Response.Broker;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.cluster.BrokerImage;
 import io.castellan.server.kafka.cluster.ClusterImage;
@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  * adds the fenced flag, which is always false.
  */
 public final class DescribeClusterHandler
-    implements Handler<DescribeCluster.Request, DescribeCluster.Response> {
+    implements ApiHandler<DescribeCluster.Request, DescribeCluster.Response> {
   private static final byte BROKERS = 1;
   private static final byte CONTROLLERS = 2;
 
@@ -34,47 +34,47 @@ public final class DescribeClusterHandler
   public void handle(
       RequestContext context,
       DescribeCluster.Request request,
-      Answer<DescribeCluster.Response> answer) {
+      KafkaResponder<DescribeCluster.Response> responder) {
     if (request.endpointType() == CONTROLLERS) {
-      answer.send(
-          failed(
+      responder.send(
+          errorResponse(
               ErrorCode.MISMATCHED_ENDPOINT_TYPE,
               "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of"
                   + " type CONTROLLER"));
       return;
     }
     if (request.endpointType() != BROKERS) {
-      answer.send(
-          failed(
+      responder.send(
+          errorResponse(
               ErrorCode.UNSUPPORTED_ENDPOINT_TYPE,
               "Unsupported endpoint type " + request.endpointType()));
       return;
     }
-    ClusterImage now = image.get();
-    List<Broker> brokers = new ArrayList<>(now.brokers().size());
-    for (BrokerImage broker : now.brokers().values()) {
+    ClusterImage current = image.get();
+    List<Broker> brokers = new ArrayList<>(current.brokers().size());
+    for (BrokerImage broker : current.brokers().values()) {
       BrokerEndpoint endpoint = broker.endpoint(context.listenerName());
       if (endpoint != null) {
         brokers.add(
             new Broker(broker.id(), endpoint.host(), endpoint.port(), broker.rack(), false));
       }
     }
-    answer.send(
+    responder.send(
         new DescribeCluster.Response(
             0,
             ErrorCode.NONE.code(),
             null,
             BROKERS,
-            now.clusterId(),
-            now.controllerId(),
+            current.clusterId(),
+            current.controllerId(),
             brokers,
             request.includeClusterAuthorizedOperations()
-                ? AuthorizedOperations.inCluster(context)
-                : AuthorizedOperations.NOT_ASKED));
+                ? AuthorizedOperations.forCluster(context)
+                : AuthorizedOperations.OMITTED));
   }
 
-  private static DescribeCluster.Response failed(ErrorCode error, String message) {
+  private static DescribeCluster.Response errorResponse(ErrorCode error, String message) {
     return new DescribeCluster.Response(
-        0, error.code(), message, BROKERS, "", -1, List.of(), AuthorizedOperations.NOT_ASKED);
+        0, error.code(), message, BROKERS, "", -1, List.of(), AuthorizedOperations.OMITTED);
   }
 }

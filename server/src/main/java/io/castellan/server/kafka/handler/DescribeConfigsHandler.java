@@ -6,16 +6,16 @@ import io.castellan.kafka.protocol.message.DescribeConfigs.Response.ResourceResu
 import io.castellan.kafka.protocol.message.DescribeConfigs.Response.Result;
 import io.castellan.kafka.protocol.message.DescribeConfigs.Response.Synonym;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.BrokerLayers;
+import io.castellan.server.config.BrokerConfigLayers;
 import io.castellan.server.config.ConfigDescription;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigSource;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.RefusedException;
+import io.castellan.server.kafka.admin.AdminValidationException;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.logging.LogLevels;
@@ -35,7 +35,7 @@ import java.util.Set;
  * and synonyms, and version 3 types and documentation.
  */
 public final class DescribeConfigsHandler
-    implements Handler<DescribeConfigs.Request, DescribeConfigs.Response> {
+    implements ApiHandler<DescribeConfigs.Request, DescribeConfigs.Response> {
   /**
    * Maximum number of descriptions that one request caches for reuse by resources with the same
    * config.
@@ -54,33 +54,33 @@ public final class DescribeConfigsHandler
   public void handle(
       RequestContext context,
       DescribeConfigs.Request request,
-      Answer<DescribeConfigs.Response> answer) {
+      KafkaResponder<DescribeConfigs.Response> responder) {
     // A broker has about ten times as many configs as a topic.
     long weight =
         request.resources().stream()
             .mapToLong(resource -> resource.resourceType() == ConfigResources.BROKER ? 10 : 1)
             .sum();
-    BulkWork.run(
+    BulkRequestExecutor.run(
         weight,
         context,
-        answer,
-        () -> answer.send(new DescribeConfigs.Response(0, new Results(context, request))));
+        responder,
+        () -> responder.send(new DescribeConfigs.Response(0, new LazyResults(context, request))));
   }
 
   /** Everything that a resource's description depends on, besides the broker config. */
-  private record Source(byte type, boolean named, Map<String, String> config) {}
+  private record CacheKey(byte type, boolean named, Map<String, String> config) {}
 
   /**
    * Computes each result when the encoder reads it. A result is hundreds of times larger than its
    * request entry, so only one exists at a time, and the response size limit stops the work.
    */
-  private final class Results extends AbstractList<Result> {
+  private final class LazyResults extends AbstractList<Result> {
     private final RequestContext context;
     private final DescribeConfigs.Request request;
-    private final BrokerLayers layers = ConfigResources.layers(metadataCache, config);
-    private final Map<Source, List<ConfigDescription>> cache = new HashMap<>();
+    private final BrokerConfigLayers layers = ConfigResources.layers(metadataCache, config);
+    private final Map<CacheKey, List<ConfigDescription>> cache = new HashMap<>();
 
-    Results(RequestContext context, DescribeConfigs.Request request) {
+    LazyResults(RequestContext context, DescribeConfigs.Request request) {
       this.context = context;
       this.request = request;
     }
@@ -94,9 +94,12 @@ public final class DescribeConfigsHandler
     public Result get(int index) {
       DescribeConfigs.Request.Resource resource = request.resources().get(index);
       try {
-        ConfigAccess.check(
-            context, Operation.DESCRIBE_CONFIGS, resource.resourceType(), resource.resourceName());
-        Source source = source(resource);
+        ConfigAuthorization.check(
+            context,
+            KafkaAclOperation.DESCRIBE_CONFIGS,
+            resource.resourceType(),
+            resource.resourceName());
+        CacheKey source = cacheKey(resource);
         List<ConfigDescription> descriptions = cache.get(source);
         if (descriptions == null) {
           descriptions = descriptions(source, layers);
@@ -104,14 +107,14 @@ public final class DescribeConfigsHandler
             cache.put(source, descriptions);
           }
         }
-        return described(resource, descriptions, request, context.version());
-      } catch (RefusedException e) {
-        return failed(resource, e.error());
+        return toResult(resource, descriptions, request, context.version());
+      } catch (AdminValidationException e) {
+        return errorResult(resource, e.error());
       }
     }
   }
 
-  private static Result described(
+  private static Result toResult(
       DescribeConfigs.Request.Resource resource,
       List<ConfigDescription> descriptions,
       DescribeConfigs.Request request,
@@ -128,41 +131,45 @@ public final class DescribeConfigsHandler
         ErrorCode.NONE.code(), "", resource.resourceType(), resource.resourceName(), configs);
   }
 
-  private Source source(DescribeConfigs.Request.Resource resource) throws RefusedException {
+  private CacheKey cacheKey(DescribeConfigs.Request.Resource resource)
+      throws AdminValidationException {
     String name = resource.resourceName();
-    Map<String, String> own =
+    Map<String, String> overrides =
         switch (resource.resourceType()) {
           case ConfigResources.TOPIC -> {
-            TopicNames.checkForm(name);
+            TopicNames.validateName(name);
             if (metadataCache.image().topic(name) == null) {
-              throw new RefusedException(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
+              throw new AdminValidationException(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
             }
             yield metadataCache.image().topicConfig(name);
           }
           case ConfigResources.BROKER, ConfigResources.BROKER_LOGGER -> {
             if (name.isEmpty() && resource.resourceType() == ConfigResources.BROKER_LOGGER) {
-              throw new RefusedException(ErrorCode.INVALID_REQUEST, "Broker id must not be empty");
+              throw new AdminValidationException(
+                  ErrorCode.INVALID_REQUEST, "Broker id must not be empty");
             }
             ConfigResources.checkBroker(name, metadataCache.brokerId());
             yield Map.of();
           }
           case ConfigResources.CLIENT_METRICS ->
-              own(resource, "Client metrics subscription name must not be empty");
-          case ConfigResources.GROUP -> own(resource, "Group name must not be empty");
+              entityOverrides(resource, "Client metrics subscription name must not be empty");
+          case ConfigResources.GROUP -> entityOverrides(resource, "Group name must not be empty");
           default -> throw ConfigResources.unsupported(resource.resourceType());
         };
-    return new Source(resource.resourceType(), !name.isEmpty(), own);
+    return new CacheKey(resource.resourceType(), !name.isEmpty(), overrides);
   }
 
-  private List<ConfigDescription> descriptions(Source source, BrokerLayers layers)
-      throws RefusedException {
+  private List<ConfigDescription> descriptions(CacheKey source, BrokerConfigLayers layers)
+      throws AdminValidationException {
     try {
       return switch (source.type) {
         case ConfigResources.TOPIC -> ConfigDescription.ofTopic(source.config, layers);
         case ConfigResources.BROKER ->
             source.named
-                ? ConfigDescription.ofBroker(ConfigResources.shown(metadataCache, layers))
-                : ConfigDescription.ofBrokerDefaults(ConfigResources.shown(metadataCache, layers));
+                ? ConfigDescription.ofBroker(
+                    ConfigResources.layersIncludingInvalid(metadataCache, layers))
+                : ConfigDescription.ofBrokerDefaults(
+                    ConfigResources.layersIncludingInvalid(metadataCache, layers));
         case ConfigResources.BROKER_LOGGER -> ConfigDescription.ofLoggers(LogLevels.all());
         case ConfigResources.CLIENT_METRICS ->
             ConfigDescription.ofClientMetrics(source.config, layers);
@@ -172,14 +179,15 @@ public final class DescribeConfigsHandler
     } catch (ConfigException e) {
       // The invalid value was written directly to ZooKeeper. Report it so that the operator can fix
       // it.
-      throw new RefusedException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
+      throw new AdminValidationException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
     }
   }
 
-  private Map<String, String> own(DescribeConfigs.Request.Resource resource, String ifUnnamed)
-      throws RefusedException {
+  private Map<String, String> entityOverrides(
+      DescribeConfigs.Request.Resource resource, String emptyNameMessage)
+      throws AdminValidationException {
     if (resource.resourceName().isEmpty()) {
-      throw new RefusedException(ErrorCode.INVALID_REQUEST, ifUnnamed);
+      throw new AdminValidationException(ErrorCode.INVALID_REQUEST, emptyNameMessage);
     }
     return metadataCache
         .image()
@@ -206,10 +214,10 @@ public final class DescribeConfigsHandler
         description.sensitive(),
         synonyms,
         (byte) (description.type() == null ? 0 : description.type().code()),
-        request.includeDocumentation() ? description.meaning() : null);
+        request.includeDocumentation() ? description.documentation() : null);
   }
 
-  private static Result failed(DescribeConfigs.Request.Resource resource, AdminError error) {
+  private static Result errorResult(DescribeConfigs.Request.Resource resource, AdminError error) {
     return new Result(
         error.code().code(),
         error.message(),

@@ -6,10 +6,10 @@ import io.castellan.kafka.protocol.message.DescribeDelegationToken;
 import io.castellan.kafka.protocol.message.DescribeDelegationToken.Response.DescribedDelegationToken;
 import io.castellan.kafka.protocol.message.DescribeDelegationToken.Response.DescribedDelegationTokenRenewer;
 import io.castellan.server.auth.Principal;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.delegation.DelegationToken;
 import java.util.Comparator;
@@ -24,32 +24,32 @@ import org.jspecify.annotations.Nullable;
  * tokens that it is authorized to describe. Versions 0 to 3.
  */
 public final class DescribeDelegationTokenHandler
-    implements Handler<DescribeDelegationToken.Request, DescribeDelegationToken.Response> {
-  private final TokenDesk desk;
+    implements ApiHandler<DescribeDelegationToken.Request, DescribeDelegationToken.Response> {
+  private final DelegationTokenService tokenService;
 
-  public DescribeDelegationTokenHandler(TokenDesk desk) {
-    this.desk = desk;
+  public DescribeDelegationTokenHandler(DelegationTokenService tokenService) {
+    this.tokenService = tokenService;
   }
 
   @Override
   public void handle(
       RequestContext context,
       DescribeDelegationToken.Request request,
-      Answer<DescribeDelegationToken.Response> answer) {
-    ErrorCode objection = desk.objection(context, false);
-    Predicate<DelegationToken> askedFor = askedFor(request.owners());
+      KafkaResponder<DescribeDelegationToken.Response> responder) {
+    ErrorCode accessError = tokenService.checkAccess(context, false);
+    Predicate<DelegationToken> ownerFilter = ownerFilter(request.owners());
     List<DescribedDelegationToken> found =
-        objection != ErrorCode.NONE
+        accessError != ErrorCode.NONE
             ? List.of()
-            : desk.all().stream()
-                .filter(askedFor)
+            : tokenService.all().stream()
+                .filter(ownerFilter)
                 .filter(token -> isVisible(token, context))
-                .map(token -> described(token, context))
+                .map(token -> toDescribedToken(token, context))
                 .toList();
-    answer.send(new DescribeDelegationToken.Response(objection.code(), found, 0));
+    responder.send(new DescribeDelegationToken.Response(accessError.code(), found, 0));
   }
 
-  private static Predicate<DelegationToken> askedFor(
+  private static Predicate<DelegationToken> ownerFilter(
       @Nullable List<DescribeDelegationToken.Request.Owner> owners) {
     if (owners == null) {
       return token -> true;
@@ -64,14 +64,15 @@ public final class DescribeDelegationTokenHandler
   }
 
   private static boolean isVisible(DelegationToken token, RequestContext context) {
-    return token.isOf(context.principal())
-        || context.mayQuietly(Operation.DESCRIBE, ResourceType.DELEGATION_TOKEN, token.id())
-        || context.mayQuietly(
-            Operation.DESCRIBE_TOKENS, ResourceType.USER, token.owner().toString());
+    return token.isOwnerOrRenewer(context.principal())
+        || context.authorizeWithoutLogging(
+            KafkaAclOperation.DESCRIBE, ResourceType.DELEGATION_TOKEN, token.id())
+        || context.authorizeWithoutLogging(
+            KafkaAclOperation.DESCRIBE_TOKENS, ResourceType.USER, token.owner().toString());
   }
 
-  private DescribedDelegationToken described(DelegationToken token, RequestContext context) {
-    Principal requester = TokenDesk.told(token.requester(), context);
+  private DescribedDelegationToken toDescribedToken(DelegationToken token, RequestContext context) {
+    Principal requester = DelegationTokenService.requesterForResponse(token.requester(), context);
     return new DescribedDelegationToken(
         token.owner().type(),
         token.owner().name(),
@@ -81,7 +82,7 @@ public final class DescribeDelegationTokenHandler
         token.expiryMs(),
         token.maxMs(),
         token.id(),
-        Bytes.wrap(desk.secret(token)),
+        Bytes.wrap(tokenService.secret(token)),
         token.renewers().stream()
             .map(renewer -> new DescribedDelegationTokenRenewer(renewer.type(), renewer.name()))
             .toList());

@@ -3,17 +3,17 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeGroups;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
-import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.base.Group;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
-import io.castellan.server.kafka.group.classic.GroupSnapshot;
-import io.castellan.server.kafka.group.classic.GroupState;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.group.classic.ClassicGroupSnapshot;
+import io.castellan.server.kafka.group.classic.ClassicGroupState;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  * GROUP_ID_NOT_FOUND. Member metadata and assignments are included only while the group is stable.
  */
 public final class DescribeGroupsHandler
-    implements Handler<DescribeGroups.Request, DescribeGroups.Response> {
+    implements ApiHandler<DescribeGroups.Request, DescribeGroups.Response> {
   private static final int NOT_FOUND_SINCE = 6;
-  private static final int NOT_ASKED = Integer.MIN_VALUE;
+  private static final int OPERATIONS_OMITTED = Integer.MIN_VALUE;
 
-  private final KeyedShards<GroupShard> groups;
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
-  public DescribeGroupsHandler(KeyedShards<GroupShard> groups) {
+  public DescribeGroupsHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
     this.groups = groups;
   }
 
@@ -38,51 +38,55 @@ public final class DescribeGroupsHandler
   public void handle(
       RequestContext context,
       DescribeGroups.Request request,
-      Answer<DescribeGroups.Response> answer) {
-    Repeats<String> named = Repeats.of(request.groups());
-    List<String> ids = named.distinct();
+      KafkaResponder<DescribeGroups.Response> responder) {
+    RequestDeduplicator<String> duplicates = RequestDeduplicator.of(request.groups());
+    List<String> ids = duplicates.distinct();
     int count = ids.size();
-    boolean tellsNotFound = context.version() >= NOT_FOUND_SINCE;
-    Outcomes<DescribeGroups.Response.DescribedGroup> outcomes =
-        new Outcomes<>(
-            count, all -> answer.send(new DescribeGroups.Response(0, named.expand(context, all))));
+    boolean reportsNotFound = context.version() >= NOT_FOUND_SINCE;
+    ResultCollector<DescribeGroups.Response.DescribedGroup> outcomes =
+        new ResultCollector<>(
+            count,
+            all -> responder.send(new DescribeGroups.Response(0, duplicates.expand(context, all))));
     for (int i = 0; i < count; i++) {
-      int place = i;
+      int resultIndex = i;
       String groupId = ids.get(i);
-      if (!context.mayWithGroup(Operation.DESCRIBE, groupId)) {
+      if (!context.authorizeGroup(KafkaAclOperation.DESCRIBE, groupId)) {
         outcomes.set(
-            place, without(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED, null, "", NOT_ASKED));
+            resultIndex,
+            errorResult(
+                groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED, null, "", OPERATIONS_OMITTED));
         continue;
       }
       int operations =
           request.includeAuthorizedOperations()
-              ? AuthorizedOperations.of(context, ResourceType.GROUP, groupId)
-              : NOT_ASKED;
+              ? AuthorizedOperations.forResource(context, ResourceType.GROUP, groupId)
+              : OPERATIONS_OMITTED;
       groups.submit(
           groupId,
           (shard, nowMs, out) ->
-              out.answer(
-                  group -> outcomes.set(place, group),
-                  describe(groupId, shard.group(groupId), tellsNotFound, operations)),
-          error -> outcomes.set(place, without(groupId, error, null, "", NOT_ASKED)));
+              out.respond(
+                  group -> outcomes.set(resultIndex, group),
+                  describe(groupId, shard.group(groupId), reportsNotFound, operations)),
+          error ->
+              outcomes.set(resultIndex, errorResult(groupId, error, null, "", OPERATIONS_OMITTED)));
     }
   }
 
   private static DescribeGroups.Response.DescribedGroup describe(
-      String groupId, @Nullable Group found, boolean tellsNotFound, int operations) {
+      String groupId, @Nullable Group found, boolean reportsNotFound, int operations) {
     if (!(found instanceof ClassicGroup group)) {
-      return tellsNotFound
-          ? without(
+      return reportsNotFound
+          ? errorResult(
               groupId,
               ErrorCode.GROUP_ID_NOT_FOUND,
               "Group " + groupId + (found == null ? " not found." : " is not a classic group."),
-              GroupState.DEAD.text(),
-              NOT_ASKED)
-          : without(groupId, ErrorCode.NONE, null, GroupState.DEAD.text(), operations);
+              ClassicGroupState.DEAD.text(),
+              OPERATIONS_OMITTED)
+          : errorResult(groupId, ErrorCode.NONE, null, ClassicGroupState.DEAD.text(), operations);
     }
-    GroupSnapshot snapshot = group.describe();
-    boolean settled = group.state() == GroupState.STABLE;
-    String protocol = settled ? snapshot.protocolName() : null;
+    ClassicGroupSnapshot snapshot = group.describe();
+    boolean stable = group.state() == ClassicGroupState.STABLE;
+    String protocol = stable ? snapshot.protocolName() : null;
     List<DescribeGroups.Response.DescribedGroupMember> members =
         snapshot.members().stream()
             .map(
@@ -92,8 +96,8 @@ public final class DescribeGroupsHandler
                         member.instanceId(),
                         member.clientId(),
                         member.clientHost(),
-                        settled ? member.subscription() : Bytes.EMPTY,
-                        settled ? member.assignment() : Bytes.EMPTY))
+                        stable ? member.subscription() : Bytes.EMPTY,
+                        stable ? member.assignment() : Bytes.EMPTY))
             .toList();
     return new DescribeGroups.Response.DescribedGroup(
         ErrorCode.NONE.code(),
@@ -106,7 +110,7 @@ public final class DescribeGroupsHandler
         operations);
   }
 
-  private static DescribeGroups.Response.DescribedGroup without(
+  private static DescribeGroups.Response.DescribedGroup errorResult(
       String groupId, ErrorCode error, @Nullable String message, String state, int operations) {
     return new DescribeGroups.Response.DescribedGroup(
         error.code(), message, groupId, state, "", "", List.of(), operations);

@@ -5,18 +5,18 @@ import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.DescribeLogDirs.Response.Partition;
 import io.castellan.kafka.protocol.message.DescribeLogDirs.Response.Result;
 import io.castellan.kafka.protocol.message.DescribeLogDirs.Response.Topic;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.log.LogDirectory;
 import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.partition.LogDirMove;
 import io.castellan.server.kafka.partition.LogDirectories;
-import io.castellan.server.kafka.partition.LogMove;
-import io.castellan.server.kafka.partition.LogMover;
 import io.castellan.server.kafka.partition.PartitionProxy;
 import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.ReplicaAlterLogDirsManager;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -40,11 +40,11 @@ import org.jspecify.annotations.Nullable;
  * replicas is 0.
  */
 public final class DescribeLogDirsHandler
-    implements Handler<DescribeLogDirs.Request, DescribeLogDirs.Response> {
+    implements ApiHandler<DescribeLogDirs.Request, DescribeLogDirs.Response> {
   private final PartitionTable table;
   private final LogDirectories directories;
-  private final LogMover mover;
-  private final DiskReads reads;
+  private final ReplicaAlterLogDirsManager mover;
+  private final DiskReadExecutor reads;
 
   /**
    * Creates the handler.
@@ -55,9 +55,12 @@ public final class DescribeLogDirsHandler
    * @param reads runs blocking disk I/O
    */
   public DescribeLogDirsHandler(
-      PartitionTable table, LogDirectories directories, LogMover mover, Executor reads) {
+      PartitionTable table,
+      LogDirectories directories,
+      ReplicaAlterLogDirsManager mover,
+      Executor reads) {
     this.mover = mover;
-    this.reads = new DiskReads(reads);
+    this.reads = new DiskReadExecutor(reads);
     this.table = table;
     this.directories = directories;
   }
@@ -66,75 +69,77 @@ public final class DescribeLogDirsHandler
   public void handle(
       RequestContext context,
       DescribeLogDirs.Request request,
-      Answer<DescribeLogDirs.Response> answer) {
-    if (!context.mayInCluster(Operation.DESCRIBE)) {
-      answer.send(
+      KafkaResponder<DescribeLogDirs.Response> responder) {
+    if (!context.authorizeCluster(KafkaAclOperation.DESCRIBE)) {
+      responder.send(
           new DescribeLogDirs.Response(
               0, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), List.of()));
       return;
     }
-    reads.answer(context, answer, () -> describe(request));
+    reads.respondAsync(context, responder, () -> describe(request));
   }
 
   private DescribeLogDirs.Response describe(DescribeLogDirs.Request request) {
-    Map<String, Set<Integer>> wanted = wanted(request);
+    Map<String, Set<Integer>> requested = requestedPartitions(request);
     List<Result> results = new ArrayList<>();
     for (LogDirectory directory : directories.online()) {
-      results.add(describe(directory.path(), wanted));
+      results.add(describe(directory.path(), requested));
     }
-    for (Path failed : directories.offline()) {
-      results.add(failed(failed));
+    for (Path offlineDir : directories.offline()) {
+      results.add(errorResult(offlineDir));
     }
     return new DescribeLogDirs.Response(0, ErrorCode.NONE.code(), results);
   }
 
-  private static @Nullable Map<String, Set<Integer>> wanted(DescribeLogDirs.Request request) {
+  private static @Nullable Map<String, Set<Integer>> requestedPartitions(
+      DescribeLogDirs.Request request) {
     if (request.topics() == null) {
       return null;
     }
-    Map<String, Set<Integer>> wanted = new TreeMap<>();
+    Map<String, Set<Integer>> requested = new TreeMap<>();
     request
         .topics()
         .forEach(
             topic ->
-                wanted
+                requested
                     .computeIfAbsent(topic.topic(), name -> new HashSet<>())
                     .addAll(topic.partitions()));
-    return wanted;
+    return requested;
   }
 
-  private Result describe(Path directory, @Nullable Map<String, Set<Integer>> wanted) {
+  private Result describe(Path directory, @Nullable Map<String, Set<Integer>> requested) {
     Map<String, List<Partition>> topics = new TreeMap<>();
     table
         .all()
         .filter(partition -> partition.logDirectory().equals(directory))
-        .filter(partition -> isWanted(partition.topicPartition(), wanted))
+        .filter(partition -> isRequested(partition.topicPartition(), requested))
         .forEach(
             partition ->
                 add(topics, partition.topicPartition(), partition.view().sizeInBytes(), 0, false));
-    for (LogMove move : mover.moves()) {
+    for (LogDirMove move : mover.moves()) {
       PartitionProxy partition = table.find(move.topicPartition());
-      LogView copy = move.view();
+      LogView futureLog = move.view();
       if (partition != null
-          && copy != null
+          && futureLog != null
           && move.targetDirectory().equals(directory)
-          && isWanted(move.topicPartition(), wanted)) {
-        long lag = Math.max(0, partition.view().logEndOffset() - copy.logEndOffset());
-        add(topics, move.topicPartition(), copy.sizeInBytes(), lag, true);
+          && isRequested(move.topicPartition(), requested)) {
+        long lag = Math.max(0, partition.view().logEndOffset() - futureLog.logEndOffset());
+        add(topics, move.topicPartition(), futureLog.sizeInBytes(), lag, true);
       }
     }
-    List<Topic> answers = new ArrayList<>();
-    topics.forEach((name, partitions) -> answers.add(new Topic(name, partitions)));
+    List<Topic> topicResults = new ArrayList<>();
+    topics.forEach((name, partitions) -> topicResults.add(new Topic(name, partitions)));
     long total = -1;
     long usable = -1;
     try {
       FileStore volume = Files.getFileStore(directory);
       total = volume.getTotalSpace();
       usable = volume.getUsableSpace();
-    } catch (IOException unreadable) {
-      return failed(directory);
+    } catch (IOException e) {
+      return errorResult(directory);
     }
-    return new Result(ErrorCode.NONE.code(), directory.toString(), answers, total, usable, false);
+    return new Result(
+        ErrorCode.NONE.code(), directory.toString(), topicResults, total, usable, false);
   }
 
   private static void add(
@@ -148,15 +153,15 @@ public final class DescribeLogDirsHandler
         .add(new Partition(topicPartition.partition(), size, lag, isFuture));
   }
 
-  private static boolean isWanted(
-      TopicPartition topicPartition, @Nullable Map<String, Set<Integer>> wanted) {
-    return wanted == null
-        || wanted
+  private static boolean isRequested(
+      TopicPartition topicPartition, @Nullable Map<String, Set<Integer>> requested) {
+    return requested == null
+        || requested
             .getOrDefault(topicPartition.topic(), Set.of())
             .contains(topicPartition.partition());
   }
 
-  private static Result failed(Path directory) {
+  private static Result errorResult(Path directory) {
     return new Result(
         ErrorCode.KAFKA_STORAGE_ERROR.code(), directory.toString(), List.of(), -1, -1, false);
   }

@@ -3,11 +3,11 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeProducers;
 import io.castellan.kafka.protocol.message.DescribeProducers.Response.PartitionResponse;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.log.ActiveProducer;
 import io.castellan.server.kafka.partition.PartitionTable;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ import java.util.Map;
  * <p>Version 0. Only a partition's leader can describe it.
  */
 public final class DescribeProducersHandler
-    implements Handler<DescribeProducers.Request, DescribeProducers.Response> {
+    implements ApiHandler<DescribeProducers.Request, DescribeProducers.Response> {
   private final PartitionLookup partitions;
 
   public DescribeProducersHandler(PartitionTable table, ClusterLookup cluster) {
@@ -33,7 +33,7 @@ public final class DescribeProducersHandler
   public void handle(
       RequestContext context,
       DescribeProducers.Request request,
-      Answer<DescribeProducers.Response> answer) {
+      KafkaResponder<DescribeProducers.Response> responder) {
     List<TopicPartition> all = new ArrayList<>();
     request
         .topics()
@@ -42,38 +42,41 @@ public final class DescribeProducersHandler
                 topic
                     .partitionIndexes()
                     .forEach(index -> all.add(new TopicPartition(topic.name(), index))));
-    Repeats<TopicPartition> named = Repeats.of(all);
-    Outcomes<PartitionResponse> outcomes =
-        new Outcomes<>(
-            named.distinct().size(),
-            found -> answer.send(response(request, named.expand(context, found))));
+    RequestDeduplicator<TopicPartition> duplicates = RequestDeduplicator.of(all);
+    ResultCollector<PartitionResponse> outcomes =
+        new ResultCollector<>(
+            duplicates.distinct().size(),
+            found -> responder.send(response(request, duplicates.expand(context, found))));
     Map<String, Boolean> allowed = new HashMap<>();
-    int part = 0;
-    for (TopicPartition one : named.distinct()) {
+    int resultIndex = 0;
+    for (TopicPartition topicPartition : duplicates.distinct()) {
       if (allowed.computeIfAbsent(
-          one.topic(), topic -> context.mayWithTopic(Operation.READ, topic))) {
-        describe(one.topic(), one.partition(), outcomes, part++);
+          topicPartition.topic(), topic -> context.authorizeTopic(KafkaAclOperation.READ, topic))) {
+        describe(topicPartition.topic(), topicPartition.partition(), outcomes, resultIndex++);
       } else {
         outcomes.set(
-            part++, answerOf(one.partition(), ErrorCode.TOPIC_AUTHORIZATION_FAILED, List.of()));
+            resultIndex++,
+            toPartitionResponse(
+                topicPartition.partition(), ErrorCode.TOPIC_AUTHORIZATION_FAILED, List.of()));
       }
     }
   }
 
   private void describe(
-      String topic, int partition, Outcomes<PartitionResponse> outcomes, int part) {
-    PartitionLookup.Found found = partitions.leading(topic, partition);
+      String topic, int partition, ResultCollector<PartitionResponse> outcomes, int resultIndex) {
+    PartitionLookup.Result found = partitions.findLeader(topic, partition);
     if (found.partition() == null) {
-      outcomes.set(part, answerOf(partition, found.error(), List.of()));
+      outcomes.set(resultIndex, toPartitionResponse(partition, found.error(), List.of()));
       return;
     }
     found
         .partition()
         .describeProducers(
-            (error, producers) -> outcomes.set(part, answerOf(partition, error, producers)));
+            (error, producers) ->
+                outcomes.set(resultIndex, toPartitionResponse(partition, error, producers)));
   }
 
-  private static PartitionResponse answerOf(
+  private static PartitionResponse toPartitionResponse(
       int partition, ErrorCode error, List<ActiveProducer> producers) {
     return new PartitionResponse(
         partition,

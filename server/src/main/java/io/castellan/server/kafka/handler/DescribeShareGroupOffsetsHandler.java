@@ -3,20 +3,20 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.group.GroupShard;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.share.ShareKey;
-import io.castellan.server.kafka.share.state.StateSummary;
-import io.castellan.server.kafka.sharehost.LogEnds;
-import io.castellan.server.kafka.sharehost.StateStore;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.share.state.ShareStateSummary;
+import io.castellan.server.kafka.sharehost.HighWatermarkFinder;
+import io.castellan.server.kafka.sharehost.ShareStatePersister;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,13 +32,13 @@ import java.util.function.Supplier;
  * <p>Versions 0 and 1. Version 1 adds the lag (KIP-1226).
  */
 public final class DescribeShareGroupOffsetsHandler
-    implements Handler<DescribeShareGroupOffsets.Request, DescribeShareGroupOffsets.Response> {
-  private final ShareGroups groups;
+    implements ApiHandler<DescribeShareGroupOffsets.Request, DescribeShareGroupOffsets.Response> {
+  private final ShareGroupRouter groups;
   private final Supplier<ClusterImage> cluster;
-  private final StateStore store;
-  private final LogEnds ends;
+  private final ShareStatePersister store;
+  private final HighWatermarkFinder endOffsets;
 
-  private record Wanted(String topic, Uuid topicId, int partition) {}
+  private record RequestedPartition(String topic, Uuid topicId, int partition) {}
 
   /**
    * Creates the handler.
@@ -46,103 +46,116 @@ public final class DescribeShareGroupOffsetsHandler
    * @param shards this broker's group coordinator shards
    * @param cluster supplies the current cluster image
    * @param store holds the groups' offsets
-   * @param ends fetches the partitions' end offsets
+   * @param endOffsets fetches the partitions' end offsets
    */
   public DescribeShareGroupOffsetsHandler(
-      KeyedShards<GroupShard> shards,
+      CoordinatorRouter<GroupCoordinatorShard> shards,
       Supplier<ClusterImage> cluster,
-      StateStore store,
-      LogEnds ends) {
-    this.groups = new ShareGroups(shards);
+      ShareStatePersister store,
+      HighWatermarkFinder endOffsets) {
+    this.groups = new ShareGroupRouter(shards);
     this.cluster = cluster;
     this.store = store;
-    this.ends = ends;
+    this.endOffsets = endOffsets;
   }
 
   @Override
   public void handle(
       RequestContext context,
       DescribeShareGroupOffsets.Request request,
-      Answer<DescribeShareGroupOffsets.Response> answer) {
-    Repeats<DescribeShareGroupOffsets.Request.Group> named =
-        Repeats.of(request.groups(), group -> group.topics() == null ? group.groupId() : null);
-    List<DescribeShareGroupOffsets.Request.Group> wanted = named.distinct();
-    Outcomes<DescribeShareGroupOffsets.Response.Group> outcomes =
-        new Outcomes<>(
-            wanted.size(),
+      KafkaResponder<DescribeShareGroupOffsets.Response> responder) {
+    RequestDeduplicator<DescribeShareGroupOffsets.Request.Group> duplicates =
+        RequestDeduplicator.of(
+            request.groups(), group -> group.topics() == null ? group.groupId() : null);
+    List<DescribeShareGroupOffsets.Request.Group> requested = duplicates.distinct();
+    ResultCollector<DescribeShareGroupOffsets.Response.Group> outcomes =
+        new ResultCollector<>(
+            requested.size(),
             all ->
-                answer.send(new DescribeShareGroupOffsets.Response(0, named.expand(context, all))));
-    for (int i = 0; i < wanted.size(); i++) {
-      int part = i;
-      DescribeShareGroupOffsets.Request.Group group = wanted.get(i);
-      if (!context.mayWithGroup(Operation.DESCRIBE, group.groupId())) {
-        outcomes.set(part, failed(group.groupId(), ErrorCode.GROUP_AUTHORIZATION_FAILED));
+                responder.send(
+                    new DescribeShareGroupOffsets.Response(0, duplicates.expand(context, all))));
+    for (int i = 0; i < requested.size(); i++) {
+      int resultIndex = i;
+      DescribeShareGroupOffsets.Request.Group group = requested.get(i);
+      if (!context.authorizeGroup(KafkaAclOperation.DESCRIBE, group.groupId())) {
+        outcomes.set(
+            resultIndex, errorResult(group.groupId(), ErrorCode.GROUP_AUTHORIZATION_FAILED));
         continue;
       }
-      groups.ask(
+      groups.submit(
           group.groupId(),
           false,
-          (there, nowMs, out) -> {
-            List<Wanted> partitions = wanted(group, there.begun(), context);
-            out.answer(
-                all -> describe(group.groupId(), all, one -> outcomes.set(part, one)), partitions);
+          (shareGroup, nowMs, out) -> {
+            List<RequestedPartition> partitions =
+                requestedPartitions(group, shareGroup.initializedPartitions(), context);
+            out.respond(
+                all -> describe(group.groupId(), all, entry -> outcomes.set(resultIndex, entry)),
+                partitions);
           },
-          error -> outcomes.set(part, failed(group.groupId(), error)));
+          error -> outcomes.set(resultIndex, errorResult(group.groupId(), error)));
     }
   }
 
   /** Returns the requested partitions, or all initialized ones if the request lists no topics. */
-  private List<Wanted> wanted(
+  private List<RequestedPartition> requestedPartitions(
       DescribeShareGroupOffsets.Request.Group group,
-      Map<Uuid, Set<Integer>> begun,
+      Map<Uuid, Set<Integer>> initialized,
       RequestContext context) {
     ClusterImage image = cluster.get();
-    List<Wanted> wanted = new ArrayList<>();
+    List<RequestedPartition> requested = new ArrayList<>();
     List<DescribeShareGroupOffsets.Request.Topic> topics = group.topics();
     if (topics == null) {
-      begun.forEach(
+      initialized.forEach(
           (topicId, partitions) -> {
             TopicImage topic = image.topic(topicId);
             String name = topic == null ? null : topic.name();
-            if (name != null && context.sees(ResourceType.TOPIC, name)) {
-              partitions.forEach(number -> wanted.add(new Wanted(name, topicId, number)));
+            if (name != null && context.canDescribe(ResourceType.TOPIC, name)) {
+              partitions.forEach(
+                  partitionIndex ->
+                      requested.add(new RequestedPartition(name, topicId, partitionIndex)));
             }
           });
-      return wanted;
+      return requested;
     }
     for (DescribeShareGroupOffsets.Request.Topic topic : topics) {
-      TopicImage known = image.topic(topic.topicName());
-      boolean visible = context.mayWithTopic(Operation.DESCRIBE, topic.topicName());
-      Uuid id = known == null || !visible ? Uuid.ZERO : known.id();
-      topic.partitions().forEach(number -> wanted.add(new Wanted(topic.topicName(), id, number)));
+      TopicImage existing = image.topic(topic.topicName());
+      boolean visible = context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic.topicName());
+      Uuid id = existing == null || !visible ? Uuid.ZERO : existing.id();
+      topic
+          .partitions()
+          .forEach(
+              partitionIndex ->
+                  requested.add(new RequestedPartition(topic.topicName(), id, partitionIndex)));
     }
-    return wanted;
+    return requested;
   }
 
   private void describe(
       String groupId,
-      List<Wanted> wanted,
-      Consumer<DescribeShareGroupOffsets.Response.Group> answer) {
-    Outcomes<DescribeShareGroupOffsets.Response.Partition> outcomes =
-        new Outcomes<>(
-            wanted.size(), all -> answer.accept(encode(groupId, wanted, List.copyOf(all))));
-    for (int i = 0; i < wanted.size(); i++) {
-      int part = i;
-      Wanted one = wanted.get(i);
-      if (one.topicId.isZero()) {
+      List<RequestedPartition> requested,
+      Consumer<DescribeShareGroupOffsets.Response.Group> responder) {
+    ResultCollector<DescribeShareGroupOffsets.Response.Partition> outcomes =
+        new ResultCollector<>(
+            requested.size(),
+            all -> responder.accept(encode(groupId, requested, List.copyOf(all))));
+    for (int i = 0; i < requested.size(); i++) {
+      int resultIndex = i;
+      RequestedPartition entry = requested.get(i);
+      if (entry.topicId.isZero()) {
         outcomes.set(
-            part, encode(one, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, StateSummary.NONE, -1));
+            resultIndex,
+            encode(entry, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ShareStateSummary.NONE, -1));
         continue;
       }
       store.summary(
-          new ShareKey(groupId, one.topicId, one.partition),
+          new SharePartitionKey(groupId, entry.topicId, entry.partition),
           (error, summary) -> {
             if (error != ErrorCode.NONE || summary.startOffset() < 0) {
-              outcomes.set(part, encode(one, error, summary, -1));
+              outcomes.set(resultIndex, encode(entry, error, summary, -1));
             } else {
-              ends.find(
-                  new TopicPartition(one.topic, one.partition),
-                  end -> outcomes.set(part, encode(one, error, summary, end)));
+              endOffsets.find(
+                  new TopicPartition(entry.topic, entry.partition),
+                  end -> outcomes.set(resultIndex, encode(entry, error, summary, end)));
             }
           });
     }
@@ -154,38 +167,39 @@ public final class DescribeShareGroupOffsetsHandler
    * @param end the partition's end offset, or -1 if unknown
    */
   private static DescribeShareGroupOffsets.Response.Partition encode(
-      Wanted one, ErrorCode error, StateSummary summary, long end) {
+      RequestedPartition entry, ErrorCode error, ShareStateSummary summary, long end) {
     long lag =
-        end < 0 || summary.completeCount() < 0
+        end < 0 || summary.deliveryCompleteCount() < 0
             ? -1
-            : Math.max(0, end - summary.startOffset() - summary.completeCount());
+            : Math.max(0, end - summary.startOffset() - summary.deliveryCompleteCount());
     return new DescribeShareGroupOffsets.Response.Partition(
-        one.partition, summary.startOffset(), summary.leaderEpoch(), lag, error.code(), null);
+        entry.partition, summary.startOffset(), summary.leaderEpoch(), lag, error.code(), null);
   }
 
   private static DescribeShareGroupOffsets.Response.Group encode(
       String groupId,
-      List<Wanted> wanted,
+      List<RequestedPartition> requested,
       List<DescribeShareGroupOffsets.Response.Partition> found) {
     Map<String, Uuid> ids = new LinkedHashMap<>();
     Map<String, List<DescribeShareGroupOffsets.Response.Partition>> topics = new LinkedHashMap<>();
-    for (int i = 0; i < wanted.size(); i++) {
-      Wanted one = wanted.get(i);
-      ids.put(one.topic, one.topicId);
-      topics.computeIfAbsent(one.topic, name -> new ArrayList<>()).add(found.get(i));
+    for (int i = 0; i < requested.size(); i++) {
+      RequestedPartition entry = requested.get(i);
+      ids.put(entry.topic, entry.topicId);
+      topics.computeIfAbsent(entry.topic, name -> new ArrayList<>()).add(found.get(i));
     }
-    List<DescribeShareGroupOffsets.Response.Topic> answers = new ArrayList<>();
+    List<DescribeShareGroupOffsets.Response.Topic> topicResults = new ArrayList<>();
     topics.forEach(
         (name, partitions) ->
-            answers.add(
+            topicResults.add(
                 new DescribeShareGroupOffsets.Response.Topic(
                     name, ids.getOrDefault(name, Uuid.ZERO), partitions)));
     return new DescribeShareGroupOffsets.Response.Group(
-        groupId, answers, ErrorCode.NONE.code(), null);
+        groupId, topicResults, ErrorCode.NONE.code(), null);
   }
 
-  private static DescribeShareGroupOffsets.Response.Group failed(String groupId, ErrorCode error) {
+  private static DescribeShareGroupOffsets.Response.Group errorResult(
+      String groupId, ErrorCode error) {
     return new DescribeShareGroupOffsets.Response.Group(
-        groupId, List.of(), error.code(), ShareGroupErrors.text(groupId, error));
+        groupId, List.of(), error.code(), ShareGroupErrors.message(groupId, error));
   }
 }

@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DescribeTopicPartitions.Request;
 import io.castellan.kafka.protocol.message.DescribeTopicPartitions.Response;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.cluster.ClusterImage;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * page and must belong to a requested topic. Eligible leader replicas exist only in KRaft, so their
  * lists are always empty. They are not null, because Kafka 3.9 admin clients fail on null.
  */
-public final class DescribeTopicPartitionsHandler implements Handler<Request, Response> {
+public final class DescribeTopicPartitionsHandler implements ApiHandler<Request, Response> {
   private final Supplier<ClusterImage> image;
   private final int maxPartitions;
 
@@ -42,79 +42,81 @@ public final class DescribeTopicPartitionsHandler implements Handler<Request, Re
   }
 
   @Override
-  public void handle(RequestContext context, Request request, Answer<Response> answer) {
+  public void handle(RequestContext context, Request request, KafkaResponder<Response> responder) {
     Request.Cursor cursor = request.cursor();
-    if (cursor != null && !isPlaceIn(request.topics(), cursor)) {
-      answer.send(
+    if (cursor != null && !isValidCursor(request.topics(), cursor)) {
+      responder.send(
           new Response(
               0,
               request.topics().stream()
-                  .map(topic -> refused(topic.name(), ErrorCode.INVALID_REQUEST))
+                  .map(topic -> errorResult(topic.name(), ErrorCode.INVALID_REQUEST))
                   .toList(),
               null));
       return;
     }
-    answer.send(new Page(image.get(), context, request).response());
+    responder.send(new Page(image.get(), context, request).response());
   }
 
-  private static boolean isPlaceIn(List<Request.TopicRequest> topics, Request.Cursor cursor) {
+  private static boolean isValidCursor(List<Request.TopicRequest> topics, Request.Cursor cursor) {
     return cursor.partitionIndex() >= 0
         && (topics.isEmpty()
             || topics.stream().anyMatch(topic -> topic.name().equals(cursor.topicName())));
   }
 
   /** Returns a topic result that contains only the requested name and an error. */
-  private static Response.Topic refused(String name, ErrorCode error) {
+  private static Response.Topic errorResult(String name, ErrorCode error) {
     return new Response.Topic(
-        error.code(), name, Uuid.ZERO, false, List.of(), AuthorizedOperations.NOT_ASKED);
+        error.code(), name, Uuid.ZERO, false, List.of(), AuthorizedOperations.OMITTED);
   }
 
   /** Builds one page of the response. */
   private final class Page {
-    private final ClusterImage now;
+    private final ClusterImage current;
     private final RequestContext context;
-    private final ListenerView view;
-    private final boolean all;
+    private final ListenerClusterView view;
+    private final boolean allTopics;
     private final String firstTopic;
     private final int firstPartition;
-    private final Stream<String> asked;
+    private final Stream<String> requestedNames;
     private final List<Response.Topic> topics = new ArrayList<>();
-    private int room;
+    private int remainingPartitions;
 
-    Page(ClusterImage now, RequestContext context, Request request) {
-      this.now = now;
+    Page(ClusterImage current, RequestContext context, Request request) {
+      this.current = current;
       this.context = context;
-      this.view = new ListenerView(now, context.listenerName());
-      this.all = request.topics().isEmpty();
+      this.view = new ListenerClusterView(current, context.listenerName());
+      this.allTopics = request.topics().isEmpty();
       Request.Cursor cursor = request.cursor();
       this.firstTopic = cursor == null ? "" : cursor.topicName();
       this.firstPartition = cursor == null ? 0 : cursor.partitionIndex();
-      this.asked =
-          all
-              ? now.topics().keySet().stream()
+      this.requestedNames =
+          allTopics
+              ? current.topics().keySet().stream()
               : request.topics().stream().map(Request.TopicRequest::name).distinct();
-      this.room = Math.max(1, Math.min(maxPartitions, request.responsePartitionLimit()));
+      this.remainingPartitions =
+          Math.max(1, Math.min(maxPartitions, request.responsePartitionLimit()));
     }
 
     Response response() {
-      List<Response.Topic> refused = new ArrayList<>();
+      List<Response.Topic> unauthorized = new ArrayList<>();
       Response.Cursor next = null;
-      for (String name : asked.filter(name -> name.compareTo(firstTopic) >= 0).sorted().toList()) {
-        if (all ? context.sees(ResourceType.TOPIC, name) : mayDescribe(name)) {
+      for (String name :
+          requestedNames.filter(name -> name.compareTo(firstTopic) >= 0).sorted().toList()) {
+        if (allTopics ? context.canDescribe(ResourceType.TOPIC, name) : mayDescribe(name)) {
           next = describe(name);
-        } else if (!all) {
-          refused.add(refused(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
+        } else if (!allTopics) {
+          unauthorized.add(errorResult(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
         }
         if (next != null) {
           break;
         }
       }
-      topics.addAll(refused); // unauthorized topics come last, as in Apache Kafka
+      topics.addAll(unauthorized); // unauthorized topics come last, as in Apache Kafka
       return new Response(0, topics, next);
     }
 
     private boolean mayDescribe(String name) {
-      return context.mayWithTopic(Operation.DESCRIBE, name);
+      return context.authorizeTopic(KafkaAclOperation.DESCRIBE, name);
     }
 
     /**
@@ -122,13 +124,13 @@ public final class DescribeTopicPartitionsHandler implements Handler<Request, Re
      * null if all fit.
      */
     private Response.@Nullable Cursor describe(String name) {
-      if (room == 0) {
+      if (remainingPartitions == 0) {
         return new Response.Cursor(name, 0);
       }
-      TopicImage topic = now.topic(name);
+      TopicImage topic = current.topic(name);
       if (topic == null) {
         ErrorCode error =
-            TopicNames.objection(name) == null
+            TopicNames.validationError(name) == null
                 ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
                 : ErrorCode.INVALID_TOPIC_EXCEPTION;
         add(name, error, Uuid.ZERO, List.of());
@@ -136,8 +138,8 @@ public final class DescribeTopicPartitionsHandler implements Handler<Request, Re
       }
       int count = topic.partitions().size();
       int from = name.equals(firstTopic) ? Math.min(firstPartition, count) : 0;
-      int until = Math.min(count, from + room);
-      room -= until - from;
+      int until = Math.min(count, from + remainingPartitions);
+      remainingPartitions -= until - from;
       add(
           name,
           ErrorCode.NONE,
@@ -154,7 +156,7 @@ public final class DescribeTopicPartitionsHandler implements Handler<Request, Re
               id,
               TopicNames.isInternal(name),
               partitions,
-              AuthorizedOperations.of(context, ResourceType.TOPIC, name)));
+              AuthorizedOperations.forResource(context, ResourceType.TOPIC, name)));
     }
 
     private Response.Partition partition(PartitionImage partition) {
@@ -167,7 +169,7 @@ public final class DescribeTopicPartitionsHandler implements Handler<Request, Re
           partition.isr(),
           List.of(), // the schema allows null, but the Java client does not
           List.of(),
-          view.offline(partition));
+          view.offlineReplicas(partition));
     }
   }
 }

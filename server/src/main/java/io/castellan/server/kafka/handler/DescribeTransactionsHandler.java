@@ -4,15 +4,15 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeTransactions;
 import io.castellan.kafka.protocol.message.DescribeTransactions.Response.TopicData;
 import io.castellan.kafka.protocol.message.DescribeTransactions.Response.TransactionState;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.txn.Transaction;
-import io.castellan.server.kafka.txn.TxnShard;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.txn.TransactionCoordinatorShard;
+import io.castellan.server.kafka.txn.TransactionMetadata;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * ID (KIP-664). Version 0.
  */
 public final class DescribeTransactionsHandler
-    implements Handler<DescribeTransactions.Request, DescribeTransactions.Response> {
-  private final KeyedShards<TxnShard> transactions;
+    implements ApiHandler<DescribeTransactions.Request, DescribeTransactions.Response> {
+  private final CoordinatorRouter<TransactionCoordinatorShard> transactions;
 
-  public DescribeTransactionsHandler(KeyedShards<TxnShard> transactions) {
+  public DescribeTransactionsHandler(CoordinatorRouter<TransactionCoordinatorShard> transactions) {
     this.transactions = transactions;
   }
 
@@ -35,40 +35,42 @@ public final class DescribeTransactionsHandler
   public void handle(
       RequestContext context,
       DescribeTransactions.Request request,
-      Answer<DescribeTransactions.Response> answer) {
-    Repeats<String> named = Repeats.of(request.transactionalIds());
-    List<String> ids = named.distinct();
-    Outcomes<TransactionState> outcomes =
-        new Outcomes<>(
+      KafkaResponder<DescribeTransactions.Response> responder) {
+    RequestDeduplicator<String> duplicates = RequestDeduplicator.of(request.transactionalIds());
+    List<String> ids = duplicates.distinct();
+    ResultCollector<TransactionState> outcomes =
+        new ResultCollector<>(
             ids.size(),
             states ->
-                answer.send(new DescribeTransactions.Response(0, named.expand(context, states))));
+                responder.send(
+                    new DescribeTransactions.Response(0, duplicates.expand(context, states))));
     for (int i = 0; i < ids.size(); i++) {
-      int place = i;
+      int resultIndex = i;
       String id = ids.get(i);
       if (id.isEmpty()) {
-        outcomes.set(place, without(id, ErrorCode.INVALID_REQUEST));
+        outcomes.set(resultIndex, errorResult(id, ErrorCode.INVALID_REQUEST));
         continue;
       }
-      if (!context.mayWithTransaction(Operation.DESCRIBE, id)) {
-        outcomes.set(place, without(id, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
+      if (!context.authorizeTransactionalId(KafkaAclOperation.DESCRIBE, id)) {
+        outcomes.set(resultIndex, errorResult(id, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
         continue;
       }
       transactions.submit(
           id,
-          (shard, nowMs, out) -> outcomes.set(place, describe(context, id, shard.transaction(id))),
-          error -> outcomes.set(place, without(id, error)));
+          (shard, nowMs, out) ->
+              outcomes.set(resultIndex, describe(context, id, shard.transaction(id))),
+          error -> outcomes.set(resultIndex, errorResult(id, error)));
     }
   }
 
   private static TransactionState describe(
-      RequestContext context, String id, @Nullable Transaction transaction) {
+      RequestContext context, String id, @Nullable TransactionMetadata transaction) {
     if (transaction == null) {
-      return without(id, ErrorCode.TRANSACTIONAL_ID_NOT_FOUND);
+      return errorResult(id, ErrorCode.TRANSACTIONAL_ID_NOT_FOUND);
     }
     Map<String, List<Integer>> topics = new TreeMap<>();
     for (TopicPartition partition : transaction.partitions()) {
-      if (!context.sees(ResourceType.TOPIC, partition.topic())) {
+      if (!context.canDescribe(ResourceType.TOPIC, partition.topic())) {
         continue;
       }
       topics
@@ -86,7 +88,7 @@ public final class DescribeTransactionsHandler
         topics.entrySet().stream().map(e -> new TopicData(e.getKey(), e.getValue())).toList());
   }
 
-  private static TransactionState without(String id, ErrorCode error) {
+  private static TransactionState errorResult(String id, ErrorCode error) {
     return new TransactionState(error.code(), id, "", 0, 0, 0, (short) 0, List.of());
   }
 }

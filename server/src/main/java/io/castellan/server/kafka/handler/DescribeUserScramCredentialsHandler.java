@@ -7,10 +7,10 @@ import io.castellan.kafka.protocol.message.DescribeUserScramCredentials.Response
 import io.castellan.kafka.protocol.message.DescribeUserScramCredentials.Response.Result;
 import io.castellan.server.auth.ScramCredential;
 import io.castellan.server.auth.ScramHash;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * (KIP-554). Any broker can handle the request. Version 0.
  */
 public final class DescribeUserScramCredentialsHandler
-    implements Handler<
+    implements ApiHandler<
         DescribeUserScramCredentials.Request, DescribeUserScramCredentials.Response> {
   private final Supplier<ClusterImage> image;
 
@@ -36,17 +36,17 @@ public final class DescribeUserScramCredentialsHandler
   public void handle(
       RequestContext context,
       DescribeUserScramCredentials.Request request,
-      Answer<DescribeUserScramCredentials.Response> answer) {
-    if (!context.mayInCluster(Operation.DESCRIBE)) {
-      answer.send(
+      KafkaResponder<DescribeUserScramCredentials.Response> responder) {
+    if (!context.authorizeCluster(KafkaAclOperation.DESCRIBE)) {
+      responder.send(
           new DescribeUserScramCredentials.Response(
               0, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), null, List.of()));
       return;
     }
     Map<String, Map<String, String>> users = image.get().userConfigs();
     List<Result> results = new ArrayList<>();
-    List<UserName> asked = request.users();
-    if (asked == null || asked.isEmpty()) {
+    List<UserName> requested = request.users();
+    if (requested == null || requested.isEmpty()) {
       for (String user : new TreeSet<>(users.keySet())) {
         List<CredentialInfo> found = credentials(users.getOrDefault(user, Map.of()));
         if (!found.isEmpty()) {
@@ -54,12 +54,12 @@ public final class DescribeUserScramCredentialsHandler
         }
       }
     } else {
-      Map<String, Integer> times = new HashMap<>();
-      asked.forEach(user -> times.merge(user.name(), 1, Integer::sum));
-      for (String user : new TreeSet<>(times.keySet())) {
+      Map<String, Integer> occurrences = new HashMap<>();
+      requested.forEach(user -> occurrences.merge(user.name(), 1, Integer::sum));
+      for (String user : new TreeSet<>(occurrences.keySet())) {
         results.add(
-            times.getOrDefault(user, 0) > 1
-                ? refused(
+            occurrences.getOrDefault(user, 0) > 1
+                ? errorResult(
                     user,
                     ErrorCode.DUPLICATE_RESOURCE,
                     "Cannot describe SCRAM credentials for the same user twice in a single request:"
@@ -67,19 +67,20 @@ public final class DescribeUserScramCredentialsHandler
                 : result(user, credentials(users.getOrDefault(user, Map.of()))));
       }
     }
-    answer.send(new DescribeUserScramCredentials.Response(0, ErrorCode.NONE.code(), null, results));
+    responder.send(
+        new DescribeUserScramCredentials.Response(0, ErrorCode.NONE.code(), null, results));
   }
 
   private static Result result(String user, List<CredentialInfo> found) {
     return found.isEmpty()
-        ? refused(
+        ? errorResult(
             user,
             ErrorCode.RESOURCE_NOT_FOUND,
             "Attempt to describe a user credential that does not exist: ")
         : new Result(user, ErrorCode.NONE.code(), null, found);
   }
 
-  private static Result refused(String user, ErrorCode error, String text) {
+  private static Result errorResult(String user, ErrorCode error, String text) {
     return new Result(user, error.code(), text + user, List.of());
   }
 

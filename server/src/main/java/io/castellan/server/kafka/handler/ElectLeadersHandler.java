@@ -4,11 +4,11 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ElectLeaders;
 import io.castellan.kafka.protocol.message.ElectLeaders.Response.PartitionResult;
 import io.castellan.kafka.protocol.message.ElectLeaders.Response.ReplicaElectionResult;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.cluster.ElectionType;
 import io.castellan.server.kafka.controller.ControllerClient;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * partitions omits from the response those that needed no election.
  */
 public final class ElectLeadersHandler
-    implements Handler<ElectLeaders.Request, ElectLeaders.Response> {
+    implements ApiHandler<ElectLeaders.Request, ElectLeaders.Response> {
   private static final ElectionType[] TYPES = {ElectionType.PREFERRED, ElectionType.UNCLEAN};
 
   private final ControllerClient controllerClient;
@@ -35,41 +35,43 @@ public final class ElectLeadersHandler
 
   @Override
   public void handle(
-      RequestContext context, ElectLeaders.Request request, Answer<ElectLeaders.Response> answer) {
-    if (!context.mayInCluster(Operation.ALTER)) {
-      answer.send(
+      RequestContext context,
+      ElectLeaders.Request request,
+      KafkaResponder<ElectLeaders.Response> responder) {
+    if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
+      responder.send(
           new ElectLeaders.Response(0, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), List.of()));
       return;
     }
     if (request.electionType() < 0 || request.electionType() >= TYPES.length) {
-      answer.send(new ElectLeaders.Response(0, ErrorCode.INVALID_REQUEST.code(), List.of()));
+      responder.send(new ElectLeaders.Response(0, ErrorCode.INVALID_REQUEST.code(), List.of()));
       return;
     }
     ElectionType type = TYPES[request.electionType()];
-    List<TopicPartition> asked = asked(request);
-    controllerClient.askController(
-        desk -> {
-          if (desk == null) {
-            Map<TopicPartition, ErrorCode> refused = new LinkedHashMap<>();
-            if (asked != null) {
-              asked.forEach(partition -> refused.put(partition, ErrorCode.NOT_CONTROLLER));
+    List<TopicPartition> requested = requestedPartitions(request);
+    controllerClient.withController(
+        controller -> {
+          if (controller == null) {
+            Map<TopicPartition, ErrorCode> errors = new LinkedHashMap<>();
+            if (requested != null) {
+              requested.forEach(partition -> errors.put(partition, ErrorCode.NOT_CONTROLLER));
             }
-            answer.send(response(type, refused));
+            responder.send(response(type, errors));
           } else {
-            desk.elect(
+            controller.electLeaders(
                 type,
-                asked,
+                requested,
                 outcomes -> {
-                  if (asked == null) {
+                  if (requested == null) {
                     outcomes.values().removeIf(error -> error == ErrorCode.ELECTION_NOT_NEEDED);
                   }
-                  answer.send(response(type, outcomes));
+                  responder.send(response(type, outcomes));
                 });
           }
         });
   }
 
-  private static @Nullable List<TopicPartition> asked(ElectLeaders.Request request) {
+  private static @Nullable List<TopicPartition> requestedPartitions(ElectLeaders.Request request) {
     List<ElectLeaders.Request.TopicPartitions> topics = request.topicPartitions();
     return topics == null
         ? null

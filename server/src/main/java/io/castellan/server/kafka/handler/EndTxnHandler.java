@@ -2,16 +2,16 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.EndTxn;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.txn.EndRequest;
-import io.castellan.server.kafka.txn.EpochGrant;
-import io.castellan.server.kafka.txn.ProducerIds;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.txn.EndTxnParams;
+import io.castellan.server.kafka.txn.ProducerEpochResult;
+import io.castellan.server.kafka.txn.ProducerIdManager;
+import io.castellan.server.kafka.txn.TransactionCoordinatorShard;
 import io.castellan.server.kafka.txn.TxnProducer;
-import io.castellan.server.kafka.txn.TxnShard;
 
 /**
  * Handles EndTxn: commits or aborts a producer's transaction (KIP-98). It responds once the
@@ -20,11 +20,11 @@ import io.castellan.server.kafka.txn.TxnShard;
  * <p>Versions 0 to 5. Version 2 adds {@code PRODUCER_FENCED}. In version 5 the response carries the
  * producer's next epoch, and a transaction that has not started can be aborted (KIP-890).
  */
-public final class EndTxnHandler implements Handler<EndTxn.Request, EndTxn.Response> {
+public final class EndTxnHandler implements ApiHandler<EndTxn.Request, EndTxn.Response> {
   private static final int FENCED_SINCE = 2;
-  private static final int RAISING_SINCE = 5;
+  private static final int EPOCH_BUMP_SINCE = 5;
 
-  private final EpochRequests epochs;
+  private final ProducerEpochRequestSubmitter submitter;
 
   /**
    * Creates the handler.
@@ -32,37 +32,44 @@ public final class EndTxnHandler implements Handler<EndTxn.Request, EndTxn.Respo
    * @param ids provides a new producer ID when a producer's epoch is exhausted
    * @param transactions this broker's transaction coordinator shards
    */
-  public EndTxnHandler(ProducerIds ids, KeyedShards<TxnShard> transactions) {
-    this.epochs = new EpochRequests(ids, transactions);
+  public EndTxnHandler(
+      ProducerIdManager ids, CoordinatorRouter<TransactionCoordinatorShard> transactions) {
+    this.submitter = new ProducerEpochRequestSubmitter(ids, transactions);
   }
 
   @Override
   public void handle(
-      RequestContext context, EndTxn.Request request, Answer<EndTxn.Response> answer) {
+      RequestContext context, EndTxn.Request request, KafkaResponder<EndTxn.Response> responder) {
     if (request.transactionalId().isEmpty()) {
-      send(answer, context, EpochGrant.refused(ErrorCode.INVALID_REQUEST));
+      send(responder, context, ProducerEpochResult.forError(ErrorCode.INVALID_REQUEST));
       return;
     }
-    if (!context.mayWithTransaction(Operation.WRITE, request.transactionalId())) {
-      send(answer, context, EpochGrant.refused(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
+    if (!context.authorizeTransactionalId(KafkaAclOperation.WRITE, request.transactionalId())) {
+      send(
+          responder,
+          context,
+          ProducerEpochResult.forError(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
       return;
     }
-    EndRequest asked =
-        new EndRequest(
+    EndTxnParams endRequest =
+        new EndTxnParams(
             new TxnProducer(
                 request.transactionalId(), request.producerId(), request.producerEpoch()),
             request.committed(),
-            context.version() >= RAISING_SINCE);
-    epochs.submit(
+            context.version() >= EPOCH_BUMP_SINCE);
+    submitter.submit(
         request.transactionalId(),
-        (shard, spareId, whenDecided, nowMs, out) ->
-            shard.end(asked.withSpare(spareId), whenDecided, nowMs, out),
-        granted -> send(answer, context, granted));
+        (shard, newProducerId, onResult, nowMs, out) ->
+            shard.endTransaction(
+                endRequest.withSpareProducerId(newProducerId), onResult, nowMs, out),
+        granted -> send(responder, context, granted));
   }
 
   private static void send(
-      Answer<EndTxn.Response> answer, RequestContext context, EpochGrant granted) {
-    answer.send(
+      KafkaResponder<EndTxn.Response> responder,
+      RequestContext context,
+      ProducerEpochResult granted) {
+    responder.send(
         new EndTxn.Response(
             0,
             TxnErrors.code(granted.error(), context.version(), FENCED_SINCE),

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ExpireDelegationToken;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 
 /**
@@ -11,28 +11,28 @@ import io.castellan.server.kafka.RequestContext;
  * 2.
  */
 public final class ExpireDelegationTokenHandler
-    implements Handler<ExpireDelegationToken.Request, ExpireDelegationToken.Response> {
-  private final TokenDesk desk;
+    implements ApiHandler<ExpireDelegationToken.Request, ExpireDelegationToken.Response> {
+  private final DelegationTokenService tokenService;
 
-  public ExpireDelegationTokenHandler(TokenDesk desk) {
-    this.desk = desk;
+  public ExpireDelegationTokenHandler(DelegationTokenService tokenService) {
+    this.tokenService = tokenService;
   }
 
   @Override
   public void handle(
       RequestContext context,
       ExpireDelegationToken.Request request,
-      Answer<ExpireDelegationToken.Response> answer) {
-    ErrorCode objection = desk.objection(context, true);
-    if (objection != ErrorCode.NONE) {
-      answer.send(new ExpireDelegationToken.Response(objection.code(), -1, 0));
+      KafkaResponder<ExpireDelegationToken.Response> responder) {
+    ErrorCode accessError = tokenService.checkAccess(context, true);
+    if (accessError != ErrorCode.NONE) {
+      responder.send(new ExpireDelegationToken.Response(accessError.code(), -1, 0));
       return;
     }
-    desk.expire(
+    tokenService.expire(
         context.principal(),
         request.hmac().toByteArray(),
         request.expiryTimePeriodMs(),
         (error, expiryMs) ->
-            answer.send(new ExpireDelegationToken.Response(error.code(), expiryMs, 0)));
+            responder.send(new ExpireDelegationToken.Response(error.code(), expiryMs, 0)));
   }
 }

@@ -3,12 +3,12 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.config.FetchLimits;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.fetch.BackfillTurns;
-import io.castellan.server.kafka.fetch.FetchScope;
-import io.castellan.server.kafka.fetch.FetchSessions;
+import io.castellan.server.kafka.fetch.BackfillScheduler;
+import io.castellan.server.kafka.fetch.FetchContext;
+import io.castellan.server.kafka.fetch.FetchSessionCache;
 import io.castellan.server.kafka.fetcher.ReplicationThrottle;
 import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.lane.Clock;
@@ -44,20 +44,20 @@ import org.slf4j.LoggerFactory;
  *       Castellan reads or waits for the next records instead.
  * </ul>
  */
-public final class FetchHandler implements Handler<Fetch.Request, Fetch.Response> {
+public final class FetchHandler implements ApiHandler<Fetch.Request, Fetch.Response> {
   private static final Logger log = LoggerFactory.getLogger(FetchHandler.class);
 
   /** The first version that identifies topics by ID. */
   static final int FIRST_WITH_TOPIC_IDS = 13;
 
   private final PartitionLookup partitions;
-  private final FetchSessions sessions;
-  private final Executor reads;
+  private final FetchSessionCache sessions;
+  private final Executor readExecutor;
   private final FetchLimits limits;
-  private final Map<EventExecutor, BackfillTurns> turnsByLoop = new ConcurrentHashMap<>();
-  private final Traffic traffic;
+  private final Map<EventExecutor, BackfillScheduler> schedulersByLoop = new ConcurrentHashMap<>();
+  private final BrokerTopicStats topicStats;
   private final ReplicationThrottle throttle;
-  private volatile boolean toldOfOldFollowers;
+  private volatile boolean loggedOldFollower;
 
   /**
    * Creates the handler.
@@ -65,68 +65,71 @@ public final class FetchHandler implements Handler<Fetch.Request, Fetch.Response
    * @param table the partitions that this broker hosts
    * @param cluster looks up the other partitions
    * @param sessions the broker's fetch session cache
-   * @param reads runs blocking disk reads
+   * @param readExecutor runs blocking disk reads
    * @param limits the limits on response size and backfill
-   * @param traffic records fetch metrics
+   * @param topicStats records fetch metrics
    * @param throttle the leader-side replication throttle
    */
   public FetchHandler(
       PartitionTable table,
       ClusterLookup cluster,
-      FetchSessions sessions,
-      Executor reads,
+      FetchSessionCache sessions,
+      Executor readExecutor,
       FetchLimits limits,
-      Traffic traffic,
+      BrokerTopicStats topicStats,
       ReplicationThrottle throttle) {
     this.partitions = new PartitionLookup(table, cluster);
     this.sessions = sessions;
-    this.reads = reads;
+    this.readExecutor = readExecutor;
     this.limits = limits;
-    this.traffic = traffic;
+    this.topicStats = topicStats;
     this.throttle = throttle;
   }
 
   @Override
-  public void handle(RequestContext context, Fetch.Request request, Answer<Fetch.Response> answer) {
-    FetchScope scope = sessions.open(request, context.version() >= FIRST_WITH_TOPIC_IDS);
-    if (scope.error() != ErrorCode.NONE) {
-      answer.send(failed(scope.error(), FetchSessions.NO_SESSION));
+  public void handle(
+      RequestContext context, Fetch.Request request, KafkaResponder<Fetch.Response> responder) {
+    FetchContext fetchContext =
+        sessions.newContext(request, context.version() >= FIRST_WITH_TOPIC_IDS);
+    if (fetchContext.error() != ErrorCode.NONE) {
+      responder.send(errorResponse(fetchContext.error(), FetchSessionCache.NO_SESSION));
       return;
     }
-    if (context.version() < FetchRound.FIRST_WITH_BATCHES
+    if (context.version() < FetchPass.FIRST_WITH_BATCHES
         && request.replicaId() >= 0
-        && !toldOfOldFollowers) {
-      toldOfOldFollowers = true;
+        && !loggedOldFollower) {
+      loggedOldFollower = true;
       log.warn(
           "Rejecting fetches from a follower that requests a message format older than Kafka 0.11."
               + " Raise inter.broker.protocol.version on all brokers that use such a version"
               + " brokerId={}",
           request.replicaId());
     }
-    BackfillTurns turns = turnsByLoop.computeIfAbsent(context.eventLoop(), this::newTurns);
-    new FetchInFlight(
+    BackfillScheduler backfillScheduler =
+        schedulersByLoop.computeIfAbsent(context.eventLoop(), this::newBackfillScheduler);
+    new DelayedFetch(
             partitions,
             context,
             request,
-            scope,
-            answer,
-            reads,
-            turns,
+            fetchContext,
+            responder,
+            readExecutor,
+            backfillScheduler,
             limits.maxBytes(),
-            traffic,
+            topicStats,
             throttle)
         .start();
   }
 
-  private BackfillTurns newTurns(EventExecutor loop) {
-    return new BackfillTurns(
-        (delayNanos, turn) -> loop.schedule(turn, delayNanos, TimeUnit.NANOSECONDS),
+  private BackfillScheduler newBackfillScheduler(EventExecutor loop) {
+    return new BackfillScheduler(
+        (delayNanos, task) -> loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS),
         Clock.SYSTEM,
         limits.backfillPercent());
   }
 
   /** Returns a response without partitions, with at most a session-level error. */
-  static Fetch.Response failed(ErrorCode error, int sessionId) {
+  static Fetch.Response errorResponse(ErrorCode error, int sessionId) {
     return new Fetch.Response(0, error.code(), sessionId, List.of(), List.of());
   }
 }

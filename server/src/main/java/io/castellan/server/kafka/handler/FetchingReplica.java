@@ -3,14 +3,14 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.fetch.FetchTarget;
+import io.castellan.server.kafka.fetch.FetchPartition;
 import io.castellan.server.kafka.fetcher.ReplicationThrottle;
 import io.castellan.server.kafka.log.LogView;
-import io.castellan.server.kafka.partition.FetchWait;
-import io.castellan.server.kafka.partition.FollowerFetch;
+import io.castellan.server.kafka.partition.DelayedFetchTrigger;
+import io.castellan.server.kafka.partition.FollowerFetchInfo;
+import io.castellan.server.kafka.partition.ParkedFollower;
 import io.castellan.server.kafka.partition.PartitionProxy;
 import io.castellan.server.kafka.partition.PartitionRole;
-import io.castellan.server.kafka.partition.RestingFollower;
 import io.castellan.server.lane.Lane;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * progress is reported to the partitions once per request, however many passes the fetch takes.
  */
 final class FetchingReplica {
-  private record Progress(PartitionProxy partition, FollowerFetch fetch) {}
+  private record Progress(PartitionProxy partition, FollowerFetchInfo fetch) {}
 
   private final int brokerId;
   private final long brokerEpoch;
@@ -59,20 +59,20 @@ final class FetchingReplica {
    * Returns the error for a broker that is not a replica of the partition. If it sent a matching
    * leader epoch, it may know of a reassignment that has not reached this broker yet.
    */
-  ErrorCode unknownTo(Fetch.Request.Partition wanted) {
-    return wanted.currentLeaderEpoch() >= 0
+  ErrorCode notReplicaError(Fetch.Request.Partition requested) {
+    return requested.currentLeaderEpoch() >= 0
         ? ErrorCode.UNKNOWN_LEADER_EPOCH
         : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
   /** Returns whether the follower is outside the ISR and over the replication quota. */
-  boolean isHeldBack(PartitionProxy partition, PartitionRole role) {
-    return !role.isr().contains(brokerId) && throttle.holdsBack(partition.topicPartition());
+  boolean isThrottled(PartitionProxy partition, PartitionRole role) {
+    return !role.isr().contains(brokerId) && throttle.shouldThrottle(partition.topicPartition());
   }
 
   /** Charges bytes sent to the follower against the replication quota. */
   void onSent(String topic, int partition, int bytes) {
-    throttle.onBytes(new TopicPartition(topic, partition), bytes);
+    throttle.record(new TopicPartition(topic, partition), bytes);
   }
 
   /**
@@ -81,25 +81,26 @@ final class FetchingReplica {
    *
    * @param watch used to wait if the partition cannot be parked
    */
-  record Settled(
-      FetchTarget target,
+  record CaughtUpPartition(
+      FetchPartition target,
       PartitionProxy partition,
       int leaderEpoch,
       LogView view,
-      FetchWait.Watch watch) {
+      DelayedFetchTrigger.Watch watch) {
 
     /**
      * Returns whether the follower already knows the current high watermark and log start offset.
      */
-    boolean isTold() {
-      return target.isTold(view.highWatermark(), view.logStartOffset());
+    boolean isUpToDate() {
+      return target.hasSentOffsets(view.highWatermark(), view.logStartOffset());
     }
   }
 
-  private record Rest(FetchTarget target, int brokerId) implements RestingFollower {
+  private record ParkedSessionPartition(FetchPartition target, int brokerId)
+      implements ParkedFollower {
     @Override
-    public long fetchedMs() {
-      return target.fetchedMs();
+    public long lastFetchMs() {
+      return target.lastFetchMs();
     }
 
     @Override
@@ -112,51 +113,54 @@ final class FetchingReplica {
    * Returns whether the follower is in the ISR and caught up, so that its fetches can skip the
    * partition until it changes.
    */
-  boolean isSettled(PartitionRole role, LogView view, Fetch.Request.Partition wanted) {
-    return wanted.fetchOffset() == view.logEndOffset()
+  boolean isCaughtUp(PartitionRole role, LogView view, Fetch.Request.Partition requested) {
+    return requested.fetchOffset() == view.logEndOffset()
         && view.highWatermark() == view.logEndOffset()
         && role.isr().contains(brokerId);
   }
 
   /** Registers the follower to be woken when the partitions change, with one task per lane. */
-  void rest(List<Settled> settled) {
-    Map<Lane, List<Settled>> byLane = new LinkedHashMap<>();
-    for (Settled one : settled) {
-      byLane.computeIfAbsent(one.partition.lane(), lane -> new ArrayList<>()).add(one);
+  void park(List<CaughtUpPartition> caughtUp) {
+    Map<Lane, List<CaughtUpPartition>> byLane = new LinkedHashMap<>();
+    for (CaughtUpPartition entry : caughtUp) {
+      byLane.computeIfAbsent(entry.partition.lane(), lane -> new ArrayList<>()).add(entry);
     }
     byLane.forEach(
         (lane, all) ->
-            run(
+            runOnLane(
                 all.get(0).partition,
                 () ->
                     all.forEach(
-                        one ->
-                            one.partition.onRest(
-                                new Rest(one.target, brokerId), one.leaderEpoch, one.view))));
+                        entry ->
+                            entry.partition.parkFollower(
+                                new ParkedSessionPartition(entry.target, brokerId),
+                                entry.leaderEpoch,
+                                entry.view))));
   }
 
-  private static void run(PartitionProxy one, Runnable onItsLane) {
-    if (one.isQuick()) {
-      one.lane().executeHere(onItsLane); // producers with acks=all are waiting for this
+  private static void runOnLane(PartitionProxy entry, Runnable task) {
+    if (entry.canRunInline()) {
+      entry.lane().executeInline(task); // producers with acks=all are waiting for this
     } else {
-      one.lane().execute(onItsLane);
+      entry.lane().execute(task);
     }
   }
 
   /** Records the follower's fetch offset for a partition whose log has not diverged. */
-  void has(PartitionProxy partition, int leaderEpoch, Fetch.Request.Partition wanted) {
+  void recordProgress(
+      PartitionProxy partition, int leaderEpoch, Fetch.Request.Partition requested) {
     if (!reported) {
       unreported
           .computeIfAbsent(partition.lane(), lane -> new ArrayList<>())
           .add(
               new Progress(
                   partition,
-                  new FollowerFetch(
+                  new FollowerFetchInfo(
                       brokerId,
                       brokerEpoch,
                       leaderEpoch,
-                      wanted.fetchOffset(),
-                      wanted.logStartOffset())));
+                      requested.fetchOffset(),
+                      requested.logStartOffset())));
     }
   }
 
@@ -165,9 +169,9 @@ final class FetchingReplica {
     reported = true;
     unreported.forEach(
         (lane, all) ->
-            run(
+            runOnLane(
                 all.get(0).partition(),
-                () -> all.forEach(one -> one.partition().onFollowerFetch(one.fetch()))));
+                () -> all.forEach(entry -> entry.partition().onFollowerFetch(entry.fetch()))));
     unreported.clear();
   }
 }

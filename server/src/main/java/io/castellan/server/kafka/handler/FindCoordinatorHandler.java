@@ -3,17 +3,17 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.FindCoordinator;
 import io.castellan.kafka.protocol.message.FindCoordinator.Response.Coordinator;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.admin.AutoCreation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.admin.AutoTopicCreationManager;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.cluster.BrokerImage;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.PartitionImage;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import io.castellan.server.kafka.znodes.BrokerEndpoint;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * version 6 share keys, which only brokers use.
  */
 public final class FindCoordinatorHandler
-    implements Handler<FindCoordinator.Request, FindCoordinator.Response> {
+    implements ApiHandler<FindCoordinator.Request, FindCoordinator.Response> {
   private static final int FIRST_WITH_SEVERAL_KEYS = 4;
   private static final byte GROUP = 0;
   private static final byte TRANSACTION = 1;
@@ -39,14 +39,15 @@ public final class FindCoordinatorHandler
   private static final int FIRST_WITH_SHARE_GROUPS = 6;
 
   private final Supplier<ClusterImage> image;
-  private final AutoCreation autoCreation;
+  private final AutoTopicCreationManager autoCreation;
 
   /**
    * Creates the handler.
    *
    * @param autoCreation creates the internal topics
    */
-  public FindCoordinatorHandler(Supplier<ClusterImage> image, AutoCreation autoCreation) {
+  public FindCoordinatorHandler(
+      Supplier<ClusterImage> image, AutoTopicCreationManager autoCreation) {
     this.image = image;
     this.autoCreation = autoCreation;
   }
@@ -55,20 +56,20 @@ public final class FindCoordinatorHandler
   public void handle(
       RequestContext context,
       FindCoordinator.Request request,
-      Answer<FindCoordinator.Response> answer) {
+      KafkaResponder<FindCoordinator.Response> responder) {
     Set<String> missingTopics = new HashSet<>();
     if (context.version() >= FIRST_WITH_SEVERAL_KEYS) {
       List<Coordinator> coordinators = new ArrayList<>(request.coordinatorKeys().size());
       for (String key : request.coordinatorKeys()) {
         coordinators.add(find(key, request.keyType(), context, missingTopics));
       }
-      answer.send(
+      responder.send(
           new FindCoordinator.Response(0, ErrorCode.NONE.code(), "", 0, "", 0, coordinators));
       return;
     }
     Coordinator found = find(request.key(), request.keyType(), context, missingTopics);
     // Apache Kafka uses the error's name as the message, even for NONE.
-    answer.send(
+    responder.send(
         new FindCoordinator.Response(
             0,
             found.errorCode(),
@@ -83,41 +84,42 @@ public final class FindCoordinatorHandler
       String key, byte keyType, RequestContext context, Set<String> missingTopics) {
     boolean isShare = keyType == SHARE && context.version() >= FIRST_WITH_SHARE_GROUPS;
     if (keyType != GROUP && keyType != TRANSACTION && !isShare) {
-      return none(key, ErrorCode.INVALID_REQUEST);
+      return errorResult(key, ErrorCode.INVALID_REQUEST);
     }
-    if (isShare && !context.mayInCluster(Operation.CLUSTER_ACTION)) {
-      return none(key, ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+    if (isShare && !context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION)) {
+      return errorResult(key, ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
     }
-    if (keyType == GROUP && !context.mayWithGroup(Operation.DESCRIBE, key)) {
-      return none(key, ErrorCode.GROUP_AUTHORIZATION_FAILED);
+    if (keyType == GROUP && !context.authorizeGroup(KafkaAclOperation.DESCRIBE, key)) {
+      return errorResult(key, ErrorCode.GROUP_AUTHORIZATION_FAILED);
     }
-    if (keyType == TRANSACTION && !context.mayWithTransaction(Operation.DESCRIBE, key)) {
-      return none(key, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    if (keyType == TRANSACTION
+        && !context.authorizeTransactionalId(KafkaAclOperation.DESCRIBE, key)) {
+      return errorResult(key, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
     }
-    ClusterImage now = image.get();
+    ClusterImage current = image.get();
     String name =
         isShare
             ? TopicNames.SHARE_GROUP_STATE
             : keyType == GROUP ? TopicNames.CONSUMER_OFFSETS : TopicNames.TRANSACTION_STATE;
-    TopicImage topic = now.topic(name);
+    TopicImage topic = current.topic(name);
     if (topic == null) {
       if (missingTopics.add(name)) {
         autoCreation.create(name);
       }
-      return none(key, ErrorCode.COORDINATOR_NOT_AVAILABLE);
+      return errorResult(key, ErrorCode.COORDINATOR_NOT_AVAILABLE);
     }
     PartitionImage partition =
-        topic.partition(KeyedShards.partitionOf(key, topic.partitions().size()));
-    BrokerImage leader = partition == null ? null : now.broker(partition.leader());
+        topic.partition(CoordinatorRouter.partitionOf(key, topic.partitions().size()));
+    BrokerImage leader = partition == null ? null : current.broker(partition.leader());
     BrokerEndpoint endpoint = leader == null ? null : leader.endpoint(context.listenerName());
     if (leader == null || endpoint == null) {
-      return none(key, ErrorCode.COORDINATOR_NOT_AVAILABLE);
+      return errorResult(key, ErrorCode.COORDINATOR_NOT_AVAILABLE);
     }
     return new Coordinator(
         key, leader.id(), endpoint.host(), endpoint.port(), ErrorCode.NONE.code(), "");
   }
 
-  private static Coordinator none(String key, ErrorCode error) {
+  private static Coordinator errorResult(String key, ErrorCode error) {
     return new Coordinator(key, -1, "", -1, error.code(), "");
   }
 }

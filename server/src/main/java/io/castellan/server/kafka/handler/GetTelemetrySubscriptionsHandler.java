@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.GetTelemetrySubscriptions;
 import io.castellan.kafka.protocol.record.Compression;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.telemetry.Telemetry;
+import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -17,16 +17,16 @@ import java.util.stream.Stream;
  * instance ID if it has none (KIP-714). Version 0.
  */
 public final class GetTelemetrySubscriptionsHandler
-    implements Handler<GetTelemetrySubscriptions.Request, GetTelemetrySubscriptions.Response> {
+    implements ApiHandler<GetTelemetrySubscriptions.Request, GetTelemetrySubscriptions.Response> {
   /** The compression types accepted for pushed metrics, in order of preference. */
   private static final List<Byte> CODECS =
       Stream.of(Compression.ZSTD, Compression.LZ4, Compression.GZIP, Compression.SNAPPY)
           .map(codec -> (byte) codec.id())
           .toList();
 
-  private final Telemetry telemetry;
+  private final ClientTelemetryManager telemetry;
 
-  public GetTelemetrySubscriptionsHandler(Telemetry telemetry) {
+  public GetTelemetrySubscriptionsHandler(ClientTelemetryManager telemetry) {
     this.telemetry = telemetry;
   }
 
@@ -34,26 +34,27 @@ public final class GetTelemetrySubscriptionsHandler
   public void handle(
       RequestContext context,
       GetTelemetrySubscriptions.Request request,
-      Answer<GetTelemetrySubscriptions.Response> answer) {
-    Uuid asked = request.clientInstanceId();
-    Uuid id = asked.isZero() ? Telemetry.newId() : asked;
-    Telemetry.Task task = telemetry.ask(id, traits(context, id));
-    boolean told = task.error() == ErrorCode.NONE;
-    answer.send(
+      KafkaResponder<GetTelemetrySubscriptions.Response> responder) {
+    Uuid requestedId = request.clientInstanceId();
+    Uuid id = requestedId.isZero() ? ClientTelemetryManager.newClientInstanceId() : requestedId;
+    ClientTelemetryManager.ClientSubscription subscription =
+        telemetry.getSubscription(id, matchAttributes(context, id));
+    boolean success = subscription.error() == ErrorCode.NONE;
+    responder.send(
         new GetTelemetrySubscriptions.Response(
             0,
-            task.error().code(),
-            told ? id : asked,
-            told ? task.subscriptionId() : 0,
-            told ? CODECS : List.of(),
-            told ? task.intervalMs() : 0,
-            told ? telemetry.maxBytes() : 0,
-            told,
-            told ? List.copyOf(task.metrics()) : List.of()));
+            subscription.error().code(),
+            success ? id : requestedId,
+            success ? subscription.subscriptionId() : 0,
+            success ? CODECS : List.of(),
+            success ? subscription.intervalMs() : 0,
+            success ? telemetry.maxBytes() : 0,
+            success,
+            success ? List.copyOf(subscription.metrics()) : List.of()));
   }
 
   /** Returns the client attributes that subscriptions match on. */
-  static Map<String, String> traits(RequestContext context, Uuid id) {
+  static Map<String, String> matchAttributes(RequestContext context, Uuid id) {
     return Map.of(
         "client_instance_id",
         id.toString(),

@@ -2,36 +2,38 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Heartbeat;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.group.GroupShard;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 
 /**
  * Handles Heartbeat: keeps a classic group member's session alive and notifies it of rebalances.
  * Versions 0 to 4.
  */
-public final class HeartbeatHandler implements Handler<Heartbeat.Request, Heartbeat.Response> {
-  private final KeyedShards<GroupShard> groups;
+public final class HeartbeatHandler implements ApiHandler<Heartbeat.Request, Heartbeat.Response> {
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
-  public HeartbeatHandler(KeyedShards<GroupShard> groups) {
+  public HeartbeatHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
     this.groups = groups;
   }
 
   @Override
   public void handle(
-      RequestContext context, Heartbeat.Request request, Answer<Heartbeat.Response> answer) {
-    if (!context.mayWithGroup(Operation.READ, request.groupId())) {
-      send(answer, ErrorCode.GROUP_AUTHORIZATION_FAILED);
+      RequestContext context,
+      Heartbeat.Request request,
+      KafkaResponder<Heartbeat.Response> responder) {
+    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
+      send(responder, ErrorCode.GROUP_AUTHORIZATION_FAILED);
       return;
     }
     groups.submitBrief(
         request.groupId(),
         (shard, nowMs, out) ->
-            out.answer(
-                error -> send(answer, error),
+            out.respond(
+                error -> send(responder, error),
                 shard
                     .classic()
                     .heartbeat(
@@ -40,18 +42,18 @@ public final class HeartbeatHandler implements Handler<Heartbeat.Request, Heartb
                         request.groupInstanceId(),
                         request.generationId(),
                         nowMs)),
-        error -> send(answer, answerWhile(error)));
+        error -> send(responder, ignoreLoadInProgress(error)));
   }
 
   /**
    * Treats a heartbeat as successful while the group is loading, so that the member does not look
    * for another coordinator.
    */
-  private static ErrorCode answerWhile(ErrorCode refusal) {
-    return refusal == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : refusal;
+  private static ErrorCode ignoreLoadInProgress(ErrorCode rejection) {
+    return rejection == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : rejection;
   }
 
-  private static void send(Answer<Heartbeat.Response> answer, ErrorCode error) {
-    answer.send(new Heartbeat.Response(0, error.code()));
+  private static void send(KafkaResponder<Heartbeat.Response> responder, ErrorCode error) {
+    responder.send(new Heartbeat.Response(0, error.code()));
   }
 }

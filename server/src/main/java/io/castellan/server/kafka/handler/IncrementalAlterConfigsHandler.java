@@ -5,13 +5,13 @@ import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Response.AlterConfigsResourceResponse;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigTable;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.RefusedException;
-import io.castellan.server.kafka.admin.TopicSettings;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.TopicConfigValidator;
 import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.controller.ZkStores;
 import java.util.HashSet;
@@ -24,11 +24,11 @@ import java.util.function.IntSupplier;
  * Handles IncrementalAlterConfigs: sets, deletes, appends to or subtracts from individual configs
  * of topics, brokers, broker loggers, groups and client metrics subscriptions (KIP-339).
  *
- * <p>Versions 0 and 1 behave the same. See {@link ConfigAlteration} for broker configs.
+ * <p>Versions 0 and 1 behave the same. See {@link ConfigAlterer} for broker configs.
  */
 public final class IncrementalAlterConfigsHandler
-    implements Handler<IncrementalAlterConfigs.Request, IncrementalAlterConfigs.Response> {
-  private final ConfigAlteration alteration;
+    implements ApiHandler<IncrementalAlterConfigs.Request, IncrementalAlterConfigs.Response> {
+  private final ConfigAlterer alterer;
   private final IntSupplier brokerId;
 
   /**
@@ -36,11 +36,14 @@ public final class IncrementalAlterConfigsHandler
    *
    * @param member writes the configs
    * @param config provides the defaults that topics inherit
-   * @param trial validates listener changes
+   * @param listenerValidator validates listener changes
    */
   public IncrementalAlterConfigsHandler(
-      MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config, ListenerTrial trial) {
-    this.alteration = new ConfigAlteration(metadataCache, zkStores, config, trial);
+      MetadataCache metadataCache,
+      ZkStores zkStores,
+      BrokerConfig config,
+      ListenerConfigValidator listenerValidator) {
+    this.alterer = new ConfigAlterer(metadataCache, zkStores, config, listenerValidator);
     this.brokerId = metadataCache::brokerId;
   }
 
@@ -48,26 +51,28 @@ public final class IncrementalAlterConfigsHandler
   public void handle(
       RequestContext context,
       IncrementalAlterConfigs.Request request,
-      Answer<IncrementalAlterConfigs.Response> answer) {
+      KafkaResponder<IncrementalAlterConfigs.Response> responder) {
     List<IncrementalAlterConfigs.Request.AlterConfigsResource> resources = request.resources();
-    Outcomes<AlterConfigsResourceResponse> outcomes =
-        new Outcomes<>(
-            resources.size(), all -> answer.send(new IncrementalAlterConfigs.Response(0, all)));
-    Repeats<?> named =
-        Repeats.of(resources, resource -> resource.resourceType() + "/" + resource.resourceName());
+    ResultCollector<AlterConfigsResourceResponse> outcomes =
+        new ResultCollector<>(
+            resources.size(), all -> responder.send(new IncrementalAlterConfigs.Response(0, all)));
+    RequestDeduplicator<?> duplicates =
+        RequestDeduplicator.of(
+            resources, resource -> resource.resourceType() + "/" + resource.resourceName());
     for (int i = 0; i < resources.size(); i++) {
       int slot = i;
       IncrementalAlterConfigs.Request.AlterConfigsResource resource = resources.get(i);
-      AdminError refusal = ChangeBudget.checkConfigResource(named, i);
-      if (refusal != null) {
-        outcomes.set(slot, answered(resource, refusal));
+      AdminError rejection = AdminChangeLimiter.checkConfigResource(duplicates, i);
+      if (rejection != null) {
+        outcomes.set(slot, toResult(resource, rejection));
         continue;
       }
       if (resource.resourceType() == ConfigResources.BROKER_LOGGER) {
-        outcomes.set(slot, answered(resource, loggers(context, resource, request.validateOnly())));
+        outcomes.set(
+            slot, toResult(resource, alterLoggers(context, resource, request.validateOnly())));
         continue;
       }
-      alteration.alter(
+      alterer.alter(
           context,
           resource.resourceType(),
           resource.resourceName(),
@@ -75,34 +80,37 @@ public final class IncrementalAlterConfigsHandler
               .map(IncrementalAlterConfigs.Request.AlterableConfig::name)
               .toList(),
           request.validateOnly(),
-          before -> changed(before, resource),
-          error -> outcomes.set(slot, answered(resource, error)));
+          before -> applyOperations(before, resource),
+          error -> outcomes.set(slot, toResult(resource, error)));
     }
   }
 
-  private static AlterConfigsResourceResponse answered(
+  private static AlterConfigsResourceResponse toResult(
       IncrementalAlterConfigs.Request.AlterConfigsResource resource, AdminError error) {
     return new AlterConfigsResourceResponse(
         error.code().code(), error.message(), resource.resourceType(), resource.resourceName());
   }
 
-  private AdminError loggers(
+  private AdminError alterLoggers(
       RequestContext context,
       IncrementalAlterConfigs.Request.AlterConfigsResource resource,
       boolean validateOnly) {
     try {
-      ConfigAccess.check(
-          context, Operation.ALTER_CONFIGS, resource.resourceType(), resource.resourceName());
-      LoggerAlteration.alter(resource, brokerId.getAsInt(), validateOnly);
+      ConfigAuthorization.check(
+          context,
+          KafkaAclOperation.ALTER_CONFIGS,
+          resource.resourceType(),
+          resource.resourceName());
+      BrokerLoggerAlterer.alter(resource, brokerId.getAsInt(), validateOnly);
       return new AdminError(ErrorCode.NONE, null);
-    } catch (RefusedException e) {
+    } catch (AdminValidationException e) {
       return e.error();
     }
   }
 
-  private static Map<String, String> changed(
+  private static Map<String, String> applyOperations(
       Map<String, String> settings, IncrementalAlterConfigs.Request.AlterConfigsResource resource)
-      throws RefusedException {
+      throws AdminValidationException {
     ConfigTable table =
         switch (resource.resourceType()) {
           case ConfigResources.BROKER -> ConfigTable.broker();
@@ -113,21 +121,23 @@ public final class IncrementalAlterConfigsHandler
     Set<String> seenKeys = new HashSet<>();
     for (IncrementalAlterConfigs.Request.AlterableConfig config : resource.configs()) {
       if (!seenKeys.add(config.name())) {
-        throw new RefusedException(ErrorCode.INVALID_REQUEST, "Error due to duplicate config keys");
+        throw new AdminValidationException(
+            ErrorCode.INVALID_REQUEST, "Error due to duplicate config keys");
       }
-      TopicSettings.Operation operation =
-          TopicSettings.Operation.fromCode(config.configOperation());
+      TopicConfigValidator.AlterOp operation =
+          TopicConfigValidator.AlterOp.fromCode(config.configOperation());
       if (operation == null) {
-        throw new RefusedException(
+        throw new AdminValidationException(
             ErrorCode.INVALID_REQUEST,
             "Unknown operation " + config.configOperation() + " for : " + config.name());
       }
       String value = config.value();
-      if (value == null && operation != TopicSettings.Operation.DELETE) {
-        throw new RefusedException(
+      if (value == null && operation != TopicConfigValidator.AlterOp.DELETE) {
+        throw new AdminValidationException(
             ErrorCode.INVALID_REQUEST, "Null value not supported for : " + config.name());
       }
-      TopicSettings.alter(table, settings, config.name(), operation, value == null ? "" : value);
+      TopicConfigValidator.alter(
+          table, settings, config.name(), operation, value == null ? "" : value);
     }
     return settings;
   }

@@ -3,16 +3,16 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.InitProducerId;
 import io.castellan.kafka.protocol.record.RecordBatch;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.txn.EpochGrant;
-import io.castellan.server.kafka.txn.InitRequest;
-import io.castellan.server.kafka.txn.ProducerIds;
-import io.castellan.server.kafka.txn.TxnShard;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.txn.InitProducerIdParams;
+import io.castellan.server.kafka.txn.ProducerEpochResult;
+import io.castellan.server.kafka.txn.ProducerIdManager;
+import io.castellan.server.kafka.txn.TransactionCoordinatorShard;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  * COORDINATOR_LOAD_IN_PROGRESS} makes the client retry.
  */
 public final class InitProducerIdHandler
-    implements Handler<InitProducerId.Request, InitProducerId.Response> {
+    implements ApiHandler<InitProducerId.Request, InitProducerId.Response> {
   private static final int FENCED_SINCE = 4;
 
-  private final ProducerIds ids;
-  private final EpochRequests epochs;
+  private final ProducerIdManager ids;
+  private final ProducerEpochRequestSubmitter submitter;
   private final int maxTimeoutMs;
 
   /**
@@ -40,9 +40,11 @@ public final class InitProducerIdHandler
    * @param maxTimeoutMs the value of {@code transaction.max.timeout.ms}
    */
   public InitProducerIdHandler(
-      ProducerIds ids, KeyedShards<TxnShard> transactions, int maxTimeoutMs) {
+      ProducerIdManager ids,
+      CoordinatorRouter<TransactionCoordinatorShard> transactions,
+      int maxTimeoutMs) {
     this.ids = ids;
-    this.epochs = new EpochRequests(ids, transactions);
+    this.submitter = new ProducerEpochRequestSubmitter(ids, transactions);
     this.maxTimeoutMs = maxTimeoutMs;
   }
 
@@ -50,11 +52,12 @@ public final class InitProducerIdHandler
   public void handle(
       RequestContext context,
       InitProducerId.Request request,
-      Answer<InitProducerId.Response> answer) {
-    ErrorCode denied = denied(context, request.transactionalId());
-    ErrorCode refusal = denied == ErrorCode.NONE ? check(request) : denied;
-    if (refusal != ErrorCode.NONE) {
-      send(answer, context, EpochGrant.refused(refusal));
+      KafkaResponder<InitProducerId.Response> responder) {
+    ErrorCode authorizationError = authorize(context, request.transactionalId());
+    ErrorCode rejection =
+        authorizationError == ErrorCode.NONE ? validate(request) : authorizationError;
+    if (rejection != ErrorCode.NONE) {
+      send(responder, context, ProducerEpochResult.forError(rejection));
       return;
     }
     String transactionalId = request.transactionalId();
@@ -62,41 +65,45 @@ public final class InitProducerIdHandler
       ids.next(
           id ->
               send(
-                  answer,
+                  responder,
                   context,
                   id == null
-                      ? EpochGrant.refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
-                      : new EpochGrant(ErrorCode.NONE, id, (short) 0, false)));
+                      ? ProducerEpochResult.forError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+                      : new ProducerEpochResult(ErrorCode.NONE, id, (short) 0, false)));
       return;
     }
-    InitRequest asked =
-        new InitRequest(
+    InitProducerIdParams initRequest =
+        new InitProducerIdParams(
             transactionalId,
             request.transactionTimeoutMs(),
             request.producerId(),
             request.producerEpoch(),
             RecordBatch.NO_PRODUCER_ID);
-    epochs.submit(
+    submitter.submit(
         transactionalId,
-        (shard, spareId, whenDecided, nowMs, out) ->
-            shard.init(asked.withSpare(spareId), whenDecided, nowMs, out),
-        granted -> send(answer, context, granted));
+        (shard, newProducerId, onResult, nowMs, out) ->
+            shard.initProducerId(
+                initRequest.withSpareProducerId(newProducerId), onResult, nowMs, out),
+        granted -> send(responder, context, granted));
   }
 
-  private static ErrorCode denied(RequestContext context, @Nullable String transactionalId) {
+  private static ErrorCode authorize(RequestContext context, @Nullable String transactionalId) {
     if (transactionalId != null) {
-      return context.mayWithTransaction(Operation.WRITE, transactionalId)
+      return context.authorizeTransactionalId(KafkaAclOperation.WRITE, transactionalId)
           ? ErrorCode.NONE
           : ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     }
     // WRITE on any topic also permits idempotent writes (KIP-679).
     boolean allowed =
-        context.authorizer().allowsAny(context.connection(), Operation.WRITE, ResourceType.TOPIC)
-            || context.mayInCluster(Operation.IDEMPOTENT_WRITE);
+        context
+                .authorizer()
+                .authorizeByResourceType(
+                    context.connection(), KafkaAclOperation.WRITE, ResourceType.TOPIC)
+            || context.authorizeCluster(KafkaAclOperation.IDEMPOTENT_WRITE);
     return allowed ? ErrorCode.NONE : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
   }
 
-  private ErrorCode check(InitProducerId.Request request) {
+  private ErrorCode validate(InitProducerId.Request request) {
     boolean hasId = request.producerId() != RecordBatch.NO_PRODUCER_ID;
     boolean hasEpoch = request.producerEpoch() != RecordBatch.NO_PRODUCER_EPOCH;
     if (hasId != hasEpoch) {
@@ -116,8 +123,10 @@ public final class InitProducerIdHandler
   }
 
   private static void send(
-      Answer<InitProducerId.Response> answer, RequestContext context, EpochGrant result) {
-    answer.send(
+      KafkaResponder<InitProducerId.Response> responder,
+      RequestContext context,
+      ProducerEpochResult result) {
+    responder.send(
         new InitProducerId.Response(
             0,
             TxnErrors.code(result.error(), context.version(), FENCED_SINCE),

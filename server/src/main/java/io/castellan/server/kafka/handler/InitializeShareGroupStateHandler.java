@@ -2,35 +2,35 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.InitializeShareGroupState;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.share.ShareKey;
-import io.castellan.server.kafka.share.state.ShareStateShard;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.share.state.ShareCoordinatorShard;
 import java.util.function.Consumer;
 
 /**
  * Handles InitializeShareGroupState: initializes a share group's state for some partitions, or
- * resets their start offsets (KIP-932). See {@link ShareStateShard#initialize}.
+ * resets their start offsets (KIP-932). See {@link ShareCoordinatorShard#initialize}.
  *
  * <p>Version 0. Sent only by brokers.
  */
 public final class InitializeShareGroupStateHandler
-    implements Handler<InitializeShareGroupState.Request, InitializeShareGroupState.Response> {
-  private static final ShareStateParts<
+    implements ApiHandler<InitializeShareGroupState.Request, InitializeShareGroupState.Response> {
+  private static final ShareStateRequestDispatcher<
           InitializeShareGroupState.Request.InitializeStateData,
           InitializeShareGroupState.Request.PartitionData,
           InitializeShareGroupState.Response.PartitionResult>
-      PARTS =
-          new ShareStateParts<>(
+      DISPATCHER =
+          new ShareStateRequestDispatcher<>(
               InitializeShareGroupState.Request.InitializeStateData::topicId,
               InitializeShareGroupState.Request.InitializeStateData::partitions,
               InitializeShareGroupState.Request.PartitionData::partition);
 
-  private final KeyedShards<ShareStateShard> shards;
+  private final CoordinatorRouter<ShareCoordinatorShard> shards;
 
-  public InitializeShareGroupStateHandler(KeyedShards<ShareStateShard> shards) {
+  public InitializeShareGroupStateHandler(CoordinatorRouter<ShareCoordinatorShard> shards) {
     this.shards = shards;
   }
 
@@ -38,36 +38,36 @@ public final class InitializeShareGroupStateHandler
   public void handle(
       RequestContext context,
       InitializeShareGroupState.Request request,
-      Answer<InitializeShareGroupState.Response> answer) {
-    PARTS.ask(
+      KafkaResponder<InitializeShareGroupState.Response> responder) {
+    DISPATCHER.dispatch(
         context,
         request.groupId(),
         request.topics(),
-        this::ask,
-        InitializeShareGroupStateHandler::failed,
+        this::initialize,
+        InitializeShareGroupStateHandler::toResult,
         InitializeShareGroupState.Response.InitializeStateResult::new,
-        results -> answer.send(new InitializeShareGroupState.Response(results)));
+        results -> responder.send(new InitializeShareGroupState.Response(results)));
   }
 
-  private void ask(
-      ShareKey key,
+  private void initialize(
+      SharePartitionKey key,
       InitializeShareGroupState.Request.PartitionData partition,
-      Consumer<InitializeShareGroupState.Response.PartitionResult> told) {
+      Consumer<InitializeShareGroupState.Response.PartitionResult> callback) {
     shards.submit(
-        key.text(),
+        key.asCoordinatorKey(),
         (shard, nowMs, out) ->
             shard.initialize(
                 key,
                 partition.stateEpoch(),
                 partition.startOffset(),
-                error -> told.accept(failed(key, error)),
+                error -> callback.accept(toResult(key, error)),
                 nowMs,
                 out),
-        error -> told.accept(failed(key, error)));
+        error -> callback.accept(toResult(key, error)));
   }
 
-  private static InitializeShareGroupState.Response.PartitionResult failed(
-      ShareKey key, ErrorCode error) {
+  private static InitializeShareGroupState.Response.PartitionResult toResult(
+      SharePartitionKey key, ErrorCode error) {
     return new InitializeShareGroupState.Response.PartitionResult(
         key.partition(), error.code(), null);
   }

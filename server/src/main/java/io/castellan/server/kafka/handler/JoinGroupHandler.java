@@ -2,16 +2,16 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.JoinGroup;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.group.GroupShard;
-import io.castellan.server.kafka.group.classic.JoinRequest;
-import io.castellan.server.kafka.group.classic.JoinResult;
-import io.castellan.server.kafka.group.classic.Protocol;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.shard.ShardRuntime;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinResult;
+import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.shard.CoordinatorRuntime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * 4 a new member must first obtain a member ID (KIP-394). Version 5 adds static membership
  * (KIP-345). From version 9 a rejoining static leader may skip the assignment (KIP-814).
  */
-public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGroup.Response> {
+public final class JoinGroupHandler implements ApiHandler<JoinGroup.Request, JoinGroup.Response> {
   private static final int REBALANCE_TIMEOUT_SINCE = 1;
   private static final int MEMBER_ID_REQUIRED_SINCE = 4;
   private static final int NULLABLE_PROTOCOL_SINCE = 7;
@@ -36,31 +36,33 @@ public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGr
    */
   private static final int MAX_PROTOCOLS = 256;
 
-  private final KeyedShards<GroupShard> groups;
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
-  public JoinGroupHandler(KeyedShards<GroupShard> groups) {
+  public JoinGroupHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
     this.groups = groups;
   }
 
   @Override
   public void handle(
-      RequestContext context, JoinGroup.Request request, Answer<JoinGroup.Response> answer) {
+      RequestContext context,
+      JoinGroup.Request request,
+      KafkaResponder<JoinGroup.Response> responder) {
     short version = context.version();
-    if (!context.mayWithGroup(Operation.READ, request.groupId())) {
-      JoinResult denied =
-          JoinResult.refused(ErrorCode.GROUP_AUTHORIZATION_FAILED, request.memberId());
-      answer.send(encode(denied, version));
+    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
+      ClassicJoinResult denied =
+          ClassicJoinResult.forError(ErrorCode.GROUP_AUTHORIZATION_FAILED, request.memberId());
+      responder.send(encode(denied, version));
       return;
     }
     if (request.protocols().size() > MAX_PROTOCOLS) {
-      answer.reject(
+      responder.reject(
           "The request offers more than "
               + MAX_PROTOCOLS
               + " protocols. Configure fewer assignors.");
       return;
     }
-    JoinRequest join = decode(context, request);
-    ShardRuntime.Task<GroupShard> task =
+    ClassicJoinRequest join = decode(context, request);
+    CoordinatorRuntime.Task<GroupCoordinatorShard> task =
         (shard, nowMs, out) -> {
           // the frame counts against the memory limit while queued, but not during a join that may
           // wait for minutes
@@ -70,28 +72,29 @@ public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGr
               .join(
                   request.groupId(),
                   join,
-                  result -> answer.send(encode(result, version)),
+                  result -> responder.send(encode(result, version)),
                   nowMs,
                   out);
         };
-    Consumer<ErrorCode> refused =
-        error -> answer.send(encode(JoinResult.refused(error, request.memberId()), version));
+    Consumer<ErrorCode> onError =
+        error ->
+            responder.send(encode(ClassicJoinResult.forError(error, request.memberId()), version));
     if (request.groupInstanceId() == null) {
       // most joins only wait for the other members
-      groups.submitBrief(request.groupId(), task, refused);
+      groups.submitBrief(request.groupId(), task, onError);
     } else {
       // a static member's join may write the whole group's metadata
-      groups.submit(request.groupId(), task, refused);
+      groups.submit(request.groupId(), task, onError);
     }
   }
 
-  private static JoinRequest decode(RequestContext context, JoinGroup.Request request) {
+  private static ClassicJoinRequest decode(RequestContext context, JoinGroup.Request request) {
     short version = context.version();
-    List<Protocol> protocols = new ArrayList<>(request.protocols().size());
+    List<JoinGroupProtocol> protocols = new ArrayList<>(request.protocols().size());
     for (JoinGroup.Request.Protocol protocol : request.protocols()) {
-      protocols.add(new Protocol(protocol.name(), protocol.metadata()));
+      protocols.add(new JoinGroupProtocol(protocol.name(), protocol.metadata()));
     }
-    return new JoinRequest(
+    return new ClassicJoinRequest(
         request.memberId(),
         request.groupInstanceId(),
         context.clientId(),
@@ -106,13 +109,13 @@ public final class JoinGroupHandler implements Handler<JoinGroup.Request, JoinGr
         version >= SKIP_ASSIGNMENT_SINCE);
   }
 
-  private static JoinGroup.Response encode(JoinResult result, short version) {
+  private static JoinGroup.Response encode(ClassicJoinResult result, short version) {
     String protocolName = result.protocolName();
     if (protocolName == null && version < NULLABLE_PROTOCOL_SINCE) {
       protocolName = "";
     }
     List<JoinGroup.Response.Member> members = new ArrayList<>(result.members().size());
-    for (JoinResult.JoinedMember member : result.members()) {
+    for (ClassicJoinResult.JoinedMember member : result.members()) {
       // empty except for the group leader
       members.add(
           new JoinGroup.Response.Member(member.memberId(), member.instanceId(), member.metadata()));

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.LeaderAndIsr;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
 import java.util.ArrayList;
@@ -24,19 +24,20 @@ import java.util.concurrent.CompletionStage;
  * ignored and gets {@code STALE_CONTROLLER_EPOCH}.
  */
 public final class LeaderAndIsrHandler
-    implements Handler<LeaderAndIsr.Request, LeaderAndIsr.Response> {
+    implements ApiHandler<LeaderAndIsr.Request, LeaderAndIsr.Response> {
   /**
    * The first version with the {@code isNew} flag. In version 0, leader epoch 0 marks a new
    * partition.
    */
-  private static final int FIRST_WITH_NEWNESS = 1;
+  private static final int FIRST_WITH_IS_NEW = 1;
 
   /** The first version whose response identifies topics by ID. */
   private static final int FIRST_WITH_TOPIC_IDS = 5;
 
   /** A partition and the pending result of applying its state. */
-  private record Outcome(TopicPartition partition, Uuid topicId, CompletionStage<ErrorCode> error) {
-    LeaderAndIsr.Response.PartitionError toAnswer() {
+  private record PartitionResult(
+      TopicPartition partition, Uuid topicId, CompletionStage<ErrorCode> error) {
+    LeaderAndIsr.Response.PartitionError toPartitionError() {
       return new LeaderAndIsr.Response.PartitionError(
           partition.topic(),
           partition.partition(),
@@ -44,31 +45,35 @@ public final class LeaderAndIsrHandler
     }
   }
 
-  private final ControllerOrders orders;
+  private final ControlPlaneContext controlPlane;
 
-  public LeaderAndIsrHandler(ControllerOrders orders) {
-    this.orders = orders;
+  public LeaderAndIsrHandler(ControlPlaneContext controlPlane) {
+    this.controlPlane = controlPlane;
   }
 
   @Override
   public void handle(
-      RequestContext context, LeaderAndIsr.Request request, Answer<LeaderAndIsr.Response> answer) {
-    ErrorCode refused = orders.judge(request.controllerEpoch(), request.brokerEpoch());
-    if (refused != ErrorCode.NONE) {
-      answer.send(new LeaderAndIsr.Response(refused.code(), List.of(), List.of()));
+      RequestContext context,
+      LeaderAndIsr.Request request,
+      KafkaResponder<LeaderAndIsr.Response> responder) {
+    ErrorCode epochError =
+        controlPlane.validateEpochs(request.controllerEpoch(), request.brokerEpoch());
+    if (epochError != ErrorCode.NONE) {
+      responder.send(new LeaderAndIsr.Response(epochError.code(), List.of(), List.of()));
       return;
     }
     List<LeaderAndIsr.Request.TopicState> topics = topics(request);
-    orders.learnSettings(
+    controlPlane.loadTopicConfigs(
         topics.stream().map(LeaderAndIsr.Request.TopicState::topicName).toList(),
         () -> {
           // Check again: a newer controller may have stopped these replicas while the configs were
           // loading.
-          ErrorCode late = orders.judge(request.controllerEpoch(), request.brokerEpoch());
-          if (late == ErrorCode.NONE) {
-            decide(topics, context.version(), answer);
+          ErrorCode recheckError =
+              controlPlane.validateEpochs(request.controllerEpoch(), request.brokerEpoch());
+          if (recheckError == ErrorCode.NONE) {
+            applyStates(topics, context.version(), responder);
           } else {
-            answer.send(new LeaderAndIsr.Response(late.code(), List.of(), List.of()));
+            responder.send(new LeaderAndIsr.Response(recheckError.code(), List.of(), List.of()));
           }
         });
   }
@@ -91,23 +96,23 @@ public final class LeaderAndIsrHandler
     return topics;
   }
 
-  private void decide(
+  private void applyStates(
       List<LeaderAndIsr.Request.TopicState> topics,
       int version,
-      Answer<LeaderAndIsr.Response> answer) {
-    List<Outcome> outcomes = new ArrayList<>();
+      KafkaResponder<LeaderAndIsr.Response> responder) {
+    List<PartitionResult> outcomes = new ArrayList<>();
     for (LeaderAndIsr.Request.TopicState topic : topics) {
-      Map<String, String> config = orders.image().topicConfig(topic.topicName());
+      Map<String, String> config = controlPlane.image().topicConfig(topic.topicName());
       for (LeaderAndIsr.Request.PartitionState state : topic.partitionStates()) {
         TopicPartition partition = new TopicPartition(topic.topicName(), state.partitionIndex());
         outcomes.add(
-            new Outcome(
+            new PartitionResult(
                 partition,
                 topic.topicId(),
-                orders
+                controlPlane
                     .host()
                     .becomeLeaderOrFollower(
-                        new io.castellan.server.kafka.partition.LeaderAndIsr(
+                        new io.castellan.server.kafka.partition.LeaderAndIsrState(
                             partition,
                             topic.topicId(),
                             state.leader(),
@@ -115,7 +120,7 @@ public final class LeaderAndIsrHandler
                             state.isr(),
                             state.replicas(),
                             state.partitionEpoch(),
-                            version < FIRST_WITH_NEWNESS ? state.leaderEpoch() == 0 : state.isNew(),
+                            version < FIRST_WITH_IS_NEW ? state.leaderEpoch() == 0 : state.isNew(),
                             config,
                             state.addingReplicas(),
                             state.removingReplicas()))));
@@ -127,24 +132,31 @@ public final class LeaderAndIsrHandler
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(all)
         .whenComplete(
-            (done, never) -> {
-              orders.onRolesTaken();
-              answer.send(version >= FIRST_WITH_TOPIC_IDS ? byTopicId(outcomes) : byName(outcomes));
+            (done, ignored) -> {
+              controlPlane.onLeaderAndIsrApplied();
+              responder.send(
+                  version >= FIRST_WITH_TOPIC_IDS ? byTopicId(outcomes) : byName(outcomes));
             });
   }
 
-  private static LeaderAndIsr.Response byName(List<Outcome> outcomes) {
+  private static LeaderAndIsr.Response byName(List<PartitionResult> outcomes) {
     return new LeaderAndIsr.Response(
-        ErrorCode.NONE.code(), outcomes.stream().map(Outcome::toAnswer).toList(), List.of());
+        ErrorCode.NONE.code(),
+        outcomes.stream().map(PartitionResult::toPartitionError).toList(),
+        List.of());
   }
 
-  private static LeaderAndIsr.Response byTopicId(List<Outcome> outcomes) {
+  private static LeaderAndIsr.Response byTopicId(List<PartitionResult> outcomes) {
     Map<Uuid, List<LeaderAndIsr.Response.PartitionError>> errors = new LinkedHashMap<>();
-    for (Outcome outcome : outcomes) {
-      errors.computeIfAbsent(outcome.topicId, id -> new ArrayList<>()).add(outcome.toAnswer());
+    for (PartitionResult outcome : outcomes) {
+      errors
+          .computeIfAbsent(outcome.topicId, id -> new ArrayList<>())
+          .add(outcome.toPartitionError());
     }
     List<LeaderAndIsr.Response.TopicError> topics = new ArrayList<>(errors.size());
-    errors.forEach((id, of) -> topics.add(new LeaderAndIsr.Response.TopicError(id, of)));
+    errors.forEach(
+        (id, partitionErrors) ->
+            topics.add(new LeaderAndIsr.Response.TopicError(id, partitionErrors)));
     return new LeaderAndIsr.Response(ErrorCode.NONE.code(), List.of(), topics);
   }
 }

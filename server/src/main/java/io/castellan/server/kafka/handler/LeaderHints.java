@@ -13,32 +13,33 @@ import org.jspecify.annotations.Nullable;
 final class LeaderHints {
 
   /** Creates the API-specific record for a broker endpoint. */
-  interface EndpointOf<T> {
+  interface EndpointFactory<T> {
     T of(int id, String host, int port, @Nullable String rack);
   }
 
   private final PartitionLookup partitions;
   private final String listenerName;
-  private final boolean wanted;
+  private final boolean enabled;
   private final Map<Integer, ClusterLookup.Leader> leaders = new TreeMap<>();
 
   /**
    * Creates a collector.
    *
    * @param listenerName the listener that the client is connected to
-   * @param wanted whether the response version supports leader hints
+   * @param enabled whether the response version supports leader hints
    */
-  LeaderHints(PartitionLookup partitions, String listenerName, boolean wanted) {
+  LeaderHints(PartitionLookup partitions, String listenerName, boolean enabled) {
     this.partitions = partitions;
     this.listenerName = listenerName;
-    this.wanted = wanted;
+    this.enabled = enabled;
   }
 
   /**
    * Returns a partition's leader, or null if it is unknown or the version does not support hints.
    */
   ClusterLookup.@Nullable Leader leader(String topic, int partition) {
-    ClusterLookup.Leader leader = wanted ? partitions.leader(topic, partition, listenerName) : null;
+    ClusterLookup.Leader leader =
+        enabled ? partitions.leader(topic, partition, listenerName) : null;
     if (leader != null) {
       leaders.put(leader.id(), leader);
     }
@@ -46,14 +47,14 @@ final class LeaderHints {
   }
 
   /** Returns the endpoint of each leader that was looked up, once per broker. */
-  <T> List<T> endpoints(EndpointOf<T> maker) {
+  <T> List<T> endpoints(EndpointFactory<T> factory) {
     if (leaders.isEmpty()) {
       return List.of();
     }
     List<T> endpoints = new ArrayList<>(leaders.size());
     for (ClusterLookup.Leader leader : leaders.values()) {
       if (leader.host() != null) {
-        endpoints.add(maker.of(leader.id(), leader.host(), leader.port(), leader.rack()));
+        endpoints.add(factory.of(leader.id(), leader.host(), leader.port(), leader.rack()));
       }
     }
     return endpoints;

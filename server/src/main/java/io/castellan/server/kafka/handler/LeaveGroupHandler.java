@@ -2,12 +2,12 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.LeaveGroup;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.group.GroupShard;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,25 +17,28 @@ import java.util.List;
  * <p>Versions 0 to 5. Before version 3 the request has one member, whose error is the top-level
  * error. From version 3 it has a list of members with one error each.
  */
-public final class LeaveGroupHandler implements Handler<LeaveGroup.Request, LeaveGroup.Response> {
+public final class LeaveGroupHandler
+    implements ApiHandler<LeaveGroup.Request, LeaveGroup.Response> {
   private static final int LIST_SINCE = 3;
 
-  private final KeyedShards<GroupShard> groups;
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
-  public LeaveGroupHandler(KeyedShards<GroupShard> groups) {
+  public LeaveGroupHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
     this.groups = groups;
   }
 
   @Override
   public void handle(
-      RequestContext context, LeaveGroup.Request request, Answer<LeaveGroup.Response> answer) {
-    if (!context.mayWithGroup(Operation.READ, request.groupId())) {
-      answer.send(
+      RequestContext context,
+      LeaveGroup.Request request,
+      KafkaResponder<LeaveGroup.Response> responder) {
+    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
+      responder.send(
           new LeaveGroup.Response(0, ErrorCode.GROUP_AUTHORIZATION_FAILED.code(), List.of()));
       return;
     }
     if (request.groupId().isEmpty()) {
-      answer.send(new LeaveGroup.Response(0, ErrorCode.INVALID_GROUP_ID.code(), List.of()));
+      responder.send(new LeaveGroup.Response(0, ErrorCode.INVALID_GROUP_ID.code(), List.of()));
       return;
     }
     boolean single = context.version() < LIST_SINCE;
@@ -46,16 +49,16 @@ public final class LeaveGroupHandler implements Handler<LeaveGroup.Request, Leav
     groups.submit(
         request.groupId(),
         (shard, nowMs, out) -> {
-          Outcomes<ErrorCode> outcomes =
-              new Outcomes<>(
+          ResultCollector<ErrorCode> outcomes =
+              new ResultCollector<>(
                   members.size(),
                   errors ->
-                      answer.send(
+                      responder.send(
                           single
                               ? new LeaveGroup.Response(0, errors.get(0).code(), List.of())
                               : encode(members, errors)));
           for (int i = 0; i < members.size(); i++) {
-            int place = i;
+            int resultIndex = i;
             LeaveGroup.Request.MemberIdentity member = members.get(i);
             shard
                 .classic()
@@ -63,22 +66,22 @@ public final class LeaveGroupHandler implements Handler<LeaveGroup.Request, Leav
                     request.groupId(),
                     member.memberId(),
                     member.groupInstanceId(),
-                    error -> outcomes.set(place, error),
+                    error -> outcomes.set(resultIndex, error),
                     nowMs,
                     out);
           }
         },
-        error -> answer.send(new LeaveGroup.Response(0, error.code(), List.of())));
+        error -> responder.send(new LeaveGroup.Response(0, error.code(), List.of())));
   }
 
   private static LeaveGroup.Response encode(
       List<LeaveGroup.Request.MemberIdentity> members, List<ErrorCode> errors) {
-    List<LeaveGroup.Response.MemberResponse> outcome = new ArrayList<>();
+    List<LeaveGroup.Response.MemberResponse> memberResponses = new ArrayList<>();
     for (int i = 0; i < members.size(); i++) {
-      outcome.add(
+      memberResponses.add(
           new LeaveGroup.Response.MemberResponse(
               members.get(i).memberId(), members.get(i).groupInstanceId(), errors.get(i).code()));
     }
-    return new LeaveGroup.Response(0, ErrorCode.NONE.code(), outcome);
+    return new LeaveGroup.Response(0, ErrorCode.NONE.code(), memberResponses);
   }
 }

@@ -3,12 +3,12 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListConfigResources;
 import io.castellan.kafka.protocol.message.ListConfigResources.Response.ConfigResource;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.znodes.EntityName;
+import io.castellan.server.kafka.znodes.EntityNameSanitizer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -21,8 +21,8 @@ import java.util.stream.Stream;
  * metrics subscriptions (KIP-1000), and version 1 any resource type (KIP-1142).
  */
 public final class ListConfigResourcesHandler
-    implements Handler<ListConfigResources.Request, ListConfigResources.Response> {
-  private static final List<Byte> KINDS =
+    implements ApiHandler<ListConfigResources.Request, ListConfigResources.Response> {
+  private static final List<Byte> RESOURCE_TYPES =
       List.of(
           ConfigResources.TOPIC,
           ConfigResources.BROKER,
@@ -40,42 +40,44 @@ public final class ListConfigResourcesHandler
   public void handle(
       RequestContext context,
       ListConfigResources.Request request,
-      Answer<ListConfigResources.Response> answer) {
-    if (!context.mayInCluster(Operation.DESCRIBE_CONFIGS)) {
-      answer.send(failed(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
+      KafkaResponder<ListConfigResources.Response> responder) {
+    if (!context.authorizeCluster(KafkaAclOperation.DESCRIBE_CONFIGS)) {
+      responder.send(errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;
     }
-    Collection<Byte> wanted =
+    Collection<Byte> requested =
         context.version() == 0
             ? List.of(ConfigResources.CLIENT_METRICS)
-            : request.resourceTypes().isEmpty() ? KINDS : new TreeSet<>(request.resourceTypes());
-    if (!KINDS.containsAll(wanted)) {
-      answer.send(failed(ErrorCode.UNSUPPORTED_VERSION));
+            : request.resourceTypes().isEmpty()
+                ? RESOURCE_TYPES
+                : new TreeSet<>(request.resourceTypes());
+    if (!RESOURCE_TYPES.containsAll(requested)) {
+      responder.send(errorResponse(ErrorCode.UNSUPPORTED_VERSION));
       return;
     }
     List<ConfigResource> found = new ArrayList<>();
-    ClusterImage now = image.get();
-    for (byte kind : wanted) {
-      names(now, kind).sorted().forEach(name -> found.add(new ConfigResource(name, kind)));
+    ClusterImage current = image.get();
+    for (byte type : requested) {
+      names(current, type).sorted().forEach(name -> found.add(new ConfigResource(name, type)));
     }
-    answer.send(new ListConfigResources.Response(0, ErrorCode.NONE.code(), found));
+    responder.send(new ListConfigResources.Response(0, ErrorCode.NONE.code(), found));
   }
 
-  private static Stream<String> names(ClusterImage image, byte kind) {
-    return switch (kind) {
+  private static Stream<String> names(ClusterImage image, byte type) {
+    return switch (type) {
       case ConfigResources.TOPIC -> image.topics().keySet().stream();
       case ConfigResources.BROKER, ConfigResources.BROKER_LOGGER ->
           image.brokers().keySet().stream().map(String::valueOf);
       default -> {
-        String parent = ConfigResources.path(kind, "");
+        String parent = ConfigResources.path(type, "");
         yield image.entityConfigs().keySet().stream()
             .filter(path -> path.startsWith(parent))
-            .map(path -> EntityName.read(path.substring(parent.length())));
+            .map(path -> EntityNameSanitizer.desanitize(path.substring(parent.length())));
       }
     };
   }
 
-  private static ListConfigResources.Response failed(ErrorCode error) {
+  private static ListConfigResources.Response errorResponse(ErrorCode error) {
     return new ListConfigResources.Response(0, error.code(), List.of());
   }
 }

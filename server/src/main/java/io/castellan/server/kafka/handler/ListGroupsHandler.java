@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.message.ListGroups;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.ResourceType;
-import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.base.Group;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -19,35 +19,42 @@ import java.util.TreeSet;
  * <p>Versions 0 to 5. Version 4 adds a state filter (KIP-518), and version 5 a type filter
  * (KIP-848).
  */
-public final class ListGroupsHandler implements Handler<ListGroups.Request, ListGroups.Response> {
-  private final KeyedShards<GroupShard> groups;
+public final class ListGroupsHandler
+    implements ApiHandler<ListGroups.Request, ListGroups.Response> {
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
-  public ListGroupsHandler(KeyedShards<GroupShard> groups) {
+  public ListGroupsHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
     this.groups = groups;
   }
 
   @Override
   public void handle(
-      RequestContext context, ListGroups.Request request, Answer<ListGroups.Response> answer) {
+      RequestContext context,
+      ListGroups.Request request,
+      KafkaResponder<ListGroups.Response> responder) {
     // The shards add to the list one after another, each on its own lane, so there is no concurrent
     // access.
-    boolean all = context.sees(ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
+    boolean canDescribeCluster =
+        context.canDescribe(ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
     Set<String> states = ignoringCase(request.statesFilter());
     Set<String> types = ignoringCase(request.typesFilter());
     List<ListGroups.Response.ListedGroup> listed = new ArrayList<>();
     groups.forEach(
         (shard, nowMs, out) -> {
           for (Group group : shard.groups()) {
-            if (allows(states, group.stateText())
+            if (allows(states, group.stateAsString())
                 && allows(types, group.kind().text())
-                && (all || context.sees(ResourceType.GROUP, group.id()))) {
+                && (canDescribeCluster || context.canDescribe(ResourceType.GROUP, group.id()))) {
               listed.add(
                   new ListGroups.Response.ListedGroup(
-                      group.id(), group.protocolType(), group.stateText(), group.kind().text()));
+                      group.id(),
+                      group.protocolType(),
+                      group.stateAsString(),
+                      group.kind().text()));
             }
           }
         },
-        error -> answer.send(new ListGroups.Response(0, error.code(), listed)));
+        error -> responder.send(new ListGroups.Response(0, error.code(), listed)));
   }
 
   private static Set<String> ignoringCase(List<String> filter) {

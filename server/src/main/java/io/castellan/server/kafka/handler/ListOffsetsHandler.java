@@ -2,14 +2,14 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListOffsets;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.log.FoundOffset;
-import io.castellan.server.kafka.log.Isolation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.TimestampAndOffset;
 import io.castellan.server.kafka.partition.PartitionRole;
 import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.lane.Clock;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * offsets instead.
  */
 public final class ListOffsetsHandler
-    implements Handler<ListOffsets.Request, ListOffsets.Response> {
+    implements ApiHandler<ListOffsets.Request, ListOffsets.Response> {
   private static final Logger log = LoggerFactory.getLogger(ListOffsetsHandler.class);
 
   private static final long LATEST = -1;
@@ -43,13 +43,13 @@ public final class ListOffsetsHandler
   private static final long LATEST_TIERED = -5;
   private static final long EARLIEST_PENDING_UPLOAD = -6;
 
-  private static final int CONSUMER = -1;
+  private static final int CONSUMER_REPLICA_ID = -1;
 
   /** The replica ID of tools that compare replicas. Followers serve these requests too. */
-  private static final int DEBUGGING = -2;
+  private static final int DEBUGGING_REPLICA_ID = -2;
 
   private final PartitionLookup partitions;
-  private final DiskReads reads;
+  private final DiskReadExecutor reads;
   private final Clock clock;
 
   /**
@@ -62,17 +62,19 @@ public final class ListOffsetsHandler
   public ListOffsetsHandler(
       PartitionTable table, ClusterLookup cluster, Executor reads, Clock clock) {
     this.partitions = new PartitionLookup(table, cluster);
-    this.reads = new DiskReads(reads);
+    this.reads = new DiskReadExecutor(reads);
     this.clock = clock;
   }
 
   @Override
   public void handle(
-      RequestContext context, ListOffsets.Request request, Answer<ListOffsets.Response> answer) {
-    if (looksIntoFiles(context, request)) {
-      reads.answer(context, answer, () -> find(context, request));
+      RequestContext context,
+      ListOffsets.Request request,
+      KafkaResponder<ListOffsets.Response> responder) {
+    if (needsDiskAccess(context, request)) {
+      reads.respondAsync(context, responder, () -> find(context, request));
     } else {
-      answer.send(find(context, request));
+      responder.send(find(context, request));
     }
   }
 
@@ -80,97 +82,106 @@ public final class ListOffsetsHandler
    * Returns whether the request reads files. The earliest and latest offsets are in memory, but
    * timestamp searches and version 0 need the disk.
    */
-  private static boolean looksIntoFiles(RequestContext context, ListOffsets.Request request) {
+  private static boolean needsDiskAccess(RequestContext context, ListOffsets.Request request) {
     return context.version() == 0
         || request.topics().stream()
             .flatMap(topic -> topic.partitions().stream())
-            .anyMatch(wanted -> wanted.timestamp() >= 0 || wanted.timestamp() == MAX_TIMESTAMP);
+            .anyMatch(
+                requested -> requested.timestamp() >= 0 || requested.timestamp() == MAX_TIMESTAMP);
   }
 
   private ListOffsets.Response find(RequestContext context, ListOffsets.Request request) {
-    Isolation isolation = isolation(request);
-    Set<TopicPartition> repeated = repeated(request);
+    FetchIsolation isolation = isolation(request);
+    Set<TopicPartition> duplicates = findDuplicates(request);
     List<ListOffsets.Response.TopicResponse> topics = new ArrayList<>(request.topics().size());
     for (ListOffsets.Request.Topic topic : request.topics()) {
-      List<ListOffsets.Response.PartitionResponse> answers =
+      List<ListOffsets.Response.PartitionResponse> partitionResponses =
           new ArrayList<>(topic.partitions().size());
 
-      boolean allowed = context.mayWithTopic(Operation.DESCRIBE, topic.name());
-      for (ListOffsets.Request.Partition wanted : topic.partitions()) {
+      boolean allowed = context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic.name());
+      for (ListOffsets.Request.Partition requested : topic.partitions()) {
         if (!allowed) {
-          answers.add(failed(wanted, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
+          partitionResponses.add(errorResult(requested, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
           continue;
         }
-        answers.add(
-            repeated.contains(new TopicPartition(topic.name(), wanted.partitionIndex()))
-                ? failed(wanted, ErrorCode.INVALID_REQUEST)
-                : find(context, topic.name(), wanted, isolation, request.replicaId() == DEBUGGING));
+        partitionResponses.add(
+            duplicates.contains(new TopicPartition(topic.name(), requested.partitionIndex()))
+                ? errorResult(requested, ErrorCode.INVALID_REQUEST)
+                : find(
+                    context,
+                    topic.name(),
+                    requested,
+                    isolation,
+                    request.replicaId() == DEBUGGING_REPLICA_ID));
       }
-      topics.add(new ListOffsets.Response.TopicResponse(topic.name(), answers));
+      topics.add(new ListOffsets.Response.TopicResponse(topic.name(), partitionResponses));
     }
     return new ListOffsets.Response(0, topics);
   }
 
-  private static Set<TopicPartition> repeated(ListOffsets.Request request) {
+  private static Set<TopicPartition> findDuplicates(ListOffsets.Request request) {
     Set<TopicPartition> seen = new HashSet<>();
-    Set<TopicPartition> repeated = new HashSet<>();
+    Set<TopicPartition> duplicates = new HashSet<>();
     for (ListOffsets.Request.Topic topic : request.topics()) {
-      for (ListOffsets.Request.Partition wanted : topic.partitions()) {
-        TopicPartition partition = new TopicPartition(topic.name(), wanted.partitionIndex());
+      for (ListOffsets.Request.Partition requested : topic.partitions()) {
+        TopicPartition partition = new TopicPartition(topic.name(), requested.partitionIndex());
         if (!seen.add(partition)) {
-          repeated.add(partition);
+          duplicates.add(partition);
         }
       }
     }
-    return repeated;
+    return duplicates;
   }
 
-  private static Isolation isolation(ListOffsets.Request request) {
-    if (request.replicaId() != CONSUMER) {
-      return Isolation.LOG_END;
+  private static FetchIsolation isolation(ListOffsets.Request request) {
+    if (request.replicaId() != CONSUMER_REPLICA_ID) {
+      return FetchIsolation.LOG_END;
     }
-    return request.isolationLevel() == 1 ? Isolation.COMMITTED : Isolation.HIGH_WATERMARK;
+    return request.isolationLevel() == 1
+        ? FetchIsolation.TXN_COMMITTED
+        : FetchIsolation.HIGH_WATERMARK;
   }
 
   private ListOffsets.Response.PartitionResponse find(
       RequestContext context,
       String topic,
-      ListOffsets.Request.Partition wanted,
-      Isolation isolation,
-      boolean anyReplica) {
-    if (!knows(context.version(), wanted.timestamp())) {
-      return failed(wanted, ErrorCode.UNSUPPORTED_VERSION);
+      ListOffsets.Request.Partition requested,
+      FetchIsolation isolation,
+      boolean allowsFollower) {
+    if (!supportsTimestamp(context.version(), requested.timestamp())) {
+      return errorResult(requested, ErrorCode.UNSUPPORTED_VERSION);
     }
-    PartitionLookup.Found found = partitions.readable(topic, wanted.partitionIndex(), anyReplica);
+    PartitionLookup.Result found =
+        partitions.findReadable(topic, requested.partitionIndex(), allowsFollower);
     if (found.partition() == null) {
-      return failed(wanted, found.error());
+      return errorResult(requested, found.error());
     }
     PartitionRole role = found.partition().role();
-    ErrorCode fenced = role.compareEpoch(wanted.currentLeaderEpoch());
+    ErrorCode fenced = role.checkLeaderEpoch(requested.currentLeaderEpoch());
     if (fenced != ErrorCode.NONE) {
-      return failed(wanted, fenced);
+      return errorResult(requested, fenced);
     }
     LogView view = found.partition().view();
     try {
       if (context.version() == 0) {
         return new ListOffsets.Response.PartitionResponse(
-            wanted.partitionIndex(),
+            requested.partitionIndex(),
             ErrorCode.NONE.code(),
             view.segmentOffsetsBefore(
-                wanted.timestamp(), wanted.maxNumOffsets(), isolation, clock.wallClockMs()),
+                requested.timestamp(), requested.maxNumOffsets(), isolation, clock.wallClockMs()),
             -1,
             -1,
             -1);
       }
-      FoundOffset offset = find(view, wanted.timestamp(), isolation, role.leaderEpoch());
+      TimestampAndOffset offset = find(view, requested.timestamp(), isolation, role.leaderEpoch());
       boolean atEnd =
-          wanted.timestamp() == LATEST
-              || (offset.offset() < 0 && wanted.timestamp() >= MAX_TIMESTAMP);
-      if (atEnd && isolation != Isolation.LOG_END && view.isBehindEarlierLeaders()) {
-        return failed(wanted, notAvailable(context.version())); // KIP-207
+          requested.timestamp() == LATEST
+              || (offset.offset() < 0 && requested.timestamp() >= MAX_TIMESTAMP);
+      if (atEnd && isolation != FetchIsolation.LOG_END && view.isHighWatermarkBehindEpochStart()) {
+        return errorResult(requested, notAvailable(context.version())); // KIP-207
       }
       return new ListOffsets.Response.PartitionResponse(
-          wanted.partitionIndex(),
+          requested.partitionIndex(),
           ErrorCode.NONE.code(),
           List.of(),
           offset.timestamp(),
@@ -180,10 +191,10 @@ public final class ListOffsetsHandler
       log.error(
           "Failed to read the log for a ListOffsets request partition={}-{}",
           topic,
-          wanted.partitionIndex(),
+          requested.partitionIndex(),
           e);
-      found.partition().onUnreadable();
-      return failed(wanted, ErrorCode.KAFKA_STORAGE_ERROR);
+      found.partition().onReadFailure();
+      return errorResult(requested, ErrorCode.KAFKA_STORAGE_ERROR);
     }
   }
 
@@ -191,7 +202,7 @@ public final class ListOffsetsHandler
     return version < 5 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.OFFSET_NOT_AVAILABLE;
   }
 
-  private static boolean knows(int version, long timestamp) {
+  private static boolean supportsTimestamp(int version, long timestamp) {
     if (timestamp >= EARLIEST) {
       return true;
     }
@@ -207,29 +218,29 @@ public final class ListOffsetsHandler
     return timestamp == EARLIEST_PENDING_UPLOAD && version >= 11;
   }
 
-  private static FoundOffset find(
-      LogView view, long timestamp, Isolation isolation, int leaderEpoch) {
-    FoundOffset none = new FoundOffset(-1, -1, -1);
+  private static TimestampAndOffset find(
+      LogView view, long timestamp, FetchIsolation isolation, int leaderEpoch) {
+    TimestampAndOffset none = new TimestampAndOffset(-1, -1, -1);
     if (timestamp == LATEST) {
-      return new FoundOffset(-1, view.limit(isolation), leaderEpoch);
+      return new TimestampAndOffset(-1, view.maxReadOffset(isolation), leaderEpoch);
     }
     if (timestamp == EARLIEST || timestamp == EARLIEST_LOCAL) {
       long start = view.logStartOffset();
-      return new FoundOffset(-1, start, view.leaderEpochOf(start));
+      return new TimestampAndOffset(-1, start, view.leaderEpochForOffset(start));
     }
     if (timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD) {
       return none;
     }
-    FoundOffset found =
+    TimestampAndOffset found =
         timestamp == MAX_TIMESTAMP
             ? view.offsetOfMaxTimestamp()
             : view.offsetForTimestamp(timestamp);
-    return found != null && found.offset() < view.limit(isolation) ? found : none;
+    return found != null && found.offset() < view.maxReadOffset(isolation) ? found : none;
   }
 
-  private static ListOffsets.Response.PartitionResponse failed(
-      ListOffsets.Request.Partition wanted, ErrorCode error) {
+  private static ListOffsets.Response.PartitionResponse errorResult(
+      ListOffsets.Request.Partition requested, ErrorCode error) {
     return new ListOffsets.Response.PartitionResponse(
-        wanted.partitionIndex(), error.code(), List.of(), -1, -1, -1);
+        requested.partitionIndex(), error.code(), List.of(), -1, -1, -1);
   }
 }

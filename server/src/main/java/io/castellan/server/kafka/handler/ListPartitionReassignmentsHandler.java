@@ -4,11 +4,11 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListPartitionReassignments;
 import io.castellan.kafka.protocol.message.ListPartitionReassignments.Response.OngoingPartitionReassignment;
 import io.castellan.kafka.protocol.message.ListPartitionReassignments.Response.OngoingTopicReassignment;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.controller.ControllerClient;
 import io.castellan.server.kafka.znodes.TopicZnode;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles ListPartitionReassignments: lists the reassignments in progress (KIP-455). Version 0. */
 public final class ListPartitionReassignmentsHandler
-    implements Handler<ListPartitionReassignments.Request, ListPartitionReassignments.Response> {
+    implements ApiHandler<ListPartitionReassignments.Request, ListPartitionReassignments.Response> {
   private final ControllerClient controllerClient;
 
   public ListPartitionReassignmentsHandler(ControllerClient controllerClient) {
@@ -32,34 +32,39 @@ public final class ListPartitionReassignmentsHandler
   public void handle(
       RequestContext context,
       ListPartitionReassignments.Request request,
-      Answer<ListPartitionReassignments.Response> answer) {
-    if (!context.mayInCluster(Operation.DESCRIBE)) {
-      answer.send(failed(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
+      KafkaResponder<ListPartitionReassignments.Response> responder) {
+    if (!context.authorizeCluster(KafkaAclOperation.DESCRIBE)) {
+      responder.send(
+          errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
       return;
     }
-    controllerClient.askController(
-        desk ->
-            answer.send(
-                desk == null
-                    ? failed(
+    controllerClient.withController(
+        controller ->
+            responder.send(
+                controller == null
+                    ? errorResponse(
                         ErrorCode.NOT_CONTROLLER,
                         "This is not the correct controller for this cluster.")
                     : new ListPartitionReassignments.Response(
-                        0, ErrorCode.NONE.code(), null, listed(request, desk.reassignments()))));
+                        0,
+                        ErrorCode.NONE.code(),
+                        null,
+                        toOngoingReassignments(request, controller.reassignments()))));
   }
 
-  private static ListPartitionReassignments.Response failed(ErrorCode error, String message) {
+  private static ListPartitionReassignments.Response errorResponse(
+      ErrorCode error, String message) {
     return new ListPartitionReassignments.Response(0, error.code(), message, List.of());
   }
 
-  private static List<OngoingTopicReassignment> listed(
+  private static List<OngoingTopicReassignment> toOngoingReassignments(
       ListPartitionReassignments.Request request,
       Map<TopicPartition, TopicZnode.Assignment> reassignments) {
     Map<String, List<OngoingPartitionReassignment>> topics = new TreeMap<>();
-    Set<TopicPartition> asked = asked(request);
+    Set<TopicPartition> requested = requestedPartitions(request);
     reassignments.forEach(
         (partition, assignment) -> {
-          if (asked == null || asked.contains(partition)) {
+          if (requested == null || requested.contains(partition)) {
             topics
                 .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
                 .add(
@@ -76,17 +81,18 @@ public final class ListPartitionReassignmentsHandler
   }
 
   /** Returns the requested partitions, or null for all. */
-  private static @Nullable Set<TopicPartition> asked(ListPartitionReassignments.Request request) {
+  private static @Nullable Set<TopicPartition> requestedPartitions(
+      ListPartitionReassignments.Request request) {
     List<ListPartitionReassignments.Request.Topics> topics = request.topics();
     if (topics == null) {
       return null;
     }
-    Set<TopicPartition> asked = new HashSet<>();
+    Set<TopicPartition> requested = new HashSet<>();
     topics.forEach(
         topic ->
             topic
                 .partitionIndexes()
-                .forEach(index -> asked.add(new TopicPartition(topic.name(), index))));
-    return asked;
+                .forEach(index -> requested.add(new TopicPartition(topic.name(), index))));
+    return requested;
   }
 }

@@ -3,16 +3,16 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListTransactions;
 import io.castellan.kafka.protocol.message.ListTransactions.Response.TransactionState;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.acl.ResourceType;
-import io.castellan.server.kafka.admin.ClientPattern;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.txn.Transaction;
-import io.castellan.server.kafka.txn.TxnShard;
+import io.castellan.server.kafka.admin.BoundedRegex;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.txn.TransactionCoordinatorShard;
+import io.castellan.server.kafka.txn.TransactionMetadata;
 import io.castellan.server.kafka.txn.TxnState;
-import io.castellan.server.net.SlowTasks;
+import io.castellan.server.net.BlockingTaskPools;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -28,10 +28,10 @@ import java.util.function.Predicate;
  * (KIP-1152).
  */
 public final class ListTransactionsHandler
-    implements Handler<ListTransactions.Request, ListTransactions.Response> {
-  private final KeyedShards<TxnShard> transactions;
+    implements ApiHandler<ListTransactions.Request, ListTransactions.Response> {
+  private final CoordinatorRouter<TransactionCoordinatorShard> transactions;
 
-  public ListTransactionsHandler(KeyedShards<TxnShard> transactions) {
+  public ListTransactionsHandler(CoordinatorRouter<TransactionCoordinatorShard> transactions) {
     this.transactions = transactions;
   }
 
@@ -39,26 +39,26 @@ public final class ListTransactionsHandler
   public void handle(
       RequestContext context,
       ListTransactions.Request request,
-      Answer<ListTransactions.Response> answer) {
-    List<String> unknown =
+      KafkaResponder<ListTransactions.Response> responder) {
+    List<String> unknownStates =
         request.stateFilters().stream().filter(name -> TxnState.ofText(name) == null).toList();
     String regex = Objects.requireNonNullElse(request.transactionalIdPattern(), "");
-    ClientPattern pattern = regex.isEmpty() ? null : ClientPattern.compile(regex);
+    BoundedRegex pattern = regex.isEmpty() ? null : BoundedRegex.compile(regex);
     if (pattern == null && !regex.isEmpty()) {
-      answer.send(failed(ErrorCode.INVALID_REGULAR_EXPRESSION, List.of()));
+      responder.send(errorResponse(ErrorCode.INVALID_REGULAR_EXPRESSION, List.of()));
       return;
     }
-    Predicate<Transaction> filter = filter(request);
+    Predicate<TransactionMetadata> filter = filter(request);
     // The shards add to the list one after another, each on its own lane, so there is no concurrent
     // access.
     List<TransactionState> listed = new ArrayList<>();
     transactions.forEach(
         (shard, nowMs, out) -> {
-          for (Transaction transaction : shard.transactions()) {
+          for (TransactionMetadata transaction : shard.transactions()) {
             if (filter.test(transaction)
                 && (request.durationFilter() < 0
                     || nowMs - transaction.startMs() > request.durationFilter())
-                && context.sees(ResourceType.TRANSACTIONAL_ID, transaction.id())) {
+                && context.canDescribe(ResourceType.TRANSACTIONAL_ID, transaction.id())) {
               listed.add(
                   new TransactionState(
                       transaction.id(), transaction.producerId(), transaction.state().text()));
@@ -67,31 +67,35 @@ public final class ListTransactionsHandler
         },
         error -> {
           if (error != ErrorCode.NONE) {
-            answer.send(failed(error, unknown));
+            responder.send(errorResponse(error, unknownStates));
           } else if (pattern == null) {
-            answer.send(found(unknown, listed));
+            responder.send(successResponse(unknownStates, listed));
           } else {
             // Match on a background thread, because a slow expression would block the coordinator
             // lanes.
-            new PatternSearch<>(SlowTasks.executor(), pattern, TransactionState::transactionalId)
+            new TimeSlicedRegexFilter<>(
+                    BlockingTaskPools.cpu(), pattern, TransactionState::transactionalId)
                 .search(
                     listed,
-                    matching -> answer.send(found(unknown, matching)),
-                    () -> answer.send(failed(ErrorCode.INVALID_REGULAR_EXPRESSION, unknown)));
+                    matching -> responder.send(successResponse(unknownStates, matching)),
+                    () ->
+                        responder.send(
+                            errorResponse(ErrorCode.INVALID_REGULAR_EXPRESSION, unknownStates)));
           }
         });
   }
 
-  private static ListTransactions.Response found(
-      List<String> unknown, List<TransactionState> transactions) {
-    return new ListTransactions.Response(0, ErrorCode.NONE.code(), unknown, transactions);
+  private static ListTransactions.Response successResponse(
+      List<String> unknownStates, List<TransactionState> transactions) {
+    return new ListTransactions.Response(0, ErrorCode.NONE.code(), unknownStates, transactions);
   }
 
-  private static ListTransactions.Response failed(ErrorCode error, List<String> unknown) {
-    return new ListTransactions.Response(0, error.code(), unknown, List.of());
+  private static ListTransactions.Response errorResponse(
+      ErrorCode error, List<String> unknownStates) {
+    return new ListTransactions.Response(0, error.code(), unknownStates, List.of());
   }
 
-  private static Predicate<Transaction> filter(ListTransactions.Request request) {
+  private static Predicate<TransactionMetadata> filter(ListTransactions.Request request) {
     Set<String> states = new HashSet<>(request.stateFilters());
     Set<Long> producerIds = new HashSet<>(request.producerIdFilters());
     return transaction ->

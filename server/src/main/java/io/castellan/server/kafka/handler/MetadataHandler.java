@@ -5,12 +5,12 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.Metadata.Response.Broker;
 import io.castellan.kafka.protocol.message.Metadata.Response.Topic;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
-import io.castellan.server.kafka.admin.AutoCreation;
+import io.castellan.server.kafka.admin.AutoTopicCreationManager;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.cluster.BrokerImage;
 import io.castellan.server.kafka.cluster.ClusterImage;
@@ -33,14 +33,14 @@ import java.util.function.Supplier;
  * version 6 a leader without the listener gets {@code LISTENER_NOT_FOUND} instead of {@code
  * LEADER_NOT_AVAILABLE}. Version 12 supports topic IDs.
  */
-public final class MetadataHandler implements Handler<Metadata.Request, Metadata.Response> {
+public final class MetadataHandler implements ApiHandler<Metadata.Request, Metadata.Response> {
   private static final int FIRST_WITH_NULL_FOR_ALL = 1;
   private static final int FIRST_WITH_TOPIC_IDS = 12;
 
   private final Supplier<ClusterImage> image;
-  private final AutoCreation autoCreation;
+  private final AutoTopicCreationManager autoCreation;
   private final boolean autoCreate;
-  private final WrittenTopics written = new WrittenTopics();
+  private final EncodedTopicMetadataCache encodedTopics = new EncodedTopicMetadataCache();
 
   /**
    * Creates the handler.
@@ -48,7 +48,7 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
    * @param autoCreate the value of {@code auto.create.topics.enable}
    */
   public MetadataHandler(
-      Supplier<ClusterImage> image, AutoCreation autoCreation, boolean autoCreate) {
+      Supplier<ClusterImage> image, AutoTopicCreationManager autoCreation, boolean autoCreate) {
     this.image = image;
     this.autoCreation = autoCreation;
     this.autoCreate = autoCreate;
@@ -56,24 +56,26 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
 
   @Override
   public void handle(
-      RequestContext context, Metadata.Request request, Answer<Metadata.Response> answer) {
-    ClusterImage now = image.get();
-    answer.send(
+      RequestContext context,
+      Metadata.Request request,
+      KafkaResponder<Metadata.Response> responder) {
+    ClusterImage current = image.get();
+    responder.send(
         new Metadata.Response(
             0,
-            brokers(now, context.listenerName()),
-            now.clusterId(),
-            now.controllerId(),
-            new Round(now, context, request).topics(),
+            brokers(current, context.listenerName()),
+            current.clusterId(),
+            current.controllerId(),
+            new TopicResolver(current, context, request).topics(),
             request.includeClusterAuthorizedOperations()
-                ? AuthorizedOperations.inCluster(context)
-                : AuthorizedOperations.NOT_ASKED,
+                ? AuthorizedOperations.forCluster(context)
+                : AuthorizedOperations.OMITTED,
             ErrorCode.NONE.code()));
   }
 
-  private static List<Broker> brokers(ClusterImage now, String listener) {
-    List<Broker> brokers = new ArrayList<>(now.brokers().size());
-    for (BrokerImage broker : now.brokers().values()) {
+  private static List<Broker> brokers(ClusterImage current, String listener) {
+    List<Broker> brokers = new ArrayList<>(current.brokers().size());
+    for (BrokerImage broker : current.brokers().values()) {
       BrokerEndpoint endpoint = broker.endpoint(listener);
       if (endpoint != null) {
         brokers.add(new Broker(broker.id(), endpoint.host(), endpoint.port(), broker.rack()));
@@ -83,31 +85,31 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
   }
 
   /** Resolves the topics of one request. */
-  private final class Round {
-    private final ClusterImage now;
+  private final class TopicResolver {
+    private final ClusterImage current;
     private final int version;
     private final Metadata.Request request;
     private final RequestContext context;
-    private final MetadataView view;
+    private final TopicMetadataBuilder view;
     private int creations;
 
-    Round(ClusterImage now, RequestContext context, Metadata.Request request) {
-      this.now = now;
+    TopicResolver(ClusterImage current, RequestContext context, Metadata.Request request) {
+      this.current = current;
       this.version = context.version();
       this.request = request;
       this.context = context;
-      this.view = new MetadataView(now, context.listenerName(), version);
+      this.view = new TopicMetadataBuilder(current, context.listenerName(), version);
     }
 
     List<Topic> topics() {
-      List<Metadata.Request.Topic> asked = request.topics();
-      if (asked == null || (version < FIRST_WITH_NULL_FOR_ALL && asked.isEmpty())) {
-        return all();
+      List<Metadata.Request.Topic> requested = request.topics();
+      if (requested == null || (version < FIRST_WITH_NULL_FOR_ALL && requested.isEmpty())) {
+        return allTopics();
       }
-      List<Record> topics = new ArrayList<>(asked.size());
+      List<Record> topics = new ArrayList<>(requested.size());
       Set<String> names = new HashSet<>();
       Set<Uuid> ids = new HashSet<>();
-      for (Metadata.Request.Topic topic : asked) {
+      for (Metadata.Request.Topic topic : requested) {
         String name = topic.name();
         if ((name != null && topic.topicId().isZero())
             ? names.add(name)
@@ -115,71 +117,71 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
           topics.add(topic(topic));
         }
       }
-      return written.some(view, topics);
+      return encodedTopics.selected(view, topics);
     }
 
-    private List<Topic> all() {
+    private List<Topic> allTopics() {
       if (!request.includeTopicAuthorizedOperations() && !context.authorizer().isConfigured()) {
-        return written.all(view);
+        return encodedTopics.all(view);
       }
       List<Record> topics = new ArrayList<>();
-      for (TopicImage topic : now.topics().values()) {
-        if (context.sees(ResourceType.TOPIC, topic.name())) {
-          topics.add(found(topic));
+      for (TopicImage topic : current.topics().values()) {
+        if (context.canDescribe(ResourceType.TOPIC, topic.name())) {
+          topics.add(existingTopic(topic));
         }
       }
-      return written.some(view, topics);
+      return encodedTopics.selected(view, topics);
     }
 
-    private Record topic(Metadata.Request.Topic asked) {
-      if (!asked.topicId().isZero() && version >= FIRST_WITH_TOPIC_IDS) {
-        TopicImage known = now.topic(asked.topicId());
-        if (known == null) {
-          return unnamed(asked.topicId(), ErrorCode.UNKNOWN_TOPIC_ID);
+    private Record topic(Metadata.Request.Topic requested) {
+      if (!requested.topicId().isZero() && version >= FIRST_WITH_TOPIC_IDS) {
+        TopicImage existing = current.topic(requested.topicId());
+        if (existing == null) {
+          return errorById(requested.topicId(), ErrorCode.UNKNOWN_TOPIC_ID);
         }
         // As in Apache Kafka, topic IDs are not secret, but an unauthorized client must not learn
         // the name.
-        return context.mayWithTopic(Operation.DESCRIBE, known.name())
-            ? found(known)
-            : unnamed(asked.topicId(), ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+        return context.authorizeTopic(KafkaAclOperation.DESCRIBE, existing.name())
+            ? existingTopic(existing)
+            : errorById(requested.topicId(), ErrorCode.TOPIC_AUTHORIZATION_FAILED);
       }
-      String name = asked.name();
-      if (name == null || !asked.topicId().isZero()) {
+      String name = requested.name();
+      if (name == null || !requested.topicId().isZero()) {
         // Versions 10 and 11 have a topic ID field that Apache Kafka never supported.
         return new Topic(
             ErrorCode.INVALID_REQUEST.code(),
             "",
-            asked.topicId(),
+            requested.topicId(),
             false,
             List.of(),
-            AuthorizedOperations.NOT_ASKED);
+            AuthorizedOperations.OMITTED);
       }
-      if (!context.mayWithTopic(Operation.DESCRIBE, name)) {
-        return without(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+      if (!context.authorizeTopic(KafkaAclOperation.DESCRIBE, name)) {
+        return errorByName(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
       }
-      TopicImage known = now.topic(name);
-      return known == null ? missing(name) : found(known);
+      TopicImage existing = current.topic(name);
+      return existing == null ? missingTopic(name) : existingTopic(existing);
     }
 
-    private Topic unnamed(Uuid id, ErrorCode error) {
-      return new Topic(error.code(), null, id, false, List.of(), AuthorizedOperations.NOT_ASKED);
+    private Topic errorById(Uuid id, ErrorCode error) {
+      return new Topic(error.code(), null, id, false, List.of(), AuthorizedOperations.OMITTED);
     }
 
-    private Topic missing(String name) {
+    private Topic missingTopic(String name) {
       ErrorCode error;
       if (autoCreate && request.allowAutoTopicCreation()) {
         error =
-            context.mayQuietlyInCluster(Operation.CREATE)
-                    || context.mayWithTopic(Operation.CREATE, name)
+            context.authorizeClusterWithoutLogging(KafkaAclOperation.CREATE)
+                    || context.authorizeTopic(KafkaAclOperation.CREATE, name)
                 ? create(name)
                 : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
       } else {
         error =
-            TopicNames.objection(name) == null
+            TopicNames.validationError(name) == null
                 ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
                 : ErrorCode.INVALID_TOPIC_EXCEPTION;
       }
-      return without(name, error);
+      return errorByName(name, error);
     }
 
     /**
@@ -187,28 +189,30 @@ public final class MetadataHandler implements Handler<Metadata.Request, Metadata
      * retries.
      */
     private ErrorCode create(String name) {
-      return TopicNames.objection(name) == null && creations++ >= autoCreation.maxAtOnce()
+      return TopicNames.validationError(name) == null
+              && creations++ >= autoCreation.maxConcurrentCreations()
           ? ErrorCode.LEADER_NOT_AVAILABLE
           : autoCreation.create(name);
     }
 
-    private Topic without(String name, ErrorCode error) {
+    private Topic errorByName(String name, ErrorCode error) {
       return new Topic(
           error.code(),
           name,
           Uuid.ZERO,
           TopicNames.isInternal(name),
           List.of(),
-          AuthorizedOperations.NOT_ASKED);
+          AuthorizedOperations.OMITTED);
     }
 
     /**
      * Returns the topic's response entry, or the {@link TopicImage} itself if the entry is the same
      * for all clients and can be cached.
      */
-    private Record found(TopicImage topic) {
+    private Record existingTopic(TopicImage topic) {
       return request.includeTopicAuthorizedOperations()
-          ? view.topic(topic, AuthorizedOperations.of(context, ResourceType.TOPIC, topic.name()))
+          ? view.topic(
+              topic, AuthorizedOperations.forResource(context, ResourceType.TOPIC, topic.name()))
           : topic;
     }
   }

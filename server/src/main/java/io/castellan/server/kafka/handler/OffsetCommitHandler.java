@@ -2,18 +2,18 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.OffsetCommit;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.group.CommitRequest;
+import io.castellan.server.kafka.group.CommitOffsetsRequest;
 import io.castellan.server.kafka.group.CommittedOffset;
-import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.ZooKeeperOffsets;
-import io.castellan.server.kafka.group.base.Committer;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,15 +29,15 @@ import java.util.function.Supplier;
  * members; it is the default of Java consumers before Kafka 2.2.
  */
 public final class OffsetCommitHandler
-    implements Handler<OffsetCommit.Request, OffsetCommit.Response> {
+    implements ApiHandler<OffsetCommit.Request, OffsetCommit.Response> {
   private static final int EPOCHS_SINCE = 9;
   private static final int IDS_SINCE = 10;
   private static final long UNSET = -1;
 
-  private final KeyedShards<GroupShard> groups;
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
   private final Supplier<ClusterImage> cluster;
   private final Clock clock;
-  private final OldOffsets oldOffsets;
+  private final ZkOffsetRequestHandler zkOffsets;
 
   /**
    * Creates the handler.
@@ -46,7 +46,7 @@ public final class OffsetCommitHandler
    * @param maxMetadataBytes the value of {@code offset.metadata.max.bytes}
    */
   public OffsetCommitHandler(
-      KeyedShards<GroupShard> groups,
+      CoordinatorRouter<GroupCoordinatorShard> groups,
       Supplier<ClusterImage> cluster,
       Clock clock,
       ZooKeeperOffsets zooKeeper,
@@ -54,43 +54,47 @@ public final class OffsetCommitHandler
     this.groups = groups;
     this.cluster = cluster;
     this.clock = clock;
-    this.oldOffsets = new OldOffsets(zooKeeper, cluster, maxMetadataBytes);
+    this.zkOffsets = new ZkOffsetRequestHandler(zooKeeper, cluster, maxMetadataBytes);
   }
 
   @Override
   public void handle(
-      RequestContext context, OffsetCommit.Request request, Answer<OffsetCommit.Response> answer) {
+      RequestContext context,
+      OffsetCommit.Request request,
+      KafkaResponder<OffsetCommit.Response> responder) {
     if (context.version() == 0) {
-      oldOffsets.commit(context, request, answer);
+      zkOffsets.commit(context, request, responder);
       return;
     }
     boolean byId = context.version() >= IDS_SINCE;
     ClusterImage image = cluster.get();
     long nowMs = clock.wallClockMs();
-    List<ErrorCode> outcome = new ArrayList<>();
-    List<CommitRequest.Offset> offsets = new ArrayList<>();
+    List<ErrorCode> errors = new ArrayList<>();
+    List<CommitOffsetsRequest.Offset> offsets = new ArrayList<>();
     for (OffsetCommit.Request.Topic topic : request.topics()) {
-      TopicNaming naming = TopicNaming.of(image, byId, topic.name(), topic.topicId());
-      ErrorCode denied = denied(context, request.groupId(), naming);
+      RequestTopicRef topicRef = RequestTopicRef.of(image, byId, topic.name(), topic.topicId());
+      ErrorCode authorizationError = authorize(context, request.groupId(), topicRef);
       for (OffsetCommit.Request.Partition partition : topic.partitions()) {
         ErrorCode error =
-            denied == ErrorCode.NONE ? naming.check(image, partition.partitionIndex()) : denied;
-        outcome.add(error);
+            authorizationError == ErrorCode.NONE
+                ? topicRef.check(image, partition.partitionIndex())
+                : authorizationError;
+        errors.add(error);
         if (error == ErrorCode.NONE) {
           offsets.add(
-              new CommitRequest.Offset(
-                  new TopicPartition(naming.nameOrEmpty(), partition.partitionIndex()),
-                  committed(partition, request.retentionTimeMs(), nowMs)));
+              new CommitOffsetsRequest.Offset(
+                  new TopicPartition(topicRef.nameOrEmpty(), partition.partitionIndex()),
+                  toCommittedOffset(partition, request.retentionTimeMs(), nowMs)));
         }
       }
     }
-    if (offsets.isEmpty() && outcome.contains(ErrorCode.GROUP_AUTHORIZATION_FAILED)) {
-      answer.send(encode(request, outcome));
+    if (offsets.isEmpty() && errors.contains(ErrorCode.GROUP_AUTHORIZATION_FAILED)) {
+      responder.send(encode(request, errors));
       return;
     }
-    CommitRequest commit =
-        new CommitRequest(
-            new Committer(
+    CommitOffsetsRequest commit =
+        new CommitOffsetsRequest(
+            new CommitterIdentity(
                 request.memberId(),
                 request.groupInstanceId(),
                 request.generationIdOrMemberEpoch(),
@@ -104,25 +108,26 @@ public final class OffsetCommitHandler
             shard.commit(
                 request.groupId(),
                 commit,
-                committed -> answer.send(encode(request, merge(outcome, committed))),
+                committed -> responder.send(encode(request, merge(errors, committed))),
                 shardNowMs,
                 out),
         error ->
-            answer.send(
-                encode(request, merge(outcome, Collections.nCopies(offsets.size(), error)))));
+            responder.send(
+                encode(request, merge(errors, Collections.nCopies(offsets.size(), error)))));
   }
 
-  private static ErrorCode denied(RequestContext context, String groupId, TopicNaming topic) {
-    if (!context.mayWithGroup(Operation.READ, groupId)) {
+  private static ErrorCode authorize(
+      RequestContext context, String groupId, RequestTopicRef topic) {
+    if (!context.authorizeGroup(KafkaAclOperation.READ, groupId)) {
       return ErrorCode.GROUP_AUTHORIZATION_FAILED;
     }
     String name = topic.name();
-    return name == null || context.mayWithTopic(Operation.READ, name)
+    return name == null || context.authorizeTopic(KafkaAclOperation.READ, name)
         ? ErrorCode.NONE
         : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   }
 
-  private static CommittedOffset committed(
+  private static CommittedOffset toCommittedOffset(
       OffsetCommit.Request.Partition partition, long retentionTimeMs, long nowMs) {
     String metadata = partition.committedMetadata();
     long commitTimeMs = partition.commitTimestamp() == UNSET ? nowMs : partition.commitTimestamp();
@@ -145,7 +150,7 @@ public final class OffsetCommitHandler
   }
 
   private static OffsetCommit.Response encode(
-      OffsetCommit.Request request, List<ErrorCode> outcome) {
+      OffsetCommit.Request request, List<ErrorCode> errors) {
     List<OffsetCommit.Response.Topic> topics = new ArrayList<>();
     int next = 0;
     for (OffsetCommit.Request.Topic topic : request.topics()) {
@@ -153,7 +158,7 @@ public final class OffsetCommitHandler
       for (OffsetCommit.Request.Partition partition : topic.partitions()) {
         partitions.add(
             new OffsetCommit.Response.Partition(
-                partition.partitionIndex(), outcome.get(next++).code()));
+                partition.partitionIndex(), errors.get(next++).code()));
       }
       topics.add(new OffsetCommit.Response.Topic(topic.name(), topic.topicId(), partitions));
     }

@@ -2,15 +2,15 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.OffsetDelete;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.group.GroupShard;
-import io.castellan.server.kafka.group.OffsetDeletion;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.OffsetDeleteResult;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -25,34 +25,37 @@ import java.util.function.Supplier;
  * that the group is subscribed to, gets its own error.
  */
 public final class OffsetDeleteHandler
-    implements Handler<OffsetDelete.Request, OffsetDelete.Response> {
-  private final KeyedShards<GroupShard> groups;
+    implements ApiHandler<OffsetDelete.Request, OffsetDelete.Response> {
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
   private final Supplier<ClusterImage> cluster;
 
-  public OffsetDeleteHandler(KeyedShards<GroupShard> groups, Supplier<ClusterImage> cluster) {
+  public OffsetDeleteHandler(
+      CoordinatorRouter<GroupCoordinatorShard> groups, Supplier<ClusterImage> cluster) {
     this.groups = groups;
     this.cluster = cluster;
   }
 
   @Override
   public void handle(
-      RequestContext context, OffsetDelete.Request request, Answer<OffsetDelete.Response> answer) {
-    if (!context.mayWithGroup(Operation.DELETE, request.groupId())) {
+      RequestContext context,
+      OffsetDelete.Request request,
+      KafkaResponder<OffsetDelete.Response> responder) {
+    if (!context.authorizeGroup(KafkaAclOperation.DELETE, request.groupId())) {
       short denied = ErrorCode.GROUP_AUTHORIZATION_FAILED.code();
-      answer.send(new OffsetDelete.Response(denied, 0, List.of()));
+      responder.send(new OffsetDelete.Response(denied, 0, List.of()));
       return;
     }
     ClusterImage image = cluster.get();
     Set<String> denied = new HashSet<>();
-    List<TopicPartition> wanted = new ArrayList<>();
+    List<TopicPartition> requested = new ArrayList<>();
     for (OffsetDelete.Request.Topic topic : request.topics()) {
-      if (!context.mayWithTopic(Operation.READ, topic.name())) {
+      if (!context.authorizeTopic(KafkaAclOperation.READ, topic.name())) {
         denied.add(topic.name());
         continue;
       }
       for (OffsetDelete.Request.Partition partition : topic.partitions()) {
         if (image.partition(topic.name(), partition.partitionIndex()) != null) {
-          wanted.add(new TopicPartition(topic.name(), partition.partitionIndex()));
+          requested.add(new TopicPartition(topic.name(), partition.partitionIndex()));
         }
       }
     }
@@ -61,15 +64,15 @@ public final class OffsetDeleteHandler
         (shard, nowMs, out) ->
             shard.deleteOffsets(
                 request.groupId(),
-                wanted,
-                outcome -> answer.send(encode(request, outcome, denied)),
+                requested,
+                outcome -> responder.send(encode(request, outcome, denied)),
                 nowMs,
                 out),
-        error -> answer.send(new OffsetDelete.Response(error.code(), 0, List.of())));
+        error -> responder.send(new OffsetDelete.Response(error.code(), 0, List.of())));
   }
 
   private static OffsetDelete.Response encode(
-      OffsetDelete.Request request, OffsetDeletion outcome, Set<String> denied) {
+      OffsetDelete.Request request, OffsetDeleteResult outcome, Set<String> denied) {
     List<OffsetDelete.Response.Topic> topics = new ArrayList<>();
     if (outcome.error() == ErrorCode.NONE) {
       for (OffsetDelete.Request.Topic topic : request.topics()) {

@@ -2,16 +2,16 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.OffsetFetch;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.ZooKeeperOffsets;
 import io.castellan.server.kafka.group.base.Group;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,14 +31,14 @@ import java.util.function.Supplier;
  * transaction may change them.
  */
 public final class OffsetFetchHandler
-    implements Handler<OffsetFetch.Request, OffsetFetch.Response> {
+    implements ApiHandler<OffsetFetch.Request, OffsetFetch.Response> {
   private static final int TOP_LEVEL_ERROR_SINCE = 2;
   private static final int GROUPS_SINCE = 8;
   private static final int IDS_SINCE = 10;
 
-  private final KeyedShards<GroupShard> groups;
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
   private final Supplier<ClusterImage> cluster;
-  private final OldOffsets oldOffsets;
+  private final ZkOffsetRequestHandler zkOffsets;
 
   /**
    * Creates the handler.
@@ -46,121 +46,128 @@ public final class OffsetFetchHandler
    * @param zooKeeper the offset store for version 0
    */
   public OffsetFetchHandler(
-      KeyedShards<GroupShard> groups, Supplier<ClusterImage> cluster, ZooKeeperOffsets zooKeeper) {
+      CoordinatorRouter<GroupCoordinatorShard> groups,
+      Supplier<ClusterImage> cluster,
+      ZooKeeperOffsets zooKeeper) {
     this.groups = groups;
     this.cluster = cluster;
-    this.oldOffsets = new OldOffsets(zooKeeper, cluster, 0);
+    this.zkOffsets = new ZkOffsetRequestHandler(zooKeeper, cluster, 0);
   }
 
   @Override
   public void handle(
-      RequestContext context, OffsetFetch.Request request, Answer<OffsetFetch.Response> answer) {
+      RequestContext context,
+      OffsetFetch.Request request,
+      KafkaResponder<OffsetFetch.Response> responder) {
     if (context.version() == 0) {
-      oldOffsets.fetch(context, request, answer);
+      zkOffsets.fetch(context, request, responder);
       return;
     }
     if (context.version() >= GROUPS_SINCE) {
-      fetchGroups(context, request, answer);
+      fetchGroups(context, request, responder);
       return;
     }
-    ErrorsAt errorsAt =
-        context.version() < TOP_LEVEL_ERROR_SINCE ? ErrorsAt.PARTITIONS : ErrorsAt.TOP;
-    CommittedOffsets wanted =
-        CommittedOffsets.named(
+    ErrorPlacement errorPlacement =
+        context.version() < TOP_LEVEL_ERROR_SINCE ? ErrorPlacement.PARTITIONS : ErrorPlacement.TOP;
+    OffsetFetchQuery query =
+        OffsetFetchQuery.forSingleGroup(
             request.topics(),
             cluster.get(),
             request.requireStable(),
-            visible(context, request.topics() != null));
-    if (!context.mayWithGroup(Operation.DESCRIBE, request.groupId())) {
-      answer.send(failed(wanted, errorsAt, ErrorCode.GROUP_AUTHORIZATION_FAILED));
+            topicFilter(context, request.topics() != null));
+    if (!context.authorizeGroup(KafkaAclOperation.DESCRIBE, request.groupId())) {
+      responder.send(errorResponse(query, errorPlacement, ErrorCode.GROUP_AUTHORIZATION_FAILED));
       return;
     }
     groups.submit(
         request.groupId(),
         (shard, nowMs, out) ->
-            out.answer(
-                answer::send,
+            out.respond(
+                responder::send,
                 new OffsetFetch.Response(
-                    0, wanted.topics(shard, request.groupId()), ErrorCode.NONE.code(), List.of())),
-        error -> answer.send(failed(wanted, errorsAt, error)));
+                    0, query.topics(shard, request.groupId()), ErrorCode.NONE.code(), List.of())),
+        error -> responder.send(errorResponse(query, errorPlacement, error)));
   }
 
-  private static OffsetFetch.Response failed(
-      CommittedOffsets wanted, ErrorsAt errorsAt, ErrorCode error) {
-    return errorsAt == ErrorsAt.TOP
+  private static OffsetFetch.Response errorResponse(
+      OffsetFetchQuery query, ErrorPlacement errorPlacement, ErrorCode error) {
+    return errorPlacement == ErrorPlacement.TOP
         ? new OffsetFetch.Response(0, List.of(), error.code(), List.of())
-        : new OffsetFetch.Response(0, wanted.topicsWith(error), ErrorCode.NONE.code(), List.of());
+        : new OffsetFetch.Response(
+            0, query.topicsWithError(error), ErrorCode.NONE.code(), List.of());
   }
 
   /**
    * Returns the topic authorization check. Denials are logged only for topics that the request
    * lists; others are silently filtered out.
    */
-  private static Predicate<String> visible(RequestContext context, boolean named) {
+  private static Predicate<String> topicFilter(RequestContext context, boolean topicsListed) {
     return topic ->
-        named
-            ? context.mayWithTopic(Operation.DESCRIBE, topic)
-            : context.sees(ResourceType.TOPIC, topic);
+        topicsListed
+            ? context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic)
+            : context.canDescribe(ResourceType.TOPIC, topic);
   }
 
-  private enum ErrorsAt {
+  private enum ErrorPlacement {
     TOP,
     PARTITIONS
   }
 
   /** Looks up each group in its own shard, and sends the response after the last one. */
   private void fetchGroups(
-      RequestContext context, OffsetFetch.Request request, Answer<OffsetFetch.Response> answer) {
-    List<OffsetFetch.Request.Group> groupsWanted = request.groups();
-    int count = groupsWanted.size();
+      RequestContext context,
+      OffsetFetch.Request request,
+      KafkaResponder<OffsetFetch.Response> responder) {
+    List<OffsetFetch.Request.Group> requestedGroups = request.groups();
+    int count = requestedGroups.size();
     if (count == 0) {
-      answer.send(new OffsetFetch.Response(0, List.of(), ErrorCode.NONE.code(), List.of()));
+      responder.send(new OffsetFetch.Response(0, List.of(), ErrorCode.NONE.code(), List.of()));
       return;
     }
     if (count > 1
-        && groupsWanted.stream().map(OffsetFetch.Request.Group::groupId).distinct().count()
+        && requestedGroups.stream().map(OffsetFetch.Request.Group::groupId).distinct().count()
             < count) {
       context.onRepeatedResults();
     }
     boolean byId = context.version() >= IDS_SINCE;
     ClusterImage image = cluster.get();
-    AtomicReferenceArray<OffsetFetch.Response.Group> found = new AtomicReferenceArray<>(count);
-    AtomicInteger left = new AtomicInteger(count);
+    AtomicReferenceArray<OffsetFetch.Response.Group> results = new AtomicReferenceArray<>(count);
+    AtomicInteger remaining = new AtomicInteger(count);
     // Duplicate entries of a group share the list of all its offsets, which may be long.
     Map<String, List<OffsetFetch.Response.Topics>> allOffsets = new ConcurrentHashMap<>();
     for (int i = 0; i < count; i++) {
-      int place = i;
-      OffsetFetch.Request.Group group = groupsWanted.get(i);
-      CommittedOffsets wanted =
-          CommittedOffsets.inGroup(
+      int resultIndex = i;
+      OffsetFetch.Request.Group group = requestedGroups.get(i);
+      OffsetFetchQuery query =
+          OffsetFetchQuery.forBatchedGroup(
               group.topics(),
               image,
               byId,
               request.requireStable(),
-              visible(context, group.topics() != null));
-      if (!context.mayWithGroup(Operation.DESCRIBE, group.groupId())) {
+              topicFilter(context, group.topics() != null));
+      if (!context.authorizeGroup(KafkaAclOperation.DESCRIBE, group.groupId())) {
         short denied = ErrorCode.GROUP_AUTHORIZATION_FAILED.code();
         finish(
             new OffsetFetch.Response.Group(group.groupId(), List.of(), denied),
-            place,
-            found,
-            left,
-            answer);
+            resultIndex,
+            results,
+            remaining,
+            responder);
         continue;
       }
       groups.submit(
           group.groupId(),
           (shard, nowMs, out) ->
-              out.answer(
-                  result -> finish(result, place, found, left, answer),
-                  fetch(shard, group, wanted, allOffsets)),
+              out.respond(
+                  result -> finish(result, resultIndex, results, remaining, responder),
+                  fetch(shard, group, query, allOffsets)),
           error ->
               finish(
                   new OffsetFetch.Response.Group(group.groupId(), List.of(), error.code()),
-                  place,
-                  found,
-                  left,
-                  answer));
+                  resultIndex,
+                  results,
+                  remaining,
+                  responder));
     }
   }
 
@@ -169,37 +176,40 @@ public final class OffsetFetchHandler
    * member epoch.
    */
   private static OffsetFetch.Response.Group fetch(
-      GroupShard shard,
-      OffsetFetch.Request.Group asked,
-      CommittedOffsets wanted,
+      GroupCoordinatorShard shard,
+      OffsetFetch.Request.Group requestedGroup,
+      OffsetFetchQuery query,
       Map<String, List<OffsetFetch.Response.Topics>> allOffsets) {
-    Group group = shard.group(asked.groupId());
+    Group group = shard.group(requestedGroup.groupId());
     ErrorCode error =
-        group == null ? ErrorCode.NONE : group.checkFetch(asked.memberId(), asked.memberEpoch());
+        group == null
+            ? ErrorCode.NONE
+            : group.validateOffsetFetch(requestedGroup.memberId(), requestedGroup.memberEpoch());
     List<OffsetFetch.Response.Topics> topics;
     if (error != ErrorCode.NONE) {
       topics = List.of();
-    } else if (asked.topics() == null) {
-      topics = allOffsets.computeIfAbsent(asked.groupId(), id -> wanted.groupTopics(shard, id));
+    } else if (requestedGroup.topics() == null) {
+      topics =
+          allOffsets.computeIfAbsent(requestedGroup.groupId(), id -> query.groupTopics(shard, id));
     } else {
-      topics = wanted.groupTopics(shard, asked.groupId());
+      topics = query.groupTopics(shard, requestedGroup.groupId());
     }
-    return new OffsetFetch.Response.Group(asked.groupId(), topics, error.code());
+    return new OffsetFetch.Response.Group(requestedGroup.groupId(), topics, error.code());
   }
 
   private static void finish(
       OffsetFetch.Response.Group group,
-      int place,
-      AtomicReferenceArray<OffsetFetch.Response.Group> found,
-      AtomicInteger left,
-      Answer<OffsetFetch.Response> answer) {
-    found.set(place, group);
-    if (left.decrementAndGet() == 0) {
+      int resultIndex,
+      AtomicReferenceArray<OffsetFetch.Response.Group> results,
+      AtomicInteger remaining,
+      KafkaResponder<OffsetFetch.Response> responder) {
+    results.set(resultIndex, group);
+    if (remaining.decrementAndGet() == 0) {
       List<OffsetFetch.Response.Group> all = new ArrayList<>();
-      for (int i = 0; i < found.length(); i++) {
-        all.add(found.get(i));
+      for (int i = 0; i < results.length(); i++) {
+        all.add(results.get(i));
       }
-      answer.send(new OffsetFetch.Response(0, List.of(), ErrorCode.NONE.code(), all));
+      responder.send(new OffsetFetch.Response(0, List.of(), ErrorCode.NONE.code(), all));
     }
   }
 }

@@ -2,11 +2,11 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.log.LeaderEpochs;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.partition.PartitionTable;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ import java.util.List;
  * current leader epoch. An unknown epoch gets -1 for both epoch and offset.
  */
 public final class OffsetForLeaderEpochHandler
-    implements Handler<OffsetForLeaderEpoch.Request, OffsetForLeaderEpoch.Response> {
+    implements ApiHandler<OffsetForLeaderEpoch.Request, OffsetForLeaderEpoch.Response> {
   private final PartitionLookup partitions;
 
   public OffsetForLeaderEpochHandler(PartitionTable table, ClusterLookup cluster) {
@@ -30,40 +30,41 @@ public final class OffsetForLeaderEpochHandler
   public void handle(
       RequestContext context,
       OffsetForLeaderEpoch.Request request,
-      Answer<OffsetForLeaderEpoch.Response> answer) {
+      KafkaResponder<OffsetForLeaderEpoch.Response> responder) {
     List<OffsetForLeaderEpoch.Response.OffsetForLeaderTopicResult> topics =
         new ArrayList<>(request.topics().size());
     for (OffsetForLeaderEpoch.Request.OffsetForLeaderTopic topic : request.topics()) {
       List<OffsetForLeaderEpoch.Response.EpochEndOffset> ends =
           new ArrayList<>(topic.partitions().size());
       boolean allowed =
-          context.mayQuietlyInCluster(Operation.CLUSTER_ACTION)
-              || context.mayWithTopic(Operation.DESCRIBE, topic.topic());
-      for (OffsetForLeaderEpoch.Request.OffsetForLeaderPartition wanted : topic.partitions()) {
+          context.authorizeClusterWithoutLogging(KafkaAclOperation.CLUSTER_ACTION)
+              || context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic.topic());
+      for (OffsetForLeaderEpoch.Request.OffsetForLeaderPartition requested : topic.partitions()) {
         ends.add(
             allowed
-                ? end(topic.topic(), wanted)
+                ? endOffsetForEpoch(topic.topic(), requested)
                 : new OffsetForLeaderEpoch.Response.EpochEndOffset(
-                    ErrorCode.TOPIC_AUTHORIZATION_FAILED.code(), wanted.partition(), -1, -1));
+                    ErrorCode.TOPIC_AUTHORIZATION_FAILED.code(), requested.partition(), -1, -1));
       }
       topics.add(new OffsetForLeaderEpoch.Response.OffsetForLeaderTopicResult(topic.topic(), ends));
     }
-    answer.send(new OffsetForLeaderEpoch.Response(0, topics));
+    responder.send(new OffsetForLeaderEpoch.Response(0, topics));
   }
 
-  private OffsetForLeaderEpoch.Response.EpochEndOffset end(
-      String topic, OffsetForLeaderEpoch.Request.OffsetForLeaderPartition wanted) {
-    PartitionLookup.Found found = partitions.leading(topic, wanted.partition());
+  private OffsetForLeaderEpoch.Response.EpochEndOffset endOffsetForEpoch(
+      String topic, OffsetForLeaderEpoch.Request.OffsetForLeaderPartition requested) {
+    PartitionLookup.Result found = partitions.findLeader(topic, requested.partition());
     ErrorCode error =
         found.partition() == null
             ? found.error()
-            : found.partition().role().compareEpoch(wanted.currentLeaderEpoch());
+            : found.partition().role().checkLeaderEpoch(requested.currentLeaderEpoch());
     if (found.partition() == null || error != ErrorCode.NONE) {
       return new OffsetForLeaderEpoch.Response.EpochEndOffset(
-          error.code(), wanted.partition(), -1, -1);
+          error.code(), requested.partition(), -1, -1);
     }
-    LeaderEpochs.Entry end = found.partition().view().endOffsetForEpoch(wanted.leaderEpoch());
+    LeaderEpochFileCache.Entry end =
+        found.partition().view().endOffsetForEpoch(requested.leaderEpoch());
     return new OffsetForLeaderEpoch.Response.EpochEndOffset(
-        ErrorCode.NONE.code(), wanted.partition(), end.epoch(), end.startOffset());
+        ErrorCode.NONE.code(), requested.partition(), end.epoch(), end.startOffset());
   }
 }

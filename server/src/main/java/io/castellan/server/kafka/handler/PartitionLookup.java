@@ -19,9 +19,9 @@ final class PartitionLookup {
    * @param error the error for the client, or {@code NONE}
    * @param partition the partition, or null on error
    */
-  record Found(ErrorCode error, @Nullable PartitionProxy partition) {
-    private static Found not(ErrorCode error) {
-      return new Found(error, null);
+  record Result(ErrorCode error, @Nullable PartitionProxy partition) {
+    private static Result ofError(ErrorCode error) {
+      return new Result(error, null);
     }
   }
 
@@ -47,13 +47,13 @@ final class PartitionLookup {
   }
 
   /** Looks up a partition that this broker must lead. */
-  Found leading(String topic, int partition) {
+  Result findLeader(String topic, int partition) {
     PartitionProxy found = table.find(topic, partition);
     if (found != null) {
       ErrorCode error = found.role().error();
-      return error == ErrorCode.NONE ? new Found(error, found) : Found.not(error);
+      return error == ErrorCode.NONE ? new Result(error, found) : Result.ofError(error);
     }
-    return Found.not(
+    return Result.ofError(
         cluster.exists(topic, partition)
             ? ErrorCode.NOT_LEADER_OR_FOLLOWER
             : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
@@ -63,7 +63,7 @@ final class PartitionLookup {
   void onUnreadable(String topic, int partition) {
     PartitionProxy found = table.find(topic, partition);
     if (found != null) {
-      found.onUnreadable();
+      found.onReadFailure();
     }
   }
 
@@ -71,16 +71,16 @@ final class PartitionLookup {
    * Looks up a partition for reading. This broker must lead it, or follow it if the client may read
    * from followers.
    */
-  Found readable(String topic, int partition, boolean anyReplica) {
+  Result findReadable(String topic, int partition, boolean allowsFollower) {
     PartitionProxy found = table.find(topic, partition);
-    return found != null && anyReplica && found.role().follows()
-        ? new Found(ErrorCode.NONE, found)
-        : leading(topic, partition);
+    return found != null && allowsFollower && found.role().isFollower()
+        ? new Result(ErrorCode.NONE, found)
+        : findLeader(topic, partition);
   }
 
-  /** See {@link ClusterLookup#nearer}. */
-  int nearer(List<Integer> brokers, String rack, int choice) {
-    return cluster.nearer(brokers, rack, choice);
+  /** See {@link ClusterLookup#preferredReadReplica}. */
+  int preferredReadReplica(List<Integer> brokers, String rack, int choice) {
+    return cluster.preferredReadReplica(brokers, rack, choice);
   }
 
   /**

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Produce;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.partition.PartitionTable;
 
@@ -20,13 +20,13 @@ import io.castellan.server.kafka.partition.PartitionTable;
  * Version 4 adds {@code KAFKA_STORAGE_ERROR}, 5 the log start offset, 7 zstd, 8 per-record errors,
  * 10 leader hints (KIP-951), and 13 topic IDs.
  */
-public final class ProduceHandler implements Handler<Produce.Request, Produce.Response> {
+public final class ProduceHandler implements ApiHandler<Produce.Request, Produce.Response> {
   /** The first version that identifies topics only by ID (KIP-516). */
   static final int FIRST_WITH_TOPIC_IDS = 13;
 
   private final PartitionLookup partitions;
-  private final ClientAppends appends;
-  private final Traffic traffic;
+  private final ProduceAppender appender;
+  private final BrokerTopicStats topicStats;
   private final Runnable onTopicWithoutId;
 
   /**
@@ -34,33 +34,33 @@ public final class ProduceHandler implements Handler<Produce.Request, Produce.Re
    *
    * @param table the partitions that this broker hosts
    * @param cluster looks up the other partitions
-   * @param appends appends the batches
-   * @param traffic records produce metrics
+   * @param appender appends the batches
+   * @param topicStats records produce metrics
    * @param onTopicWithoutId called when a producer sends the zero topic ID; it should stop
    *     advertising the versions that need topic IDs before the producer reconnects
    */
   public ProduceHandler(
       PartitionTable table,
       ClusterLookup cluster,
-      ClientAppends appends,
-      Traffic traffic,
+      ProduceAppender appender,
+      BrokerTopicStats topicStats,
       Runnable onTopicWithoutId) {
     this.onTopicWithoutId = onTopicWithoutId;
-    this.appends = appends;
-    this.traffic = traffic;
+    this.appender = appender;
+    this.topicStats = topicStats;
     this.partitions = new PartitionLookup(table, cluster);
   }
 
   @Override
   public void handle(
-      RequestContext context, Produce.Request request, Answer<Produce.Response> answer) {
+      RequestContext context, Produce.Request request, KafkaResponder<Produce.Response> responder) {
     if (context.version() >= FIRST_WITH_TOPIC_IDS && hasTopicWithoutId(request)) {
       onTopicWithoutId.run();
       // the producer could not match a response for the zero ID to a topic
-      answer.close("the Produce request has a topic without a topic ID");
+      responder.close("the Produce request has a topic without a topic ID");
       return;
     }
-    new ProduceInFlight(partitions, appends, traffic, context, request, answer).start();
+    new PendingProduce(partitions, appender, topicStats, context, request, responder).start();
   }
 
   private static boolean hasTopicWithoutId(Produce.Request request) {

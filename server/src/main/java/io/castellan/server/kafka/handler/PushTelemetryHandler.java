@@ -2,38 +2,38 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.PushTelemetry;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.telemetry.Telemetry;
+import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import java.util.Map;
 import java.util.concurrent.Executor;
 
 /** Handles PushTelemetry: accepts the metrics that a client pushes (KIP-714). Version 0. */
 public final class PushTelemetryHandler
-    implements Handler<PushTelemetry.Request, PushTelemetry.Response> {
-  private final Telemetry telemetry;
-  private final Executor readers;
+    implements ApiHandler<PushTelemetry.Request, PushTelemetry.Response> {
+  private final ClientTelemetryManager telemetry;
+  private final Executor executor;
 
   /**
    * Creates the handler.
    *
    * @param telemetry stores the metrics
-   * @param readers decompresses and parses them, which is too slow for an event loop
+   * @param executor decompresses and parses them, which is too slow for an event loop
    */
-  public PushTelemetryHandler(Telemetry telemetry, Executor readers) {
+  public PushTelemetryHandler(ClientTelemetryManager telemetry, Executor executor) {
     this.telemetry = telemetry;
-    this.readers = readers;
+    this.executor = executor;
   }
 
   @Override
   public void handle(
       RequestContext context,
       PushTelemetry.Request request,
-      Answer<PushTelemetry.Response> answer) {
-    Map<String, String> traits =
-        GetTelemetrySubscriptionsHandler.traits(context, request.clientInstanceId());
-    readers.execute(
+      KafkaResponder<PushTelemetry.Response> responder) {
+    Map<String, String> attributes =
+        GetTelemetrySubscriptionsHandler.matchAttributes(context, request.clientInstanceId());
+    executor.execute(
         () -> {
           ErrorCode error =
               telemetry.push(
@@ -42,8 +42,8 @@ public final class PushTelemetryHandler
                   request.compressionType(),
                   request.metrics(),
                   request.terminating(),
-                  traits);
-          answer.send(new PushTelemetry.Response(0, error.code()));
+                  attributes);
+          responder.send(new PushTelemetry.Response(0, error.code()));
         });
   }
 }

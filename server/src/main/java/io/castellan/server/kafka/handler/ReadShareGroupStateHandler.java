@@ -2,37 +2,37 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ReadShareGroupState;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.share.ShareKey;
-import io.castellan.server.kafka.share.StoredState;
-import io.castellan.server.kafka.share.state.ShareStateShard;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.share.PersistedShareState;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.share.state.ShareCoordinatorShard;
 import java.util.List;
 import java.util.function.Consumer;
 
 /**
  * Handles ReadShareGroupState: a partition leader loads a share group's state for the partition
- * (KIP-932). See {@link ShareStateShard#read}.
+ * (KIP-932). See {@link ShareCoordinatorShard#read}.
  *
  * <p>Version 0. Sent only by brokers.
  */
 public final class ReadShareGroupStateHandler
-    implements Handler<ReadShareGroupState.Request, ReadShareGroupState.Response> {
-  private static final ShareStateParts<
+    implements ApiHandler<ReadShareGroupState.Request, ReadShareGroupState.Response> {
+  private static final ShareStateRequestDispatcher<
           ReadShareGroupState.Request.ReadStateData,
           ReadShareGroupState.Request.PartitionData,
           ReadShareGroupState.Response.PartitionResult>
-      PARTS =
-          new ShareStateParts<>(
+      DISPATCHER =
+          new ShareStateRequestDispatcher<>(
               ReadShareGroupState.Request.ReadStateData::topicId,
               ReadShareGroupState.Request.ReadStateData::partitions,
               ReadShareGroupState.Request.PartitionData::partition);
 
-  private final KeyedShards<ShareStateShard> shards;
+  private final CoordinatorRouter<ShareCoordinatorShard> shards;
 
-  public ReadShareGroupStateHandler(KeyedShards<ShareStateShard> shards) {
+  public ReadShareGroupStateHandler(CoordinatorRouter<ShareCoordinatorShard> shards) {
     this.shards = shards;
   }
 
@@ -40,36 +40,36 @@ public final class ReadShareGroupStateHandler
   public void handle(
       RequestContext context,
       ReadShareGroupState.Request request,
-      Answer<ReadShareGroupState.Response> answer) {
-    PARTS.ask(
+      KafkaResponder<ReadShareGroupState.Response> responder) {
+    DISPATCHER.dispatch(
         context,
         request.groupId(),
         request.topics(),
-        this::ask,
-        ReadShareGroupStateHandler::failed,
+        this::read,
+        ReadShareGroupStateHandler::errorResult,
         ReadShareGroupState.Response.ReadStateResult::new,
-        results -> answer.send(new ReadShareGroupState.Response(results)));
+        results -> responder.send(new ReadShareGroupState.Response(results)));
   }
 
-  private void ask(
-      ShareKey key,
+  private void read(
+      SharePartitionKey key,
       ReadShareGroupState.Request.PartitionData partition,
-      Consumer<ReadShareGroupState.Response.PartitionResult> told) {
+      Consumer<ReadShareGroupState.Response.PartitionResult> callback) {
     shards.submit(
-        key.text(),
+        key.asCoordinatorKey(),
         (shard, nowMs, out) ->
             shard.read(
                 key,
                 partition.leaderEpoch(),
                 (error, state) ->
-                    told.accept(state == null ? failed(key, error) : encode(key, state)),
+                    callback.accept(state == null ? errorResult(key, error) : encode(key, state)),
                 nowMs,
                 out),
-        error -> told.accept(failed(key, error)));
+        error -> callback.accept(errorResult(key, error)));
   }
 
   private static ReadShareGroupState.Response.PartitionResult encode(
-      ShareKey key, StoredState state) {
+      SharePartitionKey key, PersistedShareState state) {
     return new ReadShareGroupState.Response.PartitionResult(
         key.partition(),
         ErrorCode.NONE.code(),
@@ -87,8 +87,8 @@ public final class ReadShareGroupStateHandler
             .toList());
   }
 
-  private static ReadShareGroupState.Response.PartitionResult failed(
-      ShareKey key, ErrorCode error) {
+  private static ReadShareGroupState.Response.PartitionResult errorResult(
+      SharePartitionKey key, ErrorCode error) {
     return new ReadShareGroupState.Response.PartitionResult(
         key.partition(), error.code(), null, 0, 0, List.of());
   }

@@ -2,13 +2,13 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ReadShareGroupStateSummary;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.share.ShareKey;
-import io.castellan.server.kafka.share.state.ShareStateShard;
-import io.castellan.server.kafka.share.state.StateSummary;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.share.state.ShareCoordinatorShard;
+import io.castellan.server.kafka.share.state.ShareStateSummary;
 import java.util.function.Consumer;
 
 /**
@@ -19,20 +19,20 @@ import java.util.function.Consumer;
  * (KIP-1226). Sent only by brokers.
  */
 public final class ReadShareGroupStateSummaryHandler
-    implements Handler<ReadShareGroupStateSummary.Request, ReadShareGroupStateSummary.Response> {
-  private static final ShareStateParts<
+    implements ApiHandler<ReadShareGroupStateSummary.Request, ReadShareGroupStateSummary.Response> {
+  private static final ShareStateRequestDispatcher<
           ReadShareGroupStateSummary.Request.ReadStateSummaryData,
           ReadShareGroupStateSummary.Request.PartitionData,
           ReadShareGroupStateSummary.Response.PartitionResult>
-      PARTS =
-          new ShareStateParts<>(
+      DISPATCHER =
+          new ShareStateRequestDispatcher<>(
               ReadShareGroupStateSummary.Request.ReadStateSummaryData::topicId,
               ReadShareGroupStateSummary.Request.ReadStateSummaryData::partitions,
               ReadShareGroupStateSummary.Request.PartitionData::partition);
 
-  private final KeyedShards<ShareStateShard> shards;
+  private final CoordinatorRouter<ShareCoordinatorShard> shards;
 
-  public ReadShareGroupStateSummaryHandler(KeyedShards<ShareStateShard> shards) {
+  public ReadShareGroupStateSummaryHandler(CoordinatorRouter<ShareCoordinatorShard> shards) {
     this.shards = shards;
   }
 
@@ -40,35 +40,36 @@ public final class ReadShareGroupStateSummaryHandler
   public void handle(
       RequestContext context,
       ReadShareGroupStateSummary.Request request,
-      Answer<ReadShareGroupStateSummary.Response> answer) {
-    PARTS.ask(
+      KafkaResponder<ReadShareGroupStateSummary.Response> responder) {
+    DISPATCHER.dispatch(
         context,
         request.groupId(),
         request.topics(),
-        (key, partition, told) -> ask(key, told),
-        ReadShareGroupStateSummaryHandler::failed,
+        (key, partition, callback) -> readSummary(key, callback),
+        ReadShareGroupStateSummaryHandler::errorResult,
         ReadShareGroupStateSummary.Response.ReadStateSummaryResult::new,
-        results -> answer.send(new ReadShareGroupStateSummary.Response(results)));
+        results -> responder.send(new ReadShareGroupStateSummary.Response(results)));
   }
 
-  private void ask(
-      ShareKey key, Consumer<ReadShareGroupStateSummary.Response.PartitionResult> told) {
+  private void readSummary(
+      SharePartitionKey key,
+      Consumer<ReadShareGroupStateSummary.Response.PartitionResult> callback) {
     shards.submit(
-        key.text(),
+        key.asCoordinatorKey(),
         (shard, nowMs, out) -> {
-          StateSummary summary = shard.summary(key);
-          out.answer(error -> told.accept(encode(key, error, summary)), ErrorCode.NONE);
+          ShareStateSummary summary = shard.summary(key);
+          out.respond(error -> callback.accept(encode(key, error, summary)), ErrorCode.NONE);
         },
-        error -> told.accept(failed(key, error)));
+        error -> callback.accept(errorResult(key, error)));
   }
 
-  private static ReadShareGroupStateSummary.Response.PartitionResult failed(
-      ShareKey key, ErrorCode error) {
-    return encode(key, error, StateSummary.NONE);
+  private static ReadShareGroupStateSummary.Response.PartitionResult errorResult(
+      SharePartitionKey key, ErrorCode error) {
+    return encode(key, error, ShareStateSummary.NONE);
   }
 
   private static ReadShareGroupStateSummary.Response.PartitionResult encode(
-      ShareKey key, ErrorCode error, StateSummary summary) {
+      SharePartitionKey key, ErrorCode error, ShareStateSummary summary) {
     return new ReadShareGroupStateSummary.Response.PartitionResult(
         key.partition(),
         error.code(),
@@ -76,6 +77,6 @@ public final class ReadShareGroupStateSummaryHandler
         summary.stateEpoch(),
         summary.leaderEpoch(),
         summary.startOffset(),
-        summary.completeCount());
+        summary.deliveryCompleteCount());
   }
 }

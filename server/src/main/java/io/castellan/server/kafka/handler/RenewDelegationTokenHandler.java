@@ -2,34 +2,34 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.RenewDelegationToken;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 
 /** Handles RenewDelegationToken: extends a token's expiry time. Versions 0 to 2. */
 public final class RenewDelegationTokenHandler
-    implements Handler<RenewDelegationToken.Request, RenewDelegationToken.Response> {
-  private final TokenDesk desk;
+    implements ApiHandler<RenewDelegationToken.Request, RenewDelegationToken.Response> {
+  private final DelegationTokenService tokenService;
 
-  public RenewDelegationTokenHandler(TokenDesk desk) {
-    this.desk = desk;
+  public RenewDelegationTokenHandler(DelegationTokenService tokenService) {
+    this.tokenService = tokenService;
   }
 
   @Override
   public void handle(
       RequestContext context,
       RenewDelegationToken.Request request,
-      Answer<RenewDelegationToken.Response> answer) {
-    ErrorCode objection = desk.objection(context, true);
-    if (objection != ErrorCode.NONE) {
-      answer.send(new RenewDelegationToken.Response(objection.code(), -1, 0));
+      KafkaResponder<RenewDelegationToken.Response> responder) {
+    ErrorCode accessError = tokenService.checkAccess(context, true);
+    if (accessError != ErrorCode.NONE) {
+      responder.send(new RenewDelegationToken.Response(accessError.code(), -1, 0));
       return;
     }
-    desk.renew(
+    tokenService.renew(
         context.principal(),
         request.hmac().toByteArray(),
         request.renewPeriodMs(),
         (error, expiryMs) ->
-            answer.send(new RenewDelegationToken.Response(error.code(), expiryMs, 0)));
+            responder.send(new RenewDelegationToken.Response(error.code(), expiryMs, 0)));
   }
 }

@@ -3,9 +3,9 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SaslAuthenticate;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Authentication;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.ConnectionAuthenticator;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
@@ -21,30 +21,30 @@ import org.slf4j.LoggerFactory;
  * message for every cause, so that a client cannot tell a wrong password from an unknown user.
  */
 public final class SaslAuthenticateHandler
-    implements Handler<SaslAuthenticate.Request, SaslAuthenticate.Response> {
+    implements ApiHandler<SaslAuthenticate.Request, SaslAuthenticate.Response> {
   private static final Logger log = LoggerFactory.getLogger(SaslAuthenticateHandler.class);
 
   @Override
   public void handle(
       RequestContext context,
       SaslAuthenticate.Request request,
-      Answer<SaslAuthenticate.Response> answer) {
-    Authentication authentication = context.authentication();
-    if (!authentication.isExchanging()) {
-      answer.send(
-          failed(
+      KafkaResponder<SaslAuthenticate.Response> responder) {
+    ConnectionAuthenticator authentication = context.authenticator();
+    if (!authentication.expectsSaslAuthenticate()) {
+      responder.send(
+          errorResponse(
               ErrorCode.ILLEGAL_SASL_STATE,
               "SaslAuthenticate request received after successful authentication"));
       return;
     }
     try {
-      byte @Nullable [] token = authentication.answer(request.authBytes().toByteArray());
-      answer.send(
+      byte @Nullable [] token = authentication.evaluateToken(request.authBytes().toByteArray());
+      responder.send(
           new SaslAuthenticate.Response(
               ErrorCode.NONE.code(),
               null,
               token == null ? Bytes.EMPTY : Bytes.wrap(token),
-              authentication.isComplete() ? authentication.lifetimeMs() : 0));
+              authentication.isComplete() ? authentication.sessionLifetimeMs() : 0));
     } catch (SaslException e) {
       log.warn("SASL authentication failed: {} request=[{}]", e.getMessage(), context);
       String text =
@@ -54,13 +54,14 @@ public final class SaslAuthenticateHandler
       context
           .eventLoop()
           .schedule(
-              () -> answer.sendAndClose(failed(ErrorCode.SASL_AUTHENTICATION_FAILED, text)),
+              () ->
+                  responder.sendAndClose(errorResponse(ErrorCode.SASL_AUTHENTICATION_FAILED, text)),
               authentication.failureDelayMs(),
               TimeUnit.MILLISECONDS);
     }
   }
 
-  private static SaslAuthenticate.Response failed(ErrorCode error, String text) {
+  private static SaslAuthenticate.Response errorResponse(ErrorCode error, String text) {
     return new SaslAuthenticate.Response(error.code(), text, Bytes.EMPTY, 0);
   }
 }

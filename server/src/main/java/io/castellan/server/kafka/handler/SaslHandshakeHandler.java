@@ -2,9 +2,9 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SaslHandshake;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Authentication;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.ConnectionAuthenticator;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * the list of enabled ones and is disconnected.
  */
 public final class SaslHandshakeHandler
-    implements Handler<SaslHandshake.Request, SaslHandshake.Response> {
+    implements ApiHandler<SaslHandshake.Request, SaslHandshake.Response> {
 
   private static final Logger log = LoggerFactory.getLogger(SaslHandshakeHandler.class);
 
@@ -25,12 +25,12 @@ public final class SaslHandshakeHandler
   public void handle(
       RequestContext context,
       SaslHandshake.Request request,
-      Answer<SaslHandshake.Response> answer) {
-    Authentication authentication = context.authentication();
-    if (!authentication.canBegin()) {
-      answer.send(answer(ErrorCode.ILLEGAL_SASL_STATE, authentication));
-    } else if (authentication.choose(request.mechanism(), context.version() == 0)) {
-      answer.send(answer(ErrorCode.NONE, authentication));
+      KafkaResponder<SaslHandshake.Response> responder) {
+    ConnectionAuthenticator authentication = context.authenticator();
+    if (!authentication.canHandshake()) {
+      responder.send(response(ErrorCode.ILLEGAL_SASL_STATE, authentication));
+    } else if (authentication.selectMechanism(request.mechanism(), context.version() == 0)) {
+      responder.send(response(ErrorCode.NONE, authentication));
     } else {
       log.warn(
           "Client requested the SASL mechanism {}, which is not enabled on this listener enabled={}"
@@ -38,11 +38,12 @@ public final class SaslHandshakeHandler
           request.mechanism(),
           authentication.mechanisms(),
           context);
-      answer.sendAndClose(answer(ErrorCode.UNSUPPORTED_SASL_MECHANISM, authentication));
+      responder.sendAndClose(response(ErrorCode.UNSUPPORTED_SASL_MECHANISM, authentication));
     }
   }
 
-  private static SaslHandshake.Response answer(ErrorCode error, Authentication authentication) {
+  private static SaslHandshake.Response response(
+      ErrorCode error, ConnectionAuthenticator authentication) {
     return new SaslHandshake.Response(error.code(), authentication.mechanisms());
   }
 }

@@ -3,15 +3,15 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareAcknowledge;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.partition.PartitionTable;
-import io.castellan.server.kafka.share.Acknowledgement;
-import io.castellan.server.kafka.share.ShareKey;
-import io.castellan.server.kafka.sharehost.ShareLeaders;
-import io.castellan.server.kafka.sharehost.ShareSessions;
+import io.castellan.server.kafka.share.AcknowledgementBatch;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.sharehost.SharePartitionManager;
+import io.castellan.server.kafka.sharehost.ShareSessionCache;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,23 +25,26 @@ import java.util.Map;
  * session must have been opened by a ShareFetch; epoch -1 closes it.
  */
 public final class ShareAcknowledgeHandler
-    implements Handler<ShareAcknowledge.Request, ShareAcknowledge.Response> {
+    implements ApiHandler<ShareAcknowledge.Request, ShareAcknowledge.Response> {
   private final PartitionLookup partitions;
-  private final ShareLeaders leaders;
-  private final ShareSessions sessions;
+  private final SharePartitionManager sharePartitionManager;
+  private final ShareSessionCache sessions;
 
   /**
    * Creates the handler.
    *
    * @param table the partitions that this broker hosts
    * @param cluster looks up the other partitions
-   * @param leaders manages the share partitions
+   * @param sharePartitionManager manages the share partitions
    * @param sessions the broker's share sessions
    */
   public ShareAcknowledgeHandler(
-      PartitionTable table, ClusterLookup cluster, ShareLeaders leaders, ShareSessions sessions) {
+      PartitionTable table,
+      ClusterLookup cluster,
+      SharePartitionManager sharePartitionManager,
+      ShareSessionCache sessions) {
     this.partitions = new PartitionLookup(table, cluster);
-    this.leaders = leaders;
+    this.sharePartitionManager = sharePartitionManager;
     this.sessions = sessions;
   }
 
@@ -49,53 +52,55 @@ public final class ShareAcknowledgeHandler
   public void handle(
       RequestContext context,
       ShareAcknowledge.Request request,
-      Answer<ShareAcknowledge.Response> answer) {
+      KafkaResponder<ShareAcknowledge.Response> responder) {
     String groupId = request.groupId();
     String memberId = request.memberId();
     int epoch = request.shareSessionEpoch();
     if (groupId == null || memberId == null) {
-      answer.send(failed(ErrorCode.INVALID_REQUEST));
+      responder.send(errorResponse(ErrorCode.INVALID_REQUEST));
       return;
     }
-    if (!context.mayWithGroup(Operation.READ, groupId)) {
-      answer.send(failed(ErrorCode.GROUP_AUTHORIZATION_FAILED));
+    if (!context.authorizeGroup(KafkaAclOperation.READ, groupId)) {
+      responder.send(errorResponse(ErrorCode.GROUP_AUTHORIZATION_FAILED));
       return;
     }
     ErrorCode error =
-        epoch == ShareSessions.FIRST
+        epoch == ShareSessionCache.INITIAL_EPOCH
             ? ErrorCode.INVALID_SHARE_SESSION_EPOCH
-            : epoch == ShareSessions.LAST
-                ? sessions.whenLost(groupId, memberId) == null
+            : epoch == ShareSessionCache.FINAL_EPOCH
+                ? sessions.onDisconnect(groupId, memberId) == null
                     ? ErrorCode.SHARE_SESSION_NOT_FOUND
                     : ErrorCode.NONE
-                : sessions.go(groupId, memberId, epoch, List.of(), List.of()).error();
+                : sessions.update(groupId, memberId, epoch, List.of(), List.of()).error();
     if (error != ErrorCode.NONE) {
-      answer.send(failed(error));
+      responder.send(errorResponse(error));
       return;
     }
-    ShareMember member = new ShareMember(partitions, leaders, sessions, context, groupId, memberId);
+    ShareRequestContext member =
+        new ShareRequestContext(
+            partitions, sharePartitionManager, sessions, context, groupId, memberId);
     member.acknowledge(
         decode(groupId, request),
         request.isRenewAck(),
         outcomes -> {
-          if (epoch == ShareSessions.LAST) {
+          if (epoch == ShareSessionCache.FINAL_EPOCH) {
             member.endSession();
           }
-          answer.send(response(context, member, outcomes));
+          responder.send(response(context, member, outcomes));
         });
   }
 
-  private static Map<ShareKey, List<Acknowledgement>> decode(
+  private static Map<SharePartitionKey, List<AcknowledgementBatch>> decode(
       String groupId, ShareAcknowledge.Request request) {
-    Map<ShareKey, List<Acknowledgement>> all = new LinkedHashMap<>();
+    Map<SharePartitionKey, List<AcknowledgementBatch>> all = new LinkedHashMap<>();
     for (ShareAcknowledge.Request.AcknowledgeTopic topic : request.topics()) {
       for (ShareAcknowledge.Request.AcknowledgePartition partition : topic.partitions()) {
         all.put(
-            new ShareKey(groupId, topic.topicId(), partition.partitionIndex()),
+            new SharePartitionKey(groupId, topic.topicId(), partition.partitionIndex()),
             partition.acknowledgementBatches().stream()
                 .map(
                     batch ->
-                        new Acknowledgement(
+                        new AcknowledgementBatch(
                             batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes()))
                 .toList());
       }
@@ -104,7 +109,9 @@ public final class ShareAcknowledgeHandler
   }
 
   private ShareAcknowledge.Response response(
-      RequestContext context, ShareMember member, Map<ShareKey, ErrorCode> outcomes) {
+      RequestContext context,
+      ShareRequestContext member,
+      Map<SharePartitionKey, ErrorCode> outcomes) {
     LeaderHints hints = new LeaderHints(partitions, context.listenerName(), true);
     Map<Uuid, List<ShareAcknowledge.Response.PartitionData>> topics = new LinkedHashMap<>();
     outcomes.forEach(
@@ -126,7 +133,7 @@ public final class ShareAcknowledgeHandler
         0,
         ErrorCode.NONE.code(),
         null,
-        leaders.settings(member.groupId()).lockMs(),
+        sharePartitionManager.settings(member.groupId()).lockDurationMs(),
         topics.entrySet().stream()
             .map(
                 topic ->
@@ -136,7 +143,7 @@ public final class ShareAcknowledgeHandler
   }
 
   private ClusterLookup.@org.jspecify.annotations.Nullable Leader leader(
-      LeaderHints hints, ShareKey key, ErrorCode error) {
+      LeaderHints hints, SharePartitionKey key, ErrorCode error) {
     String topic =
         error == ErrorCode.NOT_LEADER_OR_FOLLOWER
             ? partitions.topicName(true, "", key.topicId())
@@ -144,7 +151,7 @@ public final class ShareAcknowledgeHandler
     return topic == null ? null : hints.leader(topic, key.partition());
   }
 
-  private static ShareAcknowledge.Response failed(ErrorCode error) {
+  private static ShareAcknowledge.Response errorResponse(ErrorCode error) {
     return new ShareAcknowledge.Response(0, error.code(), null, 0, List.of(), List.of());
   }
 }

@@ -2,15 +2,15 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareFetch;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.partition.PartitionTable;
-import io.castellan.server.kafka.share.Acknowledgement;
-import io.castellan.server.kafka.share.ShareKey;
-import io.castellan.server.kafka.sharehost.ShareLeaders;
-import io.castellan.server.kafka.sharehost.ShareSessions;
+import io.castellan.server.kafka.share.AcknowledgementBatch;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.sharehost.SharePartitionManager;
+import io.castellan.server.kafka.sharehost.ShareSessionCache;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,70 +26,75 @@ import java.util.Map;
  * <p>Difference from Apache Kafka: a group's start offset in a partition is persisted immediately,
  * not with the first acknowledgement, so that it survives a leader change.
  */
-public final class ShareFetchHandler implements Handler<ShareFetch.Request, ShareFetch.Response> {
+public final class ShareFetchHandler
+    implements ApiHandler<ShareFetch.Request, ShareFetch.Response> {
   private final PartitionLookup partitions;
-  private final ShareLeaders leaders;
-  private final ShareSessions sessions;
+  private final SharePartitionManager sharePartitionManager;
+  private final ShareSessionCache sessions;
   private final int maxBytes;
-  private final Traffic traffic;
+  private final BrokerTopicStats topicStats;
 
   /**
    * Creates the handler.
    *
    * @param table the partitions that this broker hosts
    * @param cluster looks up the other partitions
-   * @param leaders manages the share partitions
+   * @param sharePartitionManager manages the share partitions
    * @param sessions the broker's share sessions
    * @param maxBytes the value of {@code fetch.max.bytes}, which only a response's first batch may
    *     exceed
-   * @param traffic records fetch metrics
+   * @param topicStats records fetch metrics
    */
   public ShareFetchHandler(
       PartitionTable table,
       ClusterLookup cluster,
-      ShareLeaders leaders,
-      ShareSessions sessions,
+      SharePartitionManager sharePartitionManager,
+      ShareSessionCache sessions,
       int maxBytes,
-      Traffic traffic) {
+      BrokerTopicStats topicStats) {
     this.partitions = new PartitionLookup(table, cluster);
-    this.leaders = leaders;
+    this.sharePartitionManager = sharePartitionManager;
     this.sessions = sessions;
     this.maxBytes = maxBytes;
-    this.traffic = traffic;
+    this.topicStats = topicStats;
   }
 
   @Override
   public void handle(
-      RequestContext context, ShareFetch.Request request, Answer<ShareFetch.Response> answer) {
+      RequestContext context,
+      ShareFetch.Request request,
+      KafkaResponder<ShareFetch.Response> responder) {
     String groupId = request.groupId();
     String memberId = request.memberId();
     if (groupId == null || memberId == null || (request.isRenewAck() && wantsRecords(request))) {
-      answer.send(failed(ErrorCode.INVALID_REQUEST));
+      responder.send(errorResponse(ErrorCode.INVALID_REQUEST));
       return;
     }
-    if (!context.mayWithGroup(Operation.READ, groupId)) {
-      answer.send(failed(ErrorCode.GROUP_AUTHORIZATION_FAILED));
+    if (!context.authorizeGroup(KafkaAclOperation.READ, groupId)) {
+      responder.send(errorResponse(ErrorCode.GROUP_AUTHORIZATION_FAILED));
       return;
     }
-    ShareMember member = new ShareMember(partitions, leaders, sessions, context, groupId, memberId);
-    Map<ShareKey, List<Acknowledgement>> said = new LinkedHashMap<>();
-    ShareSessions.Scope scope = open(member, request, said);
+    ShareRequestContext member =
+        new ShareRequestContext(
+            partitions, sharePartitionManager, sessions, context, groupId, memberId);
+    Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements = new LinkedHashMap<>();
+    ShareSessionCache.SessionResult scope = open(member, request, acknowledgements);
     if (scope.error() != ErrorCode.NONE) {
-      answer.send(failed(scope.error()));
+      responder.send(errorResponse(scope.error()));
       return;
     }
     // the decoded request does not refer to the frame, and the fetch may be delayed
     context.releaseFrame();
-    new ShareFetchInFlight(
+    new DelayedShareFetch(
             partitions,
-            leaders,
+            sharePartitionManager,
             member,
             context,
             withoutEntries(request),
             scope.partitions(),
-            answer)
-        .limits(maxBytes, traffic)
-        .start(said);
+            responder)
+        .withLimits(maxBytes, topicStats)
+        .start(acknowledgements);
   }
 
   /**
@@ -123,20 +128,23 @@ public final class ShareFetchHandler implements Handler<ShareFetch.Request, Shar
         || request.maxRecords() != 0;
   }
 
-  private ShareSessions.Scope open(
-      ShareMember member, ShareFetch.Request request, Map<ShareKey, List<Acknowledgement>> said) {
-    List<ShareKey> named = new ArrayList<>();
+  private ShareSessionCache.SessionResult open(
+      ShareRequestContext member,
+      ShareFetch.Request request,
+      Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements) {
+    List<SharePartitionKey> requestedKeys = new ArrayList<>();
     for (ShareFetch.Request.FetchTopic topic : request.topics()) {
       for (ShareFetch.Request.FetchPartition partition : topic.partitions()) {
-        ShareKey key = new ShareKey(member.groupId(), topic.topicId(), partition.partitionIndex());
-        named.add(key);
+        SharePartitionKey key =
+            new SharePartitionKey(member.groupId(), topic.topicId(), partition.partitionIndex());
+        requestedKeys.add(key);
         if (!partition.acknowledgementBatches().isEmpty()) {
-          said.put(
+          acknowledgements.put(
               key,
               partition.acknowledgementBatches().stream()
                   .map(
                       batch ->
-                          new Acknowledgement(
+                          new AcknowledgementBatch(
                               batch.firstOffset(),
                               batch.lastOffset(),
                               List.copyOf(batch.acknowledgeTypes())))
@@ -145,28 +153,28 @@ public final class ShareFetchHandler implements Handler<ShareFetch.Request, Shar
       }
     }
     int epoch = request.shareSessionEpoch();
-    if (epoch == ShareSessions.FIRST) {
+    if (epoch == ShareSessionCache.INITIAL_EPOCH) {
       // A request that opens a session cannot contain acknowledgements.
-      return said.isEmpty()
-          ? member.beginSession(named)
-          : new ShareSessions.Scope(ErrorCode.INVALID_REQUEST, List.of());
+      return acknowledgements.isEmpty()
+          ? member.beginSession(requestedKeys)
+          : new ShareSessionCache.SessionResult(ErrorCode.INVALID_REQUEST, List.of());
     }
-    if (epoch == ShareSessions.LAST) {
-      boolean there = sessions.whenLost(member.groupId(), member.memberId()) != null;
-      return new ShareSessions.Scope(
-          there ? ErrorCode.NONE : ErrorCode.SHARE_SESSION_NOT_FOUND, List.of());
+    if (epoch == ShareSessionCache.FINAL_EPOCH) {
+      boolean sessionExists = sessions.onDisconnect(member.groupId(), member.memberId()) != null;
+      return new ShareSessionCache.SessionResult(
+          sessionExists ? ErrorCode.NONE : ErrorCode.SHARE_SESSION_NOT_FOUND, List.of());
     }
-    List<ShareKey> forgotten = new ArrayList<>();
+    List<SharePartitionKey> forgotten = new ArrayList<>();
     for (ShareFetch.Request.ForgottenTopic topic : request.forgottenTopicsData()) {
       for (int partition : topic.partitions()) {
-        forgotten.add(new ShareKey(member.groupId(), topic.topicId(), partition));
+        forgotten.add(new SharePartitionKey(member.groupId(), topic.topicId(), partition));
       }
     }
-    return sessions.go(member.groupId(), member.memberId(), epoch, named, forgotten);
+    return sessions.update(member.groupId(), member.memberId(), epoch, requestedKeys, forgotten);
   }
 
   /** Returns a response with only a top-level error. */
-  private static ShareFetch.Response failed(ErrorCode error) {
+  private static ShareFetch.Response errorResponse(ErrorCode error) {
     return new ShareFetch.Response(0, error.code(), null, 0, List.of(), List.of());
   }
 }

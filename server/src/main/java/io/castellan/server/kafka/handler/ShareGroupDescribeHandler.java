@@ -2,16 +2,16 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareGroupDescribe;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.group.GroupShard;
-import io.castellan.server.kafka.group.share.ShareDescription;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.share.DescribedShareGroup;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -23,12 +23,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Version 1.
  */
 public final class ShareGroupDescribeHandler
-    implements Handler<ShareGroupDescribe.Request, ShareGroupDescribe.Response> {
-  private final ShareGroups groups;
+    implements ApiHandler<ShareGroupDescribe.Request, ShareGroupDescribe.Response> {
+  private final ShareGroupRouter groups;
   private final Supplier<ClusterImage> cluster;
 
-  public ShareGroupDescribeHandler(KeyedShards<GroupShard> shards, Supplier<ClusterImage> cluster) {
-    this.groups = new ShareGroups(shards);
+  public ShareGroupDescribeHandler(
+      CoordinatorRouter<GroupCoordinatorShard> shards, Supplier<ClusterImage> cluster) {
+    this.groups = new ShareGroupRouter(shards);
     this.cluster = cluster;
   }
 
@@ -36,42 +37,44 @@ public final class ShareGroupDescribeHandler
   public void handle(
       RequestContext context,
       ShareGroupDescribe.Request request,
-      Answer<ShareGroupDescribe.Response> answer) {
-    Repeats<String> named = Repeats.of(request.groupIds());
-    List<String> ids = named.distinct();
-    Outcomes<ShareGroupDescribe.Response.DescribedGroup> outcomes =
-        new Outcomes<>(
+      KafkaResponder<ShareGroupDescribe.Response> responder) {
+    RequestDeduplicator<String> duplicates = RequestDeduplicator.of(request.groupIds());
+    List<String> ids = duplicates.distinct();
+    ResultCollector<ShareGroupDescribe.Response.DescribedGroup> outcomes =
+        new ResultCollector<>(
             ids.size(),
-            all -> answer.send(new ShareGroupDescribe.Response(0, named.expand(context, all))));
+            all ->
+                responder.send(
+                    new ShareGroupDescribe.Response(0, duplicates.expand(context, all))));
     for (int i = 0; i < ids.size(); i++) {
-      int part = i;
+      int resultIndex = i;
       String groupId = ids.get(i);
-      if (!context.mayWithGroup(Operation.DESCRIBE, groupId)) {
-        outcomes.set(part, without(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED));
+      if (!context.authorizeGroup(KafkaAclOperation.DESCRIBE, groupId)) {
+        outcomes.set(resultIndex, errorResult(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED));
         continue;
       }
       int operations =
           request.includeAuthorizedOperations()
-              ? AuthorizedOperations.of(context, ResourceType.GROUP, groupId)
-              : AuthorizedOperations.NOT_ASKED;
-      groups.ask(
+              ? AuthorizedOperations.forResource(context, ResourceType.GROUP, groupId)
+              : AuthorizedOperations.OMITTED;
+      groups.submit(
           groupId,
           false,
           (group, nowMs, out) ->
-              out.answer(
-                  described -> outcomes.set(part, described),
+              out.respond(
+                  described -> outcomes.set(resultIndex, described),
                   encode(groupId, group.describe(), context, operations)),
-          error -> outcomes.set(part, without(groupId, error)));
+          error -> outcomes.set(resultIndex, errorResult(groupId, error)));
     }
   }
 
   private ShareGroupDescribe.Response.DescribedGroup encode(
-      String groupId, ShareDescription group, RequestContext context, int operations) {
+      String groupId, DescribedShareGroup group, RequestContext context, int operations) {
     List<ShareGroupDescribe.Response.Member> members = new ArrayList<>();
-    for (ShareDescription.Member member : group.members()) {
+    for (DescribedShareGroup.Member member : group.members()) {
       for (String topic : member.topics()) {
-        if (!context.mayWithTopic(Operation.DESCRIBE, topic)) {
-          return without(groupId, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+        if (!context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic)) {
+          return errorResult(groupId, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
         }
       }
       members.add(
@@ -97,31 +100,33 @@ public final class ShareGroupDescribeHandler
   }
 
   private List<ShareGroupDescribe.Response.TopicPartitions> partitions(
-      ShareDescription.Member member) {
+      DescribedShareGroup.Member member) {
     ClusterImage image = cluster.get();
     List<ShareGroupDescribe.Response.TopicPartitions> topics = new ArrayList<>();
-    ShareGroupHeartbeatHandler.byTopic(member.has())
+    ShareGroupHeartbeatHandler.byTopic(member.assignment())
         .forEach(
-            (topicId, numbers) -> {
+            (topicId, partitionIndexes) -> {
               TopicImage topic = image.topic(topicId);
               String name = topic == null ? null : topic.name();
               if (name != null) {
-                topics.add(new ShareGroupDescribe.Response.TopicPartitions(topicId, name, numbers));
+                topics.add(
+                    new ShareGroupDescribe.Response.TopicPartitions(
+                        topicId, name, partitionIndexes));
               }
             });
     return topics;
   }
 
-  private static ShareGroupDescribe.Response.DescribedGroup without(
+  private static ShareGroupDescribe.Response.DescribedGroup errorResult(
       String groupId, ErrorCode error) {
     boolean missing = error == ErrorCode.GROUP_ID_NOT_FOUND;
     String message = missing ? "Group " + groupId + " not found." : null;
-    return without(groupId, error, message, missing ? "Dead" : "");
+    return errorResult(groupId, error, message, missing ? "Dead" : "");
   }
 
-  private static ShareGroupDescribe.Response.DescribedGroup without(
+  private static ShareGroupDescribe.Response.DescribedGroup errorResult(
       String groupId, ErrorCode error, @Nullable String message, String state) {
     return new ShareGroupDescribe.Response.DescribedGroup(
-        error.code(), message, groupId, state, 0, 0, "", List.of(), AuthorizedOperations.NOT_ASKED);
+        error.code(), message, groupId, state, 0, 0, "", List.of(), AuthorizedOperations.OMITTED);
   }
 }

@@ -8,7 +8,7 @@ final class ShareGroupErrors {
   private ShareGroupErrors() {}
 
   /** Returns the message for an error, or null if the error code is sufficient. */
-  static @Nullable String text(String groupId, ErrorCode error) {
+  static @Nullable String message(String groupId, ErrorCode error) {
     return error == ErrorCode.GROUP_ID_NOT_FOUND ? "Group " + groupId + " not found." : null;
   }
 }

@@ -3,15 +3,15 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareGroupHeartbeat;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.base.TopicIdPartition;
-import io.castellan.server.kafka.group.share.ShareHeartbeat;
+import io.castellan.server.kafka.group.share.ShareHeartbeatRequest;
 import io.castellan.server.kafka.group.share.ShareHeartbeatResult;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,25 +27,25 @@ import org.jspecify.annotations.Nullable;
  * <p>Version 1.
  */
 public final class ShareGroupHeartbeatHandler
-    implements Handler<ShareGroupHeartbeat.Request, ShareGroupHeartbeat.Response> {
-  private final ShareGroups groups;
+    implements ApiHandler<ShareGroupHeartbeat.Request, ShareGroupHeartbeat.Response> {
+  private final ShareGroupRouter groups;
 
-  public ShareGroupHeartbeatHandler(KeyedShards<GroupShard> shards) {
-    this.groups = new ShareGroups(shards);
+  public ShareGroupHeartbeatHandler(CoordinatorRouter<GroupCoordinatorShard> shards) {
+    this.groups = new ShareGroupRouter(shards);
   }
 
   @Override
   public void handle(
       RequestContext context,
       ShareGroupHeartbeat.Request request,
-      Answer<ShareGroupHeartbeat.Response> answer) {
-    ShareHeartbeatResult refusal = refuse(context, request);
-    if (refusal != null) {
-      answer.send(encode(refusal));
+      KafkaResponder<ShareGroupHeartbeat.Response> responder) {
+    ShareHeartbeatResult rejection = authorizeAndValidate(context, request);
+    if (rejection != null) {
+      responder.send(encode(rejection));
       return;
     }
-    ShareHeartbeat heartbeat =
-        new ShareHeartbeat(
+    ShareHeartbeatRequest heartbeat =
+        new ShareHeartbeatRequest(
             request.memberId(),
             request.memberEpoch(),
             request.rackId(),
@@ -53,15 +53,15 @@ public final class ShareGroupHeartbeatHandler
             context.connection().clientHost(),
             request.subscribedTopicNames());
     context.releaseFrame();
-    groups.ask(
+    groups.submit(
         request.groupId(),
         request.memberEpoch() == 0,
         (group, nowMs, out) ->
-            group.heartbeat(heartbeat, result -> answer.send(encode(result)), nowMs, out),
+            group.heartbeat(heartbeat, result -> responder.send(encode(result)), nowMs, out),
         error ->
-            answer.send(
+            responder.send(
                 encode(
-                    ShareHeartbeatResult.refused(
+                    ShareHeartbeatResult.forError(
                         error,
                         error == ErrorCode.GROUP_ID_NOT_FOUND
                             ? (request.memberEpoch() < 0 ? "Group " : "Share group ")
@@ -70,28 +70,30 @@ public final class ShareGroupHeartbeatHandler
                             : null))));
   }
 
-  private static @Nullable ShareHeartbeatResult refuse(
+  private static @Nullable ShareHeartbeatResult authorizeAndValidate(
       RequestContext context, ShareGroupHeartbeat.Request request) {
-    if (!context.mayWithGroup(Operation.READ, request.groupId())) {
-      return ShareHeartbeatResult.refused(ErrorCode.GROUP_AUTHORIZATION_FAILED, null);
+    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
+      return ShareHeartbeatResult.forError(ErrorCode.GROUP_AUTHORIZATION_FAILED, null);
     }
     List<String> topics = request.subscribedTopicNames();
     if (topics != null) {
       for (String topic : topics) {
-        if (!context.mayWithTopic(Operation.DESCRIBE, topic)) {
-          return ShareHeartbeatResult.refused(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null);
+        if (!context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic)) {
+          return ShareHeartbeatResult.forError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null);
         }
       }
     }
-    String wrong = complain(request);
-    return wrong == null ? null : ShareHeartbeatResult.refused(ErrorCode.INVALID_REQUEST, wrong);
+    String problem = validate(request);
+    return problem == null
+        ? null
+        : ShareHeartbeatResult.forError(ErrorCode.INVALID_REQUEST, problem);
   }
 
   /**
    * Returns the error message for a request that is invalid regardless of the group's state, or
    * null.
    */
-  static @Nullable String complain(ShareGroupHeartbeat.Request request) {
+  static @Nullable String validate(ShareGroupHeartbeat.Request request) {
     String rack = request.rackId();
     if (request.memberId().isBlank()) {
       return "MemberId can't be empty.";
@@ -108,7 +110,7 @@ public final class ShareGroupHeartbeatHandler
     List<String> topics = request.subscribedTopicNames();
     return request.memberEpoch() == 0 && (topics == null || topics.isEmpty())
         ? "SubscribedTopicNames must be set in first request."
-        : MemberText.complain("Subscription", MemberText.ofNames(topics));
+        : MemberMetadataSize.checkLimit("Subscription", MemberMetadataSize.ofNames(topics));
   }
 
   private static ShareGroupHeartbeat.Response encode(ShareHeartbeatResult result) {

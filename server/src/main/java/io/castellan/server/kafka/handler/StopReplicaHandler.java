@@ -2,8 +2,8 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StopReplica;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
 import java.util.ArrayList;
@@ -19,12 +19,12 @@ import java.util.concurrent.CompletionStage;
  * its own delete flag and a leader epoch that identifies stale requests.
  */
 public final class StopReplicaHandler
-    implements Handler<StopReplica.Request, StopReplica.Response> {
+    implements ApiHandler<StopReplica.Request, StopReplica.Response> {
   private static final int ANY_LEADER_EPOCH = -1;
 
   /** A partition and the pending result of stopping it. */
-  private record Outcome(TopicPartition partition, CompletionStage<ErrorCode> error) {
-    StopReplica.Response.PartitionError toAnswer() {
+  private record PartitionResult(TopicPartition partition, CompletionStage<ErrorCode> error) {
+    StopReplica.Response.PartitionError toPartitionError() {
       return new StopReplica.Response.PartitionError(
           partition.topic(),
           partition.partition(),
@@ -32,24 +32,27 @@ public final class StopReplicaHandler
     }
   }
 
-  private final ControllerOrders orders;
+  private final ControlPlaneContext controlPlane;
 
-  public StopReplicaHandler(ControllerOrders orders) {
-    this.orders = orders;
+  public StopReplicaHandler(ControlPlaneContext controlPlane) {
+    this.controlPlane = controlPlane;
   }
 
   @Override
   public void handle(
-      RequestContext context, StopReplica.Request request, Answer<StopReplica.Response> answer) {
-    ErrorCode refused = orders.judge(request.controllerEpoch(), request.brokerEpoch());
-    if (refused != ErrorCode.NONE) {
-      answer.send(new StopReplica.Response(refused.code(), List.of()));
+      RequestContext context,
+      StopReplica.Request request,
+      KafkaResponder<StopReplica.Response> responder) {
+    ErrorCode epochError =
+        controlPlane.validateEpochs(request.controllerEpoch(), request.brokerEpoch());
+    if (epochError != ErrorCode.NONE) {
+      responder.send(new StopReplica.Response(epochError.code(), List.of()));
       return;
     }
-    List<Outcome> outcomes = new ArrayList<>();
+    List<PartitionResult> outcomes = new ArrayList<>();
     boolean delete = request.deletePartitions();
-    for (StopReplica.Request.PartitionV0 one : request.ungroupedPartitions()) {
-      outcomes.add(stop(one.topicName(), one.partitionIndex(), ANY_LEADER_EPOCH, delete));
+    for (StopReplica.Request.PartitionV0 state : request.ungroupedPartitions()) {
+      outcomes.add(stop(state.topicName(), state.partitionIndex(), ANY_LEADER_EPOCH, delete));
     }
     for (StopReplica.Request.TopicV1 topic : request.topics()) {
       for (int partition : topic.partitionIndexes()) {
@@ -57,10 +60,13 @@ public final class StopReplicaHandler
       }
     }
     for (StopReplica.Request.TopicState topic : request.topicStates()) {
-      for (StopReplica.Request.PartitionState one : topic.partitionStates()) {
+      for (StopReplica.Request.PartitionState state : topic.partitionStates()) {
         outcomes.add(
             stop(
-                topic.topicName(), one.partitionIndex(), one.leaderEpoch(), one.deletePartition()));
+                topic.topicName(),
+                state.partitionIndex(),
+                state.leaderEpoch(),
+                state.deletePartition()));
       }
     }
     CompletableFuture<?>[] all =
@@ -69,15 +75,16 @@ public final class StopReplicaHandler
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(all)
         .whenComplete(
-            (done, never) ->
-                answer.send(
+            (done, ignored) ->
+                responder.send(
                     new StopReplica.Response(
-                        ErrorCode.NONE.code(), outcomes.stream().map(Outcome::toAnswer).toList())));
+                        ErrorCode.NONE.code(),
+                        outcomes.stream().map(PartitionResult::toPartitionError).toList())));
   }
 
-  private Outcome stop(String topic, int partition, int leaderEpoch, boolean delete) {
+  private PartitionResult stop(String topic, int partition, int leaderEpoch, boolean delete) {
     TopicPartition topicPartition = new TopicPartition(topic, partition);
-    return new Outcome(
-        topicPartition, orders.host().stopReplica(topicPartition, leaderEpoch, delete));
+    return new PartitionResult(
+        topicPartition, controlPlane.host().stopReplica(topicPartition, leaderEpoch, delete));
   }
 }

@@ -3,16 +3,16 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe.Response.DescribedGroup;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.acl.ResourceType;
-import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.base.Group;
-import io.castellan.server.kafka.group.streams.GroupPicture;
+import io.castellan.server.kafka.group.streams.DescribedStreamsGroup;
 import io.castellan.server.kafka.group.streams.StreamsGroup;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  * Versions 0 and 1.
  */
 public final class StreamsGroupDescribeHandler
-    implements Handler<StreamsGroupDescribe.Request, StreamsGroupDescribe.Response> {
-  private static final int NOT_ASKED = Integer.MIN_VALUE;
+    implements ApiHandler<StreamsGroupDescribe.Request, StreamsGroupDescribe.Response> {
+  private static final int OPERATIONS_OMITTED = Integer.MIN_VALUE;
 
-  private final KeyedShards<GroupShard> groups;
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
-  public StreamsGroupDescribeHandler(KeyedShards<GroupShard> groups) {
+  public StreamsGroupDescribeHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
     this.groups = groups;
   }
 
@@ -34,34 +34,34 @@ public final class StreamsGroupDescribeHandler
   public void handle(
       RequestContext context,
       StreamsGroupDescribe.Request request,
-      Answer<StreamsGroupDescribe.Response> answer) {
-    Repeats<String> named = Repeats.of(request.groupIds());
-    List<String> ids = named.distinct();
-    Outcomes<DescribedGroup> outcomes =
-        new Outcomes<>(
+      KafkaResponder<StreamsGroupDescribe.Response> responder) {
+    RequestDeduplicator<String> duplicates = RequestDeduplicator.of(request.groupIds());
+    List<String> ids = duplicates.distinct();
+    ResultCollector<DescribedGroup> outcomes =
+        new ResultCollector<>(
             ids.size(),
             described ->
-                answer.send(
-                    new StreamsGroupDescribe.Response(0, named.expand(context, described))));
+                responder.send(
+                    new StreamsGroupDescribe.Response(0, duplicates.expand(context, described))));
     for (int i = 0; i < ids.size(); i++) {
       int slot = i;
       String groupId = ids.get(i);
-      if (!context.mayWithGroup(Operation.DESCRIBE, groupId)) {
-        outcomes.set(slot, failed(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED, null));
+      if (!context.authorizeGroup(KafkaAclOperation.DESCRIBE, groupId)) {
+        outcomes.set(slot, errorResult(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED, null));
         continue;
       }
       if (groupId.isEmpty()) {
-        outcomes.set(slot, failed(groupId, ErrorCode.INVALID_GROUP_ID, null));
+        outcomes.set(slot, errorResult(groupId, ErrorCode.INVALID_GROUP_ID, null));
         continue;
       }
       int operations =
           request.includeAuthorizedOperations()
-              ? AuthorizedOperations.of(context, ResourceType.GROUP, groupId)
-              : NOT_ASKED;
+              ? AuthorizedOperations.forResource(context, ResourceType.GROUP, groupId)
+              : OPERATIONS_OMITTED;
       groups.submit(
           groupId,
           (shard, nowMs, out) ->
-              out.answer(
+              out.respond(
                   found -> outcomes.set(slot, found),
                   describe(
                       context,
@@ -69,7 +69,7 @@ public final class StreamsGroupDescribeHandler
                       shard.group(groupId),
                       operations,
                       request.includeTopologyDescription())),
-          error -> outcomes.set(slot, failed(groupId, error, null)));
+          error -> outcomes.set(slot, errorResult(groupId, error, null)));
     }
   }
 
@@ -78,20 +78,21 @@ public final class StreamsGroupDescribeHandler
       String groupId,
       @Nullable Group group,
       int operations,
-      boolean inWords) {
+      boolean includeTopologyDescription) {
     if (group instanceof StreamsGroup streams) {
-      GroupPicture picture = streams.describe();
-      for (String topic : StreamsGroupPicture.topics(picture)) {
-        if (!context.mayWithTopic(Operation.DESCRIBE, topic)) {
-          return failed(
+      DescribedStreamsGroup description = streams.describe();
+      for (String topic : StreamsGroupDescribeEncoder.topics(description)) {
+        if (!context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic)) {
+          return errorResult(
               groupId,
               ErrorCode.TOPIC_AUTHORIZATION_FAILED,
               "The described group uses topics that the client is not authorized to describe.");
         }
       }
-      return StreamsGroupPicture.of(groupId, picture, operations, inWords);
+      return StreamsGroupDescribeEncoder.encode(
+          groupId, description, operations, includeTopologyDescription);
     }
-    return failed(
+    return errorResult(
         groupId,
         ErrorCode.GROUP_ID_NOT_FOUND,
         group == null
@@ -99,8 +100,20 @@ public final class StreamsGroupDescribeHandler
             : "Group " + groupId + " is not a streams group.");
   }
 
-  private static DescribedGroup failed(String groupId, ErrorCode error, @Nullable String message) {
+  private static DescribedGroup errorResult(
+      String groupId, ErrorCode error, @Nullable String message) {
     return new DescribedGroup(
-        error.code(), message, groupId, "", 0, 0, null, List.of(), NOT_ASKED, null, (byte) 0, null);
+        error.code(),
+        message,
+        groupId,
+        "",
+        0,
+        0,
+        null,
+        List.of(),
+        OPERATIONS_OMITTED,
+        null,
+        (byte) 0,
+        null);
   }
 }

@@ -3,20 +3,20 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response.Status;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.admin.InternalTopics;
-import io.castellan.server.kafka.admin.NewTopic;
-import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.admin.StreamsInternalTopicCreator;
+import io.castellan.server.kafka.admin.ValidatedTopic;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.base.GroupKind;
-import io.castellan.server.kafka.group.streams.HeartbeatOutcome;
-import io.castellan.server.kafka.group.streams.HeartbeatRequest;
-import io.castellan.server.kafka.group.streams.Refusal;
+import io.castellan.server.kafka.group.streams.ConfiguredTopology.InternalTopic;
 import io.castellan.server.kafka.group.streams.StreamsGroup;
-import io.castellan.server.kafka.group.streams.TopologyPlan.InternalTopic;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.group.streams.StreamsGroupException;
+import io.castellan.server.kafka.group.streams.StreamsHeartbeatRequest;
+import io.castellan.server.kafka.group.streams.StreamsHeartbeatResult;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -28,14 +28,14 @@ import java.util.function.Consumer;
  * permissions. Versions 0 and 1.
  */
 public final class StreamsGroupHeartbeatHandler
-    implements Handler<StreamsGroupHeartbeat.Request, StreamsGroupHeartbeat.Response> {
+    implements ApiHandler<StreamsGroupHeartbeat.Request, StreamsGroupHeartbeat.Response> {
   private static final byte MISSING_INTERNAL_TOPICS = 3;
 
-  private final KeyedShards<GroupShard> groups;
-  private final InternalTopics internalTopics;
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
+  private final StreamsInternalTopicCreator internalTopics;
 
   public StreamsGroupHeartbeatHandler(
-      KeyedShards<GroupShard> groups, InternalTopics internalTopics) {
+      CoordinatorRouter<GroupCoordinatorShard> groups, StreamsInternalTopicCreator internalTopics) {
     this.groups = groups;
     this.internalTopics = internalTopics;
   }
@@ -44,32 +44,32 @@ public final class StreamsGroupHeartbeatHandler
   public void handle(
       RequestContext context,
       StreamsGroupHeartbeat.Request request,
-      Answer<StreamsGroupHeartbeat.Response> answer) {
+      KafkaResponder<StreamsGroupHeartbeat.Response> responder) {
     try {
-      StreamsHeartbeatRules.check(context, request);
-    } catch (Refusal e) {
-      answer.send(HeartbeatOutcome.refused(e.code(), e.text()).response());
+      StreamsHeartbeatValidator.check(context, request);
+    } catch (StreamsGroupException e) {
+      responder.send(StreamsHeartbeatResult.forError(e.code(), e.errorMessage()).response());
       return;
     }
-    HeartbeatRequest heartbeat =
-        new HeartbeatRequest(
+    StreamsHeartbeatRequest heartbeat =
+        new StreamsHeartbeatRequest(
             request, context.clientId(), context.connection().clientHost(), context.version());
-    Consumer<HeartbeatOutcome> done = outcome -> finish(context, outcome, answer);
+    Consumer<StreamsHeartbeatResult> done = outcome -> finish(context, outcome, responder);
     String groupId = request.groupId();
-    boolean joins = request.memberEpoch() == 0;
+    boolean isJoin = request.memberEpoch() == 0;
     groups.submit(
         groupId,
         (shard, nowMs, out) ->
-            shard.ask(
+            shard.withGroup(
                 groupId,
                 GroupKind.STREAMS,
                 StreamsGroup.class,
-                joins,
+                isJoin,
                 group -> group.heartbeat(heartbeat, done, nowMs, out),
                 error ->
-                    out.answer(
+                    out.respond(
                         done,
-                        HeartbeatOutcome.refused(
+                        StreamsHeartbeatResult.forError(
                             error,
                             error != ErrorCode.GROUP_ID_NOT_FOUND
                                 ? ""
@@ -80,52 +80,55 @@ public final class StreamsGroupHeartbeatHandler
                                     : "Group " + groupId + " is not a streams group.")),
                 nowMs,
                 out),
-        error -> answer.send(HeartbeatOutcome.refused(error, "").response()));
+        error -> responder.send(StreamsHeartbeatResult.forError(error, "").response()));
   }
 
   private void finish(
       RequestContext context,
-      HeartbeatOutcome outcome,
-      Answer<StreamsGroupHeartbeat.Response> answer) {
-    if (outcome.toCreate().isEmpty()) {
-      answer.send(outcome.response());
+      StreamsHeartbeatResult outcome,
+      KafkaResponder<StreamsGroupHeartbeat.Response> responder) {
+    if (outcome.topicsToCreate().isEmpty()) {
+      responder.send(outcome.response());
       return;
     }
-    boolean mayAll = context.mayQuietlyInCluster(Operation.CREATE);
-    List<NewTopic.Wish> wishes = new ArrayList<>();
-    List<String> forbidden = new ArrayList<>();
-    for (InternalTopic topic : outcome.toCreate()) {
-      if (mayAll || context.mayWithTopic(Operation.CREATE, topic.name())) {
-        wishes.add(
-            new NewTopic.Wish(
+    boolean canCreateAnyTopic = context.authorizeClusterWithoutLogging(KafkaAclOperation.CREATE);
+    List<ValidatedTopic.Spec> topicsToCreate = new ArrayList<>();
+    List<String> unauthorized = new ArrayList<>();
+    for (InternalTopic topic : outcome.topicsToCreate()) {
+      if (canCreateAnyTopic || context.authorizeTopic(KafkaAclOperation.CREATE, topic.name())) {
+        topicsToCreate.add(
+            new ValidatedTopic.Spec(
                 topic.name(),
                 topic.partitionCount(),
                 topic.replicationFactor(),
                 new HashMap<>(),
                 new HashMap<>(topic.config())));
       } else {
-        forbidden.add(topic.name());
+        unauthorized.add(topic.name());
       }
     }
     // Read the previous failures before retrying, so that the waiting member learns the cause.
     List<String> failures =
-        internalTopics.failures(wishes.stream().map(NewTopic.Wish::name).toList());
-    internalTopics.create(wishes, 2 * outcome.response().heartbeatIntervalMs());
-    StringBuilder more = new StringBuilder();
-    if (!forbidden.isEmpty()) {
-      more.append("; Unauthorized to CREATE on topics ")
-          .append(String.join(", ", forbidden))
+        internalTopics.failures(topicsToCreate.stream().map(ValidatedTopic.Spec::name).toList());
+    internalTopics.create(topicsToCreate, 2 * outcome.response().heartbeatIntervalMs());
+    StringBuilder details = new StringBuilder();
+    if (!unauthorized.isEmpty()) {
+      details
+          .append("; Unauthorized to CREATE on topics ")
+          .append(String.join(", ", unauthorized))
           .append('.');
     }
     if (!failures.isEmpty()) {
-      more.append("; Creation failed: ").append(String.join(", ", failures)).append('.');
+      details.append("; Creation failed: ").append(String.join(", ", failures)).append('.');
     }
-    answer.send(
-        more.isEmpty() ? outcome.response() : explained(outcome.response(), more.toString()));
+    responder.send(
+        details.isEmpty()
+            ? outcome.response()
+            : withStatusDetails(outcome.response(), details.toString()));
   }
 
-  private static StreamsGroupHeartbeat.Response explained(
-      StreamsGroupHeartbeat.Response response, String more) {
+  private static StreamsGroupHeartbeat.Response withStatusDetails(
+      StreamsGroupHeartbeat.Response response, String details) {
     List<Status> before = response.status();
     List<Status> statuses =
         (before == null ? List.<Status>of() : before)
@@ -133,7 +136,7 @@ public final class StreamsGroupHeartbeatHandler
                 .map(
                     status ->
                         status.statusCode() == MISSING_INTERNAL_TOPICS
-                            ? new Status(status.statusCode(), status.statusDetail() + more)
+                            ? new Status(status.statusCode(), status.statusDetail() + details)
                             : status)
                 .toList();
     return new StreamsGroupHeartbeat.Response(

@@ -2,10 +2,10 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupTopologyDescriptionUpdate;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 
 /**
  * Handles StreamsGroupTopologyDescriptionUpdate, with which a Kafka Streams application uploads a
@@ -15,7 +15,7 @@ import io.castellan.server.kafka.acl.Operation;
  * heartbeat responses never request a description.
  */
 public final class StreamsGroupTopologyDescriptionUpdateHandler
-    implements Handler<
+    implements ApiHandler<
         StreamsGroupTopologyDescriptionUpdate.Request,
         StreamsGroupTopologyDescriptionUpdate.Response> {
 
@@ -23,9 +23,9 @@ public final class StreamsGroupTopologyDescriptionUpdateHandler
   public void handle(
       RequestContext context,
       StreamsGroupTopologyDescriptionUpdate.Request request,
-      Answer<StreamsGroupTopologyDescriptionUpdate.Response> answer) {
-    answer.send(
-        context.mayWithGroup(Operation.READ, request.groupId())
+      KafkaResponder<StreamsGroupTopologyDescriptionUpdate.Response> responder) {
+    responder.send(
+        context.authorizeGroup(KafkaAclOperation.READ, request.groupId())
             ? new StreamsGroupTopologyDescriptionUpdate.Response(
                 0,
                 ErrorCode.UNSUPPORTED_VERSION.code(),

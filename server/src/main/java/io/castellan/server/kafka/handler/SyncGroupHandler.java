@@ -3,15 +3,15 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SyncGroup;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
-import io.castellan.server.kafka.group.GroupShard;
-import io.castellan.server.kafka.group.classic.SyncRequest;
-import io.castellan.server.kafka.group.classic.SyncResult;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.shard.ShardRuntime;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.classic.ClassicSyncRequest;
+import io.castellan.server.kafka.group.classic.ClassicSyncResult;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.shard.CoordinatorRuntime;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -22,48 +22,50 @@ import java.util.function.Consumer;
  *
  * <p>Versions 0 to 5. From version 5 the member's protocol type and name are checked (KIP-559).
  */
-public final class SyncGroupHandler implements Handler<SyncGroup.Request, SyncGroup.Response> {
-  private final KeyedShards<GroupShard> groups;
+public final class SyncGroupHandler implements ApiHandler<SyncGroup.Request, SyncGroup.Response> {
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
-  public SyncGroupHandler(KeyedShards<GroupShard> groups) {
+  public SyncGroupHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
     this.groups = groups;
   }
 
   @Override
   public void handle(
-      RequestContext context, SyncGroup.Request request, Answer<SyncGroup.Response> answer) {
-    if (!context.mayWithGroup(Operation.READ, request.groupId())) {
-      answer.send(encode(SyncResult.refused(ErrorCode.GROUP_AUTHORIZATION_FAILED)));
+      RequestContext context,
+      SyncGroup.Request request,
+      KafkaResponder<SyncGroup.Response> responder) {
+    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
+      responder.send(encode(ClassicSyncResult.forError(ErrorCode.GROUP_AUTHORIZATION_FAILED)));
       return;
     }
     Map<String, Bytes> assignments = new HashMap<>();
     for (SyncGroup.Request.Assignment assignment : request.assignments()) {
       assignments.put(assignment.memberId(), assignment.assignment());
     }
-    SyncRequest sync =
-        new SyncRequest(
+    ClassicSyncRequest sync =
+        new ClassicSyncRequest(
             request.memberId(),
             request.groupInstanceId(),
             request.generationId(),
             request.protocolType(),
             request.protocolName(),
             assignments);
-    ShardRuntime.Task<GroupShard> task =
+    CoordinatorRuntime.Task<GroupCoordinatorShard> task =
         (shard, nowMs, out) -> {
           // the frame counts against the memory limit while queued, but not during a sync that may
           // wait for minutes
           context.releaseFrame();
           shard
               .classic()
-              .sync(request.groupId(), sync, result -> answer.send(encode(result)), nowMs, out);
+              .sync(request.groupId(), sync, result -> responder.send(encode(result)), nowMs, out);
         };
-    Consumer<ErrorCode> refused =
-        error -> answer.send(encode(SyncResult.refused(answerWhile(error))));
+    Consumer<ErrorCode> onError =
+        error -> responder.send(encode(ClassicSyncResult.forError(mapLoadInProgress(error))));
     if (assignments.isEmpty()) {
-      groups.submitBrief(request.groupId(), task, refused);
+      groups.submitBrief(request.groupId(), task, onError);
     } else {
       // the leader's request writes and distributes every member's assignment
-      groups.submit(request.groupId(), task, refused);
+      groups.submit(request.groupId(), task, onError);
     }
   }
 
@@ -71,13 +73,13 @@ public final class SyncGroupHandler implements Handler<SyncGroup.Request, SyncGr
    * Makes the member rejoin while the coordinator is loading, since the join phase is lost. Clients
    * treat COORDINATOR_LOAD_IN_PROGRESS as fatal for SyncGroup.
    */
-  private static ErrorCode answerWhile(ErrorCode refusal) {
-    return refusal == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+  private static ErrorCode mapLoadInProgress(ErrorCode rejection) {
+    return rejection == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
         ? ErrorCode.REBALANCE_IN_PROGRESS
-        : refusal;
+        : rejection;
   }
 
-  private static SyncGroup.Response encode(SyncResult result) {
+  private static SyncGroup.Response encode(ClassicSyncResult result) {
     return new SyncGroup.Response(
         0,
         result.error().code(),

@@ -21,13 +21,14 @@ final class TxnErrors {
    * Maps a transaction coordinator's error for a client that sent its request to a partition leader
    * or group coordinator. Unmapped, the client would treat it as fatal or look for another broker.
    *
-   * @param knowsAbortable whether the client supports {@code TRANSACTION_ABORTABLE} (KIP-890)
-   * @param tryAgain the error that makes the client retry on the same broker
+   * @param supportsAbortable whether the client supports {@code TRANSACTION_ABORTABLE} (KIP-890)
+   * @param retriableError the error that makes the client retry on the same broker
    */
-  static ErrorCode ofCoordinator(ErrorCode error, boolean knowsAbortable, ErrorCode tryAgain) {
+  static ErrorCode fromCoordinator(
+      ErrorCode error, boolean supportsAbortable, ErrorCode retriableError) {
     return switch (error) {
       case TRANSACTION_ABORTABLE ->
-          knowsAbortable ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
+          supportsAbortable ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
       case PRODUCER_FENCED -> ErrorCode.INVALID_PRODUCER_EPOCH;
       case CONCURRENT_TRANSACTIONS,
           // the coordinator's metadata lacks this partition so far
@@ -36,7 +37,7 @@ final class TxnErrors {
           COORDINATOR_LOAD_IN_PROGRESS,
           COORDINATOR_NOT_AVAILABLE,
           NOT_COORDINATOR ->
-          tryAgain;
+          retriableError;
       default -> error;
     };
   }

@@ -2,21 +2,21 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.TxnOffsetCommit;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.group.CommitRequest;
+import io.castellan.server.kafka.group.CommitOffsetsRequest;
 import io.castellan.server.kafka.group.CommittedOffset;
-import io.castellan.server.kafka.group.GroupShard;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.OffsetsTopic;
-import io.castellan.server.kafka.group.base.Committer;
-import io.castellan.server.kafka.shard.Effects;
-import io.castellan.server.kafka.shard.KeyedShards;
-import io.castellan.server.kafka.txn.TxnMembership;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.txn.TxnPartitionVerifier;
 import io.castellan.server.kafka.txn.TxnProducer;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
@@ -37,35 +37,35 @@ import java.util.function.Supplier;
  * has a separate error for a stale member epoch (KIP-1319).
  */
 public final class TxnOffsetCommitHandler
-    implements Handler<TxnOffsetCommit.Request, TxnOffsetCommit.Response> {
+    implements ApiHandler<TxnOffsetCommit.Request, TxnOffsetCommit.Response> {
   private static final int LOADING_SINCE = 2;
   private static final int ABORTABLE_SINCE = 4;
   private static final int ADDED_SINCE = 5;
   private static final int IDS_SINCE = 6;
   private static final int EPOCHS_SINCE = 6;
-  private static final long USUAL_RETENTION = -1;
+  private static final long DEFAULT_RETENTION = -1;
 
-  private final KeyedShards<GroupShard> groups;
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
   private final Supplier<ClusterImage> cluster;
   private final Clock clock;
-  private final TxnMembership membership;
-  private final BooleanSupplier verifies;
+  private final TxnPartitionVerifier membership;
+  private final BooleanSupplier verificationEnabled;
 
   /**
    * Creates the handler.
    *
    * @param membership adds partitions to transactions, or verifies that they were added
-   * @param verifies the value of {@code transaction.partition.verification.enable}: whether to
-   *     verify partitions that the client has added itself
+   * @param verificationEnabled the value of {@code transaction.partition.verification.enable}:
+   *     whether to verify partitions that the client has added itself
    */
   public TxnOffsetCommitHandler(
-      KeyedShards<GroupShard> groups,
+      CoordinatorRouter<GroupCoordinatorShard> groups,
       Supplier<ClusterImage> cluster,
       Clock clock,
-      TxnMembership membership,
-      BooleanSupplier verifies) {
+      TxnPartitionVerifier membership,
+      BooleanSupplier verificationEnabled) {
     this.membership = membership;
-    this.verifies = verifies;
+    this.verificationEnabled = verificationEnabled;
     this.groups = groups;
     this.cluster = cluster;
     this.clock = clock;
@@ -75,72 +75,74 @@ public final class TxnOffsetCommitHandler
   public void handle(
       RequestContext context,
       TxnOffsetCommit.Request request,
-      Answer<TxnOffsetCommit.Response> answer) {
+      KafkaResponder<TxnOffsetCommit.Response> responder) {
     boolean byId = context.version() >= IDS_SINCE;
     ClusterImage image = cluster.get();
     long nowMs = clock.wallClockMs();
-    List<ErrorCode> outcome = new ArrayList<>();
-    List<CommitRequest.Offset> offsets = new ArrayList<>();
+    List<ErrorCode> errors = new ArrayList<>();
+    List<CommitOffsetsRequest.Offset> offsets = new ArrayList<>();
     for (TxnOffsetCommit.Request.Topic topic : request.topics()) {
-      TopicNaming naming = TopicNaming.of(image, byId, topic.name(), topic.topicId());
-      ErrorCode denied = denied(context, request, naming);
+      RequestTopicRef topicRef = RequestTopicRef.of(image, byId, topic.name(), topic.topicId());
+      ErrorCode authorizationError = authorize(context, request, topicRef);
       for (TxnOffsetCommit.Request.Partition partition : topic.partitions()) {
         ErrorCode error =
-            denied == ErrorCode.NONE ? naming.check(image, partition.partitionIndex()) : denied;
-        outcome.add(error);
+            authorizationError == ErrorCode.NONE
+                ? topicRef.check(image, partition.partitionIndex())
+                : authorizationError;
+        errors.add(error);
         if (error == ErrorCode.NONE) {
           offsets.add(
-              new CommitRequest.Offset(
-                  new TopicPartition(naming.nameOrEmpty(), partition.partitionIndex()),
-                  committed(partition, nowMs)));
+              new CommitOffsetsRequest.Offset(
+                  new TopicPartition(topicRef.nameOrEmpty(), partition.partitionIndex()),
+                  toCommittedOffset(partition, nowMs)));
         }
       }
     }
     if (request.groupId().isEmpty()) {
-      Collections.fill(outcome, ErrorCode.INVALID_GROUP_ID);
-      answer.send(encode(request, outcome));
+      Collections.fill(errors, ErrorCode.INVALID_GROUP_ID);
+      responder.send(encode(request, errors));
       return;
     }
     if (offsets.isEmpty()) {
-      answer.send(encode(request, outcome));
+      responder.send(encode(request, errors));
       return;
     }
-    CommitRequest commit =
-        new CommitRequest(
-            new Committer(
+    CommitOffsetsRequest commit =
+        new CommitOffsetsRequest(
+            new CommitterIdentity(
                 request.memberId(),
                 request.groupInstanceId(),
                 request.generationIdOrMemberEpoch(),
                 true,
                 context.version() >= EPOCHS_SINCE),
-            new Effects.Producer(request.producerId(), request.producerEpoch()),
+            new CoordinatorEffects.Producer(request.producerId(), request.producerEpoch()),
             offsets);
     Consumer<List<ErrorCode>> whenCommitted =
-        committed -> answer.send(encode(request, OffsetCommitHandler.merge(outcome, committed)));
-    Consumer<ErrorCode> refused =
+        committed -> responder.send(encode(request, OffsetCommitHandler.merge(errors, committed)));
+    Consumer<ErrorCode> onError =
         error ->
             whenCommitted.accept(
-                Collections.nCopies(offsets.size(), toClient(error, context.version())));
-    TopicImage groupOffsets = image.topic(OffsetsTopic.NAME);
-    if (groupOffsets == null) {
+                Collections.nCopies(offsets.size(), toClientError(error, context.version())));
+    TopicImage offsetsTopic = image.topic(OffsetsTopic.NAME);
+    if (offsetsTopic == null) {
       // this broker coordinates no group, but another may have newer metadata
-      refused.accept(ErrorCode.NOT_COORDINATOR);
+      onError.accept(ErrorCode.NOT_COORDINATOR);
       return;
     }
-    withTransaction(
+    ensureInTransaction(
         context.version(),
         request,
-        groupOffsets,
+        offsetsTopic,
         error -> {
           if (error == ErrorCode.NONE) {
             groups.submitBrief(
                 request.groupId(),
                 (shard, shardNowMs, out) ->
                     shard.commit(request.groupId(), commit, whenCommitted, shardNowMs, out),
-                refused);
+                onError);
           } else {
-            refused.accept(
-                TxnErrors.ofCoordinator(
+            onError.accept(
+                TxnErrors.fromCoordinator(
                     error,
                     context.version() >= ABORTABLE_SINCE,
                     ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
@@ -149,47 +151,50 @@ public final class TxnOffsetCommitHandler
   }
 
   /** Adds the group's offsets partition to the transaction, or verifies that it was added. */
-  private void withTransaction(
-      int version, TxnOffsetCommit.Request request, TopicImage offsets, Consumer<ErrorCode> then) {
+  private void ensureInTransaction(
+      int version,
+      TxnOffsetCommit.Request request,
+      TopicImage offsets,
+      Consumer<ErrorCode> callback) {
     TopicPartition partition =
         new TopicPartition(
             OffsetsTopic.NAME,
-            KeyedShards.partitionOf(request.groupId(), offsets.partitions().size()));
+            CoordinatorRouter.partitionOf(request.groupId(), offsets.partitions().size()));
     TxnProducer producer =
         new TxnProducer(request.transactionalId(), request.producerId(), request.producerEpoch());
     if (version >= ADDED_SINCE) {
-      membership.add(producer, partition, then);
-    } else if (verifies.getAsBoolean()) {
-      membership.verify(producer, partition, then);
+      membership.add(producer, partition, callback);
+    } else if (verificationEnabled.getAsBoolean()) {
+      membership.verify(producer, partition, callback);
     } else {
-      then.accept(ErrorCode.NONE);
+      callback.accept(ErrorCode.NONE);
     }
   }
 
   /**
    * Maps COORDINATOR_LOAD_IN_PROGRESS for clients before 2.3, which cannot handle it (KAFKA-7296).
    */
-  private static ErrorCode toClient(ErrorCode error, int version) {
+  private static ErrorCode toClientError(ErrorCode error, int version) {
     return error == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS && version < LOADING_SINCE
         ? ErrorCode.COORDINATOR_NOT_AVAILABLE
         : error;
   }
 
-  private static ErrorCode denied(
-      RequestContext context, TxnOffsetCommit.Request request, TopicNaming topic) {
-    if (!context.mayWithTransaction(Operation.WRITE, request.transactionalId())) {
+  private static ErrorCode authorize(
+      RequestContext context, TxnOffsetCommit.Request request, RequestTopicRef topic) {
+    if (!context.authorizeTransactionalId(KafkaAclOperation.WRITE, request.transactionalId())) {
       return ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     }
-    if (!context.mayWithGroup(Operation.READ, request.groupId())) {
+    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
       return ErrorCode.GROUP_AUTHORIZATION_FAILED;
     }
     String name = topic.name();
-    return name == null || context.mayWithTopic(Operation.READ, name)
+    return name == null || context.authorizeTopic(KafkaAclOperation.READ, name)
         ? ErrorCode.NONE
         : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   }
 
-  private static CommittedOffset committed(
+  private static CommittedOffset toCommittedOffset(
       TxnOffsetCommit.Request.Partition partition, long nowMs) {
     String metadata = partition.committedMetadata();
     return new CommittedOffset(
@@ -197,11 +202,11 @@ public final class TxnOffsetCommitHandler
         partition.committedLeaderEpoch(),
         metadata == null ? "" : metadata,
         nowMs,
-        USUAL_RETENTION);
+        DEFAULT_RETENTION);
   }
 
   private static TxnOffsetCommit.Response encode(
-      TxnOffsetCommit.Request request, List<ErrorCode> outcome) {
+      TxnOffsetCommit.Request request, List<ErrorCode> errors) {
     List<TxnOffsetCommit.Response.Topic> topics = new ArrayList<>();
     int next = 0;
     for (TxnOffsetCommit.Request.Topic topic : request.topics()) {
@@ -209,7 +214,7 @@ public final class TxnOffsetCommitHandler
       for (TxnOffsetCommit.Request.Partition partition : topic.partitions()) {
         partitions.add(
             new TxnOffsetCommit.Response.Partition(
-                partition.partitionIndex(), outcome.get(next++).code()));
+                partition.partitionIndex(), errors.get(next++).code()));
       }
       topics.add(new TxnOffsetCommit.Response.Topic(topic.name(), topic.topicId(), partitions));
     }

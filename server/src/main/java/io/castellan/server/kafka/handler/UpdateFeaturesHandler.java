@@ -4,13 +4,13 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.UpdateFeatures;
 import io.castellan.kafka.protocol.message.UpdateFeatures.Request.FeatureUpdateKey;
 import io.castellan.kafka.protocol.message.UpdateFeatures.Response.UpdatableFeatureResult;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.FeatureChange;
-import io.castellan.server.kafka.admin.RefusedException;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.FinalizedFeatureUpdate;
 import io.castellan.server.kafka.cluster.ClusterFeatures;
 import io.castellan.server.kafka.cluster.FinalizedFeatures;
 import io.castellan.server.kafka.controller.MetadataCache;
@@ -29,11 +29,11 @@ import java.util.TreeMap;
  * and validate-only mode. In version 2 the updates are atomic and share one error.
  */
 public final class UpdateFeaturesHandler
-    implements Handler<UpdateFeatures.Request, UpdateFeatures.Response> {
-  private static final int FIRST_WITH_DIRECTION = 1;
+    implements ApiHandler<UpdateFeatures.Request, UpdateFeatures.Response> {
+  private static final int FIRST_WITH_UPGRADE_TYPE = 1;
   private static final int FIRST_ALL_OR_NONE = 2;
-  private static final int UP = 1;
-  private static final int DOWN = 2;
+  private static final int UPGRADE = 1;
+  private static final int DOWNGRADE = 2;
 
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
@@ -47,24 +47,24 @@ public final class UpdateFeaturesHandler
   public void handle(
       RequestContext context,
       UpdateFeatures.Request request,
-      Answer<UpdateFeatures.Response> answer) {
+      KafkaResponder<UpdateFeatures.Response> responder) {
     if (!metadataCache.isController()) {
-      answer.send(failed(new AdminError(ErrorCode.NOT_CONTROLLER, null)));
-    } else if (!context.mayInCluster(Operation.ALTER)) {
-      answer.send(failed(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null)));
+      responder.send(errorResponse(new AdminError(ErrorCode.NOT_CONTROLLER, null)));
+    } else if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
+      responder.send(errorResponse(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null)));
     } else if (metadataCache.image().features().epoch() < 0) {
-      answer.send(
-          failed(
+      responder.send(
+          errorResponse(
               new AdminError(ErrorCode.INVALID_REQUEST, "Feature versioning system is disabled.")));
     } else {
       zkStores
           .featureAdmin()
-          .survey(
+          .readSupportedFeatures(
               brokers -> {
                 if (brokers == null) {
-                  answer.send(failed(new AdminError(ErrorCode.REQUEST_TIMED_OUT, null)));
+                  responder.send(errorResponse(new AdminError(ErrorCode.REQUEST_TIMED_OUT, null)));
                 } else {
-                  update(request, context.version(), brokers, answer);
+                  update(request, context.version(), brokers, responder);
                 }
               });
     }
@@ -73,24 +73,24 @@ public final class UpdateFeaturesHandler
   private void update(
       UpdateFeatures.Request request,
       int version,
-      List<Map<String, BrokerZnode.Levels>> brokers,
-      Answer<UpdateFeatures.Response> answer) {
+      List<Map<String, BrokerZnode.FeatureRange>> brokers,
+      KafkaResponder<UpdateFeatures.Response> responder) {
     FinalizedFeatures before = metadataCache.image().features();
     Map<String, Integer> after = new TreeMap<>(before.levels());
     List<UpdatableFeatureResult> results = new ArrayList<>();
-    AdminError first = null;
+    AdminError firstError = null;
     for (FeatureUpdateKey update : request.featureUpdates()) {
       AdminError outcome = apply(change(update, version), after, brokers);
       results.add(
           new UpdatableFeatureResult(update.feature(), outcome.code().code(), outcome.message()));
-      if (outcome.code() != ErrorCode.NONE && first == null) {
-        first = outcome;
+      if (outcome.code() != ErrorCode.NONE && firstError == null) {
+        firstError = outcome;
       }
     }
-    if (first != null && version >= FIRST_ALL_OR_NONE) {
-      answer.send(failed(first));
+    if (firstError != null && version >= FIRST_ALL_OR_NONE) {
+      responder.send(errorResponse(firstError));
     } else if (request.validateOnly() || after.equals(before.levels())) {
-      answer.send(new UpdateFeatures.Response(0, ErrorCode.NONE.code(), null, results));
+      responder.send(new UpdateFeatures.Response(0, ErrorCode.NONE.code(), null, results));
     } else {
       zkStores
           .featureAdmin()
@@ -98,7 +98,7 @@ public final class UpdateFeaturesHandler
               before,
               after,
               error ->
-                  answer.send(
+                  responder.send(
                       new UpdateFeatures.Response(
                           0,
                           error.code(),
@@ -110,24 +110,24 @@ public final class UpdateFeaturesHandler
     }
   }
 
-  private static FeatureChange change(FeatureUpdateKey update, int version) {
+  private static FinalizedFeatureUpdate change(FeatureUpdateKey update, int version) {
     int direction =
-        version >= FIRST_WITH_DIRECTION
+        version >= FIRST_WITH_UPGRADE_TYPE
             ? update.upgradeType()
-            : update.allowDowngrade() ? DOWN : UP;
-    return new FeatureChange(update.feature(), update.maxVersionLevel(), direction);
+            : update.allowDowngrade() ? DOWNGRADE : UPGRADE;
+    return new FinalizedFeatureUpdate(update.feature(), update.maxVersionLevel(), direction);
   }
 
   private static AdminError apply(
-      FeatureChange change,
+      FinalizedFeatureUpdate change,
       Map<String, Integer> levels,
-      List<Map<String, BrokerZnode.Levels>> brokers) {
+      List<Map<String, BrokerZnode.FeatureRange>> brokers) {
     try {
-      change.check(levels.get(change.feature()), brokers);
-    } catch (RefusedException e) {
+      change.validate(levels.get(change.feature()), brokers);
+    } catch (AdminValidationException e) {
       return e.error();
     }
-    if (ClusterFeatures.ALWAYS.containsKey(change.feature())) {
+    if (ClusterFeatures.FIXED_LEVELS.containsKey(change.feature())) {
       // built-in features are always at this level
       return new AdminError(ErrorCode.NONE, null);
     }
@@ -139,7 +139,7 @@ public final class UpdateFeaturesHandler
     return new AdminError(ErrorCode.NONE, null);
   }
 
-  private static UpdateFeatures.Response failed(AdminError error) {
+  private static UpdateFeatures.Response errorResponse(AdminError error) {
     return new UpdateFeatures.Response(0, error.code().code(), error.message(), List.of());
   }
 }

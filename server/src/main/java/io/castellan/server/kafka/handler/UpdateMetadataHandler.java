@@ -2,8 +2,8 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 
 /**
@@ -15,25 +15,26 @@ import io.castellan.server.kafka.RequestContext;
  * offline replicas, 5 the broker epoch (KIP-380) and grouping by topic, and 7 topic IDs.
  */
 public final class UpdateMetadataHandler
-    implements Handler<UpdateMetadata.Request, UpdateMetadata.Response> {
-  private final ControllerOrders orders;
+    implements ApiHandler<UpdateMetadata.Request, UpdateMetadata.Response> {
+  private final ControlPlaneContext controlPlane;
 
-  public UpdateMetadataHandler(ControllerOrders orders) {
-    this.orders = orders;
+  public UpdateMetadataHandler(ControlPlaneContext controlPlane) {
+    this.controlPlane = controlPlane;
   }
 
   @Override
   public void handle(
       RequestContext context,
       UpdateMetadata.Request request,
-      Answer<UpdateMetadata.Response> answer) {
-    ErrorCode refused = orders.judge(request.controllerEpoch(), request.brokerEpoch());
-    if (refused != ErrorCode.NONE) {
-      answer.send(new UpdateMetadata.Response(refused.code()));
+      KafkaResponder<UpdateMetadata.Response> responder) {
+    ErrorCode epochError =
+        controlPlane.validateEpochs(request.controllerEpoch(), request.brokerEpoch());
+    if (epochError != ErrorCode.NONE) {
+      responder.send(new UpdateMetadata.Response(epochError.code()));
       return;
     }
-    orders.publish(
-        image -> new MetadataNews(request, context.version()).since(image),
-        () -> answer.send(new UpdateMetadata.Response(ErrorCode.NONE.code())));
+    controlPlane.publish(
+        image -> new UpdateMetadataDeltaBuilder(request, context.version()).deltaFrom(image),
+        () -> responder.send(new UpdateMetadata.Response(ErrorCode.NONE.code())));
   }
 }

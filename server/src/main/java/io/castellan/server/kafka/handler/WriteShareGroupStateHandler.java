@@ -2,41 +2,41 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.WriteShareGroupState;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import io.castellan.server.kafka.share.RecordState;
-import io.castellan.server.kafka.share.ShareKey;
-import io.castellan.server.kafka.share.StateBatch;
-import io.castellan.server.kafka.share.StateWrite;
-import io.castellan.server.kafka.share.state.ShareStateShard;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.share.ShareStateBatch;
+import io.castellan.server.kafka.share.ShareStateWrite;
+import io.castellan.server.kafka.share.state.ShareCoordinatorShard;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
 /**
  * Handles WriteShareGroupState: a partition leader persists the delivery state of a share group's
- * records (KIP-932). See {@link ShareStateShard#write}.
+ * records (KIP-932). See {@link ShareCoordinatorShard#write}.
  *
  * <p>Versions 0 and 1. Version 1 adds the number of completed records after the start offset
  * (KIP-1226). Sent only by brokers.
  */
 public final class WriteShareGroupStateHandler
-    implements Handler<WriteShareGroupState.Request, WriteShareGroupState.Response> {
-  private static final ShareStateParts<
+    implements ApiHandler<WriteShareGroupState.Request, WriteShareGroupState.Response> {
+  private static final ShareStateRequestDispatcher<
           WriteShareGroupState.Request.WriteStateData,
           WriteShareGroupState.Request.PartitionData,
           WriteShareGroupState.Response.PartitionResult>
-      PARTS =
-          new ShareStateParts<>(
+      DISPATCHER =
+          new ShareStateRequestDispatcher<>(
               WriteShareGroupState.Request.WriteStateData::topicId,
               WriteShareGroupState.Request.WriteStateData::partitions,
               WriteShareGroupState.Request.PartitionData::partition);
 
-  private final KeyedShards<ShareStateShard> shards;
+  private final CoordinatorRouter<ShareCoordinatorShard> shards;
 
-  public WriteShareGroupStateHandler(KeyedShards<ShareStateShard> shards) {
+  public WriteShareGroupStateHandler(CoordinatorRouter<ShareCoordinatorShard> shards) {
     this.shards = shards;
   }
 
@@ -44,40 +44,41 @@ public final class WriteShareGroupStateHandler
   public void handle(
       RequestContext context,
       WriteShareGroupState.Request request,
-      Answer<WriteShareGroupState.Response> answer) {
-    PARTS.ask(
+      KafkaResponder<WriteShareGroupState.Response> responder) {
+    DISPATCHER.dispatch(
         context,
         request.groupId(),
         request.topics(),
-        this::ask,
-        WriteShareGroupStateHandler::failed,
+        this::write,
+        WriteShareGroupStateHandler::toResult,
         WriteShareGroupState.Response.WriteStateResult::new,
-        results -> answer.send(new WriteShareGroupState.Response(results)));
+        results -> responder.send(new WriteShareGroupState.Response(results)));
   }
 
-  private void ask(
-      ShareKey key,
+  private void write(
+      SharePartitionKey key,
       WriteShareGroupState.Request.PartitionData partition,
-      Consumer<WriteShareGroupState.Response.PartitionResult> told) {
+      Consumer<WriteShareGroupState.Response.PartitionResult> callback) {
     shards.submit(
-        key.text(),
+        key.asCoordinatorKey(),
         (shard, nowMs, out) ->
             shard.write(
-                decode(key, partition), error -> told.accept(failed(key, error)), nowMs, out),
-        error -> told.accept(failed(key, error)));
+                decode(key, partition), error -> callback.accept(toResult(key, error)), nowMs, out),
+        error -> callback.accept(toResult(key, error)));
   }
 
-  private static StateWrite decode(
-      ShareKey key, WriteShareGroupState.Request.PartitionData partition) {
-    List<StateBatch> batches = new ArrayList<>();
+  private static ShareStateWrite decode(
+      SharePartitionKey key, WriteShareGroupState.Request.PartitionData partition) {
+    List<ShareStateBatch> batches = new ArrayList<>();
     for (WriteShareGroupState.Request.StateBatch batch : partition.stateBatches()) {
       RecordState state = RecordState.ofCode(batch.deliveryState());
       if (state != null && batch.firstOffset() <= batch.lastOffset()) {
         batches.add(
-            new StateBatch(batch.firstOffset(), batch.lastOffset(), state, batch.deliveryCount()));
+            new ShareStateBatch(
+                batch.firstOffset(), batch.lastOffset(), state, batch.deliveryCount()));
       }
     }
-    return new StateWrite(
+    return new ShareStateWrite(
         key,
         partition.stateEpoch(),
         partition.leaderEpoch(),
@@ -86,8 +87,8 @@ public final class WriteShareGroupStateHandler
         batches);
   }
 
-  private static WriteShareGroupState.Response.PartitionResult failed(
-      ShareKey key, ErrorCode error) {
+  private static WriteShareGroupState.Response.PartitionResult toResult(
+      SharePartitionKey key, ErrorCode error) {
     return new WriteShareGroupState.Response.PartitionResult(key.partition(), error.code(), null);
   }
 }

@@ -7,13 +7,13 @@ import io.castellan.kafka.protocol.message.WriteTxnMarkers.Request.WritableTxnMa
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnMarkerPartitionResult;
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnMarkerResult;
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnMarkerTopicResult;
-import io.castellan.server.kafka.Answer;
-import io.castellan.server.kafka.Handler;
+import io.castellan.server.kafka.ApiHandler;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.Operation;
+import io.castellan.server.kafka.acl.KafkaAclOperation;
 import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.txn.TxnMarkers;
-import io.castellan.server.kafka.txnlink.MarkerAppender;
+import io.castellan.server.kafka.txnlink.TxnMarkerAppender;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -28,12 +28,12 @@ import java.util.List;
  * partition.
  */
 public final class WriteTxnMarkersHandler
-    implements Handler<WriteTxnMarkers.Request, WriteTxnMarkers.Response> {
+    implements ApiHandler<WriteTxnMarkers.Request, WriteTxnMarkers.Response> {
   private final PartitionLookup partitions;
-  private final MarkerAppender appender;
+  private final TxnMarkerAppender appender;
 
   public WriteTxnMarkersHandler(
-      PartitionTable table, ClusterLookup cluster, MarkerAppender appender) {
+      PartitionTable table, ClusterLookup cluster, TxnMarkerAppender appender) {
     this.partitions = new PartitionLookup(table, cluster);
     this.appender = appender;
   }
@@ -42,25 +42,25 @@ public final class WriteTxnMarkersHandler
   public void handle(
       RequestContext context,
       WriteTxnMarkers.Request request,
-      Answer<WriteTxnMarkers.Response> answer) {
+      KafkaResponder<WriteTxnMarkers.Response> responder) {
     int count =
         request.markers().stream()
             .flatMap(marker -> marker.topics().stream())
             .mapToInt(topic -> topic.partitionIndexes().size())
             .sum();
-    Outcomes<Short> outcomes =
-        new Outcomes<>(count, errors -> answer.send(response(request, errors)));
+    ResultCollector<Short> outcomes =
+        new ResultCollector<>(count, errors -> responder.send(response(request, errors)));
     boolean allowed =
-        context.mayQuietlyInCluster(Operation.ALTER)
-            || context.mayInCluster(Operation.CLUSTER_ACTION);
-    int part = 0;
+        context.authorizeClusterWithoutLogging(KafkaAclOperation.ALTER)
+            || context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION);
+    int resultIndex = 0;
     for (WritableTxnMarker marker : request.markers()) {
       for (WritableTxnMarkerTopic topic : marker.topics()) {
         for (int partition : topic.partitionIndexes()) {
           if (allowed) {
-            append(marker, topic.name(), partition, outcomes, part++);
+            append(marker, topic.name(), partition, outcomes, resultIndex++);
           } else {
-            outcomes.set(part++, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code());
+            outcomes.set(resultIndex++, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code());
           }
         }
       }
@@ -68,33 +68,37 @@ public final class WriteTxnMarkersHandler
   }
 
   private void append(
-      WritableTxnMarker marker, String topic, int partition, Outcomes<Short> outcomes, int part) {
-    PartitionLookup.Found found = partitions.leading(topic, partition);
+      WritableTxnMarker marker,
+      String topic,
+      int partition,
+      ResultCollector<Short> outcomes,
+      int resultIndex) {
+    PartitionLookup.Result found = partitions.findLeader(topic, partition);
     if (found.partition() == null) {
-      outcomes.set(part, found.error().code());
+      outcomes.set(resultIndex, found.error().code());
       return;
     }
     appender.append(
         found.partition(),
-        new MarkerAppender.Marker(
+        new TxnMarkerAppender.Marker(
             marker.producerId(),
             marker.producerEpoch(),
             marker.transactionResult(),
-            marker.transactionVersion() >= TxnMarkers.RAISING_VERSION,
+            marker.transactionVersion() >= TxnMarkers.TRANSACTION_V2,
             marker.coordinatorEpoch()),
-        error -> outcomes.set(part, error.code()));
+        error -> outcomes.set(resultIndex, error.code()));
   }
 
   private static WriteTxnMarkers.Response response(
       WriteTxnMarkers.Request request, List<Short> errors) {
     List<WritableTxnMarkerResult> markers = new ArrayList<>();
-    int part = 0;
+    int resultIndex = 0;
     for (WritableTxnMarker marker : request.markers()) {
       List<WritableTxnMarkerTopicResult> topics = new ArrayList<>();
       for (WritableTxnMarkerTopic topic : marker.topics()) {
         List<WritableTxnMarkerPartitionResult> results = new ArrayList<>();
         for (int partition : topic.partitionIndexes()) {
-          results.add(new WritableTxnMarkerPartitionResult(partition, errors.get(part++)));
+          results.add(new WritableTxnMarkerPartitionResult(partition, errors.get(resultIndex++)));
         }
         topics.add(new WritableTxnMarkerTopicResult(topic.name(), results));
       }

@@ -2,9 +2,9 @@
  * The broker's JMX MBeans, under Apache Kafka's names and attributes, which dashboards, exporters
  * and cluster managers read.
  *
- * <p>{@link io.castellan.server.kafka.jmx.BrokerBeans} registers the MBeans once an MBean server
- * exists, and then samples the counters every few seconds to compute rates. A broker that is not
- * monitored over JMX pays nothing.
+ * <p>{@link io.castellan.server.kafka.jmx.BrokerMBeanManager} registers the MBeans once an MBean
+ * server exists, and then samples the counters every few seconds to compute rates. A broker that is
+ * not monitored over JMX pays nothing.
  *
  * <p>Per-topic incoming traffic is derived from log growth, so the request path counts nothing
  * twice. Outgoing traffic is reported only for all topics together. Histograms cover the time since

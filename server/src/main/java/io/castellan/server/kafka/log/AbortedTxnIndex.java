@@ -34,7 +34,7 @@ final class AbortedTxnIndex {
   /**
    * Backs {@code entries}, unless it is empty. A slot that readers can see is never overwritten.
    */
-  private AbortedTxn[] room = {};
+  private AbortedTxn[] backingArray = {};
 
   AbortedTxnIndex(Path path) {
     this.path = path;
@@ -53,16 +53,16 @@ final class AbortedTxnIndex {
         short version = bytes.getShort();
         AbortedTxn txn =
             new AbortedTxn(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getLong());
-        boolean ascends =
+        boolean ascending =
             loaded.isEmpty() || txn.lastOffset() > loaded.get(loaded.size() - 1).lastOffset();
         boolean zeroed = txn.lastOffset() == 0 && txn.lastStableOffset() == 0;
-        if (version != VERSION || txn.firstOffset() > txn.lastOffset() || !ascends || zeroed) {
+        if (version != VERSION || txn.firstOffset() > txn.lastOffset() || !ascending || zeroed) {
           return false;
         }
         loaded.add(txn);
       }
       entries = List.copyOf(loaded);
-      room = new AbortedTxn[0];
+      backingArray = new AbortedTxn[0];
       // an empty file is invalid: it is created with its first entry
       return !bytes.hasRemaining() && !loaded.isEmpty();
     } catch (NoSuchFileException e) {
@@ -101,11 +101,11 @@ final class AbortedTxnIndex {
     } catch (IOException e) {
       throw StorageException.failed("append to", path, e);
     }
-    if (count >= room.length) {
-      room = entries.toArray(new AbortedTxn[2 * count + 1]);
+    if (count >= backingArray.length) {
+      backingArray = entries.toArray(new AbortedTxn[2 * count + 1]);
     }
-    room[count] = txn;
-    entries = Collections.unmodifiableList(Arrays.asList(room).subList(0, count + 1));
+    backingArray[count] = txn;
+    entries = Collections.unmodifiableList(Arrays.asList(backingArray).subList(0, count + 1));
     return count == 0;
   }
 
@@ -124,11 +124,11 @@ final class AbortedTxnIndex {
       throw StorageException.failed("truncate", path, e);
     }
     entries = kept;
-    room = new AbortedTxn[0];
+    backingArray = new AbortedTxn[0];
   }
 
   /** Fsyncs the file if it exists. */
-  void force() {
+  void fsync() {
     if (entries.isEmpty()) {
       return;
     }
@@ -137,7 +137,7 @@ final class AbortedTxnIndex {
     } catch (NoSuchFileException e) {
       return; // the file has since been renamed for deletion
     } catch (IOException e) {
-      throw StorageException.broken("fsync", path, e);
+      throw StorageException.unrecoverable("fsync", path, e);
     }
   }
 
@@ -145,7 +145,7 @@ final class AbortedTxnIndex {
     return path;
   }
 
-  void renamed(Path to) {
+  void setPath(Path to) {
     path = to;
   }
 }

@@ -9,7 +9,7 @@ public enum AppendOrigin {
    */
   COORDINATOR,
   /** A transaction coordinator that bumps the producer epoch with every marker (KIP-890). */
-  RAISING_COORDINATOR,
+  EPOCH_BUMPING_COORDINATOR,
   /** The partition's leader. Offsets and leader epochs are already assigned and are kept. */
   REPLICATION
 }

@@ -44,9 +44,9 @@ public record AppendResult(
    * Returns a result for records that were appended locally but not confirmed by the ISR. As in
    * Apache Kafka, an acks=all producer gets both the error and the offsets.
    */
-  public AppendResult unconfirmed(ErrorCode why, String text) {
+  public AppendResult withReplicationError(ErrorCode replicationError, String text) {
     return new AppendResult(
-        why,
+        replicationError,
         text,
         recordErrors,
         firstOffset,
@@ -82,14 +82,14 @@ public record AppendResult(
         true);
   }
 
-  static AppendResult refused(
+  static AppendResult rejected(
       ErrorCode error, String message, List<RecordError> recordErrors, long logStartOffset) {
     return new AppendResult(
         error, message, recordErrors, -1, -1, RecordBatch.NO_TIMESTAMP, logStartOffset, false);
   }
 
   /** Returns a result that rejects the whole append. Nothing was written. */
-  public static AppendResult refused(ErrorCode error, String message, long logStartOffset) {
-    return refused(error, message, List.of(), logStartOffset);
+  public static AppendResult rejected(ErrorCode error, String message, long logStartOffset) {
+    return rejected(error, message, List.of(), logStartOffset);
   }
 }

@@ -34,7 +34,7 @@ final class BatchRewriter {
     Records entries = new Records().wrap(from);
     try (EntryReader reader = new EntryReader(maxRecordBytes(from.readableBytes(), config))) {
       while (entries.next()) {
-        keepProducer(entries, builder);
+        copyProducerState(entries, builder);
         reader.open(entries);
         // Write at least one record even if the header alone exceeds the limit: a batch must not be
         // empty.
@@ -52,7 +52,7 @@ final class BatchRewriter {
     }
   }
 
-  private static void keepProducer(Records entry, RecordBatchBuilder builder) {
+  private static void copyProducerState(Records entry, RecordBatchBuilder builder) {
     if (entry.magic() == RecordBatch.MAGIC) {
       RecordBatch batch = entry.batch();
       if (batch.hasProducerId()) {

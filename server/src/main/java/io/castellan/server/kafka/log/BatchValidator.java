@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Validates the batches from a producer or coordinator before they are appended. It does not modify
- * them; the {@link Verdict} says what the caller must do.
+ * them; the {@link Result} says what the caller must do.
  *
  * <p>A batch is appended as received if it already uses the topic's codec and its offset deltas are
  * consecutive from 0. Otherwise the caller rewrites it, as it does for message sets of magic 0 and
- * 1, which {@link LegacyValidator} validates. In both cases the caller assigns offsets, leader
- * epoch and timestamp in place.
+ * 1, which {@link LegacyMessageValidator} validates. In both cases the caller assigns offsets,
+ * leader epoch and timestamp in place.
  *
  * <p>There is one instance per thread, because it reuses a record reader.
  */
@@ -36,7 +36,7 @@ final class BatchValidator {
    * @param maxTimestamp the largest record timestamp, if the leader has to compute it
    * @param rewriteTo the codec to rewrite the batch with, or null to append it as received
    */
-  record Verdict(
+  record Result(
       ErrorCode error,
       @Nullable String message,
       List<RecordError> recordErrors,
@@ -45,31 +45,31 @@ final class BatchValidator {
       long maxTimestamp,
       @Nullable Compression rewriteTo) {
 
-    static Verdict refuse(ErrorCode error, String message) {
-      return new Verdict(error, message, List.of(), 0, 0, RecordBatch.NO_TIMESTAMP, null);
+    static Result reject(ErrorCode error, String message) {
+      return new Result(error, message, List.of(), 0, 0, RecordBatch.NO_TIMESTAMP, null);
     }
   }
 
-  private static final ThreadLocal<BatchValidator> OF_THREAD =
+  private static final ThreadLocal<BatchValidator> THREAD_LOCAL =
       ThreadLocal.withInitial(BatchValidator::new);
 
   private final Records records = new Records();
   private final RecordReader reader = new RecordReader(RecordReader.Depth.SHAPE, 0);
 
-  static BatchValidator ofThread() {
-    return OF_THREAD.get();
+  static BatchValidator threadLocal() {
+    return THREAD_LOCAL.get();
   }
 
   /** Validates the readable bytes of a buffer. */
-  Verdict judge(ByteBuf buf, AppendOrigin origin, LogConfig config, long nowMs) {
+  Result validate(ByteBuf buf, AppendOrigin origin, LogConfig config, long nowMs) {
     records.wrap(buf);
-    Verdict verdict = null;
+    Result result = null;
     int batches = 0;
     try {
       while (records.next()) {
         batches++;
         if (origin == AppendOrigin.CLIENT && batches > 1) {
-          return Verdict.refuse(
+          return Result.reject(
               ErrorCode.INVALID_RECORD,
               "A produce request must contain exactly one record batch per partition, but has"
                   + " more");
@@ -77,19 +77,20 @@ final class BatchValidator {
         if (records.magic() != RecordBatch.MAGIC) {
           if (origin == AppendOrigin.CLIENT) {
             int maxRecordBytes = BatchRewriter.maxRecordBytes(buf.readableBytes(), config);
-            return LegacyValidator.judge(records.wrap(buf), maxRecordBytes, config, nowMs);
+            return LegacyMessageValidator.validate(
+                records.wrap(buf), maxRecordBytes, config, nowMs);
           }
-          return Verdict.refuse(
+          return Result.reject(
               ErrorCode.INVALID_RECORD, "magic: " + records.magic() + " (expected: 2)");
         }
         RecordBatch batch = records.batch();
-        Verdict refused = judgeHeader(batch, origin, config);
-        if (refused != null) {
-          return refused;
+        Result rejection = validateHeader(batch, origin, config);
+        if (rejection != null) {
+          return rejection;
         }
-        verdict = judgeRecords(batch, origin, config, nowMs);
-        if (verdict.error != ErrorCode.NONE) {
-          return verdict;
+        result = validateRecords(batch, origin, config, nowMs);
+        if (result.error != ErrorCode.NONE) {
+          return result;
         }
       }
     } catch (InvalidRecordException e) {
@@ -97,31 +98,31 @@ final class BatchValidator {
           e.kind() == InvalidRecordException.Kind.CORRUPT
               ? ErrorCode.CORRUPT_MESSAGE
               : ErrorCode.INVALID_RECORD;
-      return Verdict.refuse(error, String.valueOf(e.getMessage()));
+      return Result.reject(error, String.valueOf(e.getMessage()));
     }
-    if (verdict == null) {
-      return Verdict.refuse(
+    if (result == null) {
+      return Result.reject(
           ErrorCode.INVALID_RECORD,
           "A produce request must contain exactly one record batch per partition, but has none");
     }
-    return new Verdict(
+    return new Result(
         ErrorCode.NONE,
         null,
         List.of(),
         records.position(),
         batches,
-        verdict.maxTimestamp,
-        verdict.rewriteTo);
+        result.maxTimestamp,
+        result.rewriteTo);
   }
 
-  private static @Nullable Verdict judgeHeader(
+  private static @Nullable Result validateHeader(
       RecordBatch batch, AppendOrigin origin, LogConfig config) throws InvalidRecordException {
     if (origin == AppendOrigin.CLIENT && batch.baseOffset() != 0) {
-      return Verdict.refuse(
+      return Result.reject(
           ErrorCode.INVALID_RECORD, "base offset: " + batch.baseOffset() + " (expected: 0)");
     }
     if (batch.sizeInBytes() > config.maxMessageBytes()) {
-      return Verdict.refuse(
+      return Result.reject(
           ErrorCode.MESSAGE_TOO_LARGE,
           "batch size: "
               + batch.sizeInBytes()
@@ -131,7 +132,7 @@ final class BatchValidator {
     }
     batch.ensureValid();
     if (batch.sizeInBytes() > config.segmentBytes()) {
-      return Verdict.refuse(
+      return Result.reject(
           ErrorCode.RECORD_LIST_TOO_LARGE,
           "batch size: "
               + batch.sizeInBytes()
@@ -142,20 +143,20 @@ final class BatchValidator {
     int count = batch.recordsCount();
     int delta = batch.lastOffsetDelta();
     if (count <= 0) {
-      return Verdict.refuse(
+      return Result.reject(
           ErrorCode.INVALID_RECORD, "records count: " + count + " (expected: > 0)");
     }
     if (delta != count - 1) {
-      return Verdict.refuse(
+      return Result.reject(
           ErrorCode.INVALID_RECORD,
           "last offset delta: " + delta + " (expected: " + (count - 1) + ")");
     }
     if (origin == AppendOrigin.CLIENT && batch.isControl()) {
-      return Verdict.refuse(
+      return Result.reject(
           ErrorCode.INVALID_RECORD, "Clients are not allowed to write control batches");
     }
     if (origin == AppendOrigin.CLIENT && batch.hasProducerId() && batch.baseSequence() < 0) {
-      return Verdict.refuse(
+      return Result.reject(
           ErrorCode.INVALID_RECORD,
           "base sequence: "
               + batch.baseSequence()
@@ -166,16 +167,17 @@ final class BatchValidator {
     return null;
   }
 
-  private Verdict judgeRecords(RecordBatch batch, AppendOrigin origin, LogConfig config, long nowMs)
+  private Result validateRecords(
+      RecordBatch batch, AppendOrigin origin, LogConfig config, long nowMs)
       throws InvalidRecordException {
     Compression codec = codecOf(batch);
-    RecordChecks checks =
-        new RecordChecks(
+    RecordValidator recordValidator =
+        new RecordValidator(
             config,
             origin == AppendOrigin.CLIENT && !config.isLogAppendTime(),
             config.cleanupCompact() && !batch.isControl(),
             nowMs);
-    TimestampType claimed = batch.timestampType();
+    TimestampType timestampType = batch.timestampType();
     boolean inPlace = true;
     try {
       reader.maxExpandedBytes(config.conversion().maxDecompressedBytes());
@@ -183,19 +185,25 @@ final class BatchValidator {
       for (int i = 0; reader.next(); i++) {
         Record record = reader.record();
         inPlace &= record.offsetDelta() == i;
-        checks.check(i, record, claimed);
+        recordValidator.validate(i, record, timestampType);
       }
     } finally {
       reader.close();
     }
-    Verdict refused = checks.refusal();
-    if (refused != null) {
-      return refused;
+    Result rejection = recordValidator.rejection();
+    if (rejection != null) {
+      return rejection;
     }
-    Compression wanted = config.targetCodec(codec);
-    boolean keep = batch.isControl() || (inPlace && wanted == codec);
-    return new Verdict(
-        ErrorCode.NONE, null, List.of(), 0, 1, checks.maxTimestamp(), keep ? null : wanted);
+    Compression targetCodec = config.targetCodec(codec);
+    boolean keep = batch.isControl() || (inPlace && targetCodec == codec);
+    return new Result(
+        ErrorCode.NONE,
+        null,
+        List.of(),
+        0,
+        1,
+        recordValidator.maxTimestamp(),
+        keep ? null : targetCodec);
   }
 
   private static Compression codecOf(RecordBatch batch) throws InvalidRecordException {

@@ -102,12 +102,12 @@ public record LogConfig(
    * Returns the codec in which to store a batch that the producer compressed with {@code
    * sourceCodec}.
    */
-  public Compression targetCodec(Compression sent) {
+  public Compression targetCodec(Compression sourceCodec) {
     if (compressionType.equals(PRODUCER_COMPRESSION)) {
-      return sent;
+      return sourceCodec;
     }
-    Compression wanted = Compression.ofName(compressionType);
-    return wanted == null ? sent : wanted;
+    Compression configured = Compression.ofName(compressionType);
+    return configured == null ? sourceCodec : configured;
   }
 
   /** Returns the broker's compression level for a codec (KIP-390). */

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.storage.Directories;
 import io.castellan.server.storage.DirectoryLock;
+import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,49 +40,49 @@ import org.slf4j.LoggerFactory;
 public final class LogDirectory implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
 
-  private static final String LOCK = ".lock";
-  private static final String RECOVERY_POINTS = "recovery-point-offset-checkpoint";
-  private static final String LOG_STARTS = "log-start-offset-checkpoint";
-  private static final String CLEANED = "cleaner-offset-checkpoint";
-  private static final String HIGH_WATERMARKS = "replication-offset-checkpoint";
+  private static final String LOCK_FILE = ".lock";
+  private static final String RECOVERY_POINT_CHECKPOINT = "recovery-point-offset-checkpoint";
+  private static final String LOG_START_OFFSET_CHECKPOINT = "log-start-offset-checkpoint";
+  private static final String CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
+  private static final String HIGH_WATERMARK_CHECKPOINT = "replication-offset-checkpoint";
 
   private final Path path;
   private final DirectoryLock lock;
-  private final boolean clean;
-  private final boolean cutShort;
+  private final boolean hadCleanShutdown;
+  private final boolean hostCrashed;
 
   /**
    * Whether records may have been lost and the controller has not been notified. The flag survives
    * a restart.
    */
-  private volatile boolean doubted;
+  private volatile boolean possibleDataLoss;
 
   /**
    * Whether possible data loss was detected after startup, so that the next startup must run full
    * recovery.
    */
-  private volatile boolean distrusted;
+  private volatile boolean needsFullRecovery;
 
   /**
    * False if the recovery point checkpoint was lost. Without it, offset gaps left by old
    * compactions cannot be distinguished from records lost in a power failure.
    */
-  private final boolean knowsRecoveryPoints;
+  private final boolean recoveryPointsKnown;
 
   private final Map<TopicPartition, Long> recoveryPoints;
-  private final Map<TopicPartition, Long> logStarts;
+  private final Map<TopicPartition, Long> logStartOffsets;
   private final Map<TopicPartition, Long> highWatermarks;
-  private final Map<TopicPartition, Long> cleaned;
+  private final Map<TopicPartition, Long> cleanerOffsets;
   private final Set<TopicPartition> unopened = ConcurrentHashMap.newKeySet();
-  private Map<TopicPartition, Long> writtenCleaned;
+  private Map<TopicPartition, Long> writtenCleanerOffsets;
 
   /**
    * The checkpointed high watermarks of non-empty logs whose directories were missing at startup.
    */
-  private final Map<TopicPartition, Long> vanished = new TreeMap<>();
+  private final Map<TopicPartition, Long> missingLogs = new TreeMap<>();
 
   /** The checkpoint files that could not be parsed at startup. */
-  private final Set<String> damaged = new HashSet<>();
+  private final Set<String> corruptCheckpoints = new HashSet<>();
 
   /** The directory's device and inode, or null if the file system has no file keys. */
   private final @Nullable Object fileKey;
@@ -92,28 +92,30 @@ public final class LogDirectory implements AutoCloseable {
   /**
    * The checkpoint files that this process has read or written, and that should therefore exist.
    */
-  private final Set<String> expected = ConcurrentHashMap.newKeySet();
+  private final Set<String> expectedCheckpoints = ConcurrentHashMap.newKeySet();
 
   private LogDirectory(Path path, DirectoryLock lock) {
     this.path = path;
     this.lock = lock;
     this.fileKey = fileKey(path);
-    Set<String> names = names();
+    Set<String> names = listNames();
     boolean hasLogs = names.stream().anyMatch(LogDirectory::isLog);
-    this.clean = CleanShutdown.isMarked(path);
-    this.recoveryPoints = read(RECOVERY_POINTS, names, hasLogs);
-    this.knowsRecoveryPoints =
-        !hasLogs || (names.contains(RECOVERY_POINTS) && !damaged.contains(RECOVERY_POINTS));
-    this.logStarts = read(LOG_STARTS, names, hasLogs);
-    this.cleaned = read(CLEANED, names, hasLogs);
-    this.writtenCleaned = Map.copyOf(cleaned);
-    this.highWatermarks = read(HIGH_WATERMARKS, names, hasLogs);
-    this.cutShort =
-        !clean
-            && (MachineStart.hasChanged(path)
-                || (hasLogs && MachineStart.isUnknown() && !MachineStart.isMarked(path)));
-    this.doubted = cutShort || CleanShutdown.isDoubted(path);
-    if (doubted) {
+    this.hadCleanShutdown = CleanShutdownFile.exists(path);
+    this.recoveryPoints = loadCheckpoint(RECOVERY_POINT_CHECKPOINT, names, hasLogs);
+    this.recoveryPointsKnown =
+        !hasLogs
+            || (names.contains(RECOVERY_POINT_CHECKPOINT)
+                && !corruptCheckpoints.contains(RECOVERY_POINT_CHECKPOINT));
+    this.logStartOffsets = loadCheckpoint(LOG_START_OFFSET_CHECKPOINT, names, hasLogs);
+    this.cleanerOffsets = loadCheckpoint(CLEANER_CHECKPOINT, names, hasLogs);
+    this.writtenCleanerOffsets = Map.copyOf(cleanerOffsets);
+    this.highWatermarks = loadCheckpoint(HIGH_WATERMARK_CHECKPOINT, names, hasLogs);
+    this.hostCrashed =
+        !hadCleanShutdown
+            && (BootIdFile.hasRebootedSinceLastUse(path)
+                || (hasLogs && BootIdFile.isBootIdUnavailable() && !BootIdFile.exists(path)));
+    this.possibleDataLoss = hostCrashed || CleanShutdownFile.hasDataLossFlag(path);
+    if (possibleDataLoss) {
       LOG.warn(
           "Log directory may have lost unflushed records: the host crashed, or the disk failed or"
               + " was replaced directory={}",
@@ -130,33 +132,39 @@ public final class LogDirectory implements AutoCloseable {
    * left by a crash, are also removed from the file at once. Otherwise, after another crash, a new
    * log with the same name would inherit them and lose its first records.
    */
-  private Map<TopicPartition, Long> read(String checkpoint, Set<String> names, boolean hasLogs) {
-    OffsetCheckpoint file = new OffsetCheckpoint(path.resolve(checkpoint));
+  private Map<TopicPartition, Long> loadCheckpoint(
+      String checkpoint, Set<String> names, boolean hasLogs) {
+    OffsetCheckpointFile file = new OffsetCheckpointFile(path.resolve(checkpoint));
     Map<TopicPartition, Long> all = new ConcurrentHashMap<>();
     try {
       all.putAll(file.read());
       if (names.contains(checkpoint)) {
-        expected.add(checkpoint);
+        expectedCheckpoints.add(checkpoint);
       }
-    } catch (StorageException unreadable) {
-      if (unreadable.getCause() != null) {
-        throw unreadable;
+    } catch (StorageException e) {
+      if (e.getCause() != null) {
+        throw e;
       }
-      damaged.add(checkpoint);
+      corruptCheckpoints.add(checkpoint);
       LOG.warn(
           "Checkpoint is damaged and is rebuilt; {} reason={}",
           consequence(checkpoint),
-          unreadable.getMessage());
+          e.getMessage());
       SegmentFiles.delete(path.resolve(checkpoint));
     }
     // A clean shutdown writes an entry for every log to these two checkpoints.
-    boolean complete = checkpoint.equals(RECOVERY_POINTS) || checkpoint.equals(HIGH_WATERMARKS);
+    boolean complete =
+        checkpoint.equals(RECOVERY_POINT_CHECKPOINT)
+            || checkpoint.equals(HIGH_WATERMARK_CHECKPOINT);
     boolean lost =
-        complete ? all.isEmpty() : checkpoint.equals(LOG_STARTS) && !names.contains(checkpoint);
+        complete
+            ? all.isEmpty()
+            : checkpoint.equals(LOG_START_OFFSET_CHECKPOINT) && !names.contains(checkpoint);
     if (lost
         && hasLogs
-        && !damaged.contains(checkpoint)
-        && (clean || (checkpoint.equals(RECOVERY_POINTS) && !names.contains(checkpoint)))) {
+        && !corruptCheckpoints.contains(checkpoint)
+        && (hadCleanShutdown
+            || (checkpoint.equals(RECOVERY_POINT_CHECKPOINT) && !names.contains(checkpoint)))) {
       LOG.warn(
           "Checkpoint is missing or empty and is rebuilt; {} file={}",
           consequence(checkpoint),
@@ -164,20 +172,21 @@ public final class LogDirectory implements AutoCloseable {
     }
     Map<TopicPartition, Long> present = new ConcurrentHashMap<>(all);
     present.keySet().removeIf(partition -> !names.contains(partition.toString()));
-    if (checkpoint.equals(HIGH_WATERMARKS) && present.size() < all.size()) {
-      findVanished(all, names);
+    if (checkpoint.equals(HIGH_WATERMARK_CHECKPOINT) && present.size() < all.size()) {
+      findMissingLogs(all, names);
     }
     // A new directory gets a recovery point checkpoint at once, so that a missing file later means
     // it was lost.
-    boolean begun = !checkpoint.equals(RECOVERY_POINTS) || names.contains(checkpoint);
-    if (present.size() < all.size() || (!begun && !hasLogs)) {
+    boolean initialized =
+        !checkpoint.equals(RECOVERY_POINT_CHECKPOINT) || names.contains(checkpoint);
+    if (present.size() < all.size() || (!initialized && !hasLogs)) {
       try {
         file.write(present);
-      } catch (StorageException failed) {
-        if (failed.isFull()) {
+      } catch (StorageException e) {
+        if (e.isFull()) {
           return all; // see hasCheckpointEntry()
         }
-        throw failed;
+        throw e;
       }
     }
     return present;
@@ -185,11 +194,11 @@ public final class LogDirectory implements AutoCloseable {
 
   private static String consequence(String checkpoint) {
     return switch (checkpoint) {
-      case RECOVERY_POINTS -> "crash recovery will scan every segment";
-      case LOG_STARTS ->
+      case RECOVERY_POINT_CHECKPOINT -> "crash recovery will scan every segment";
+      case LOG_START_OFFSET_CHECKPOINT ->
           "records that DeleteRecords removed from the oldest segment of a log can be read again,"
               + " so repeat that request if it matters";
-      case CLEANED -> "compacted logs will be compacted again from the log start offset";
+      case CLEANER_CHECKPOINT -> "compacted logs will be compacted again from the log start offset";
       default ->
           "consumers see the records of a replicated partition once its followers have fetched";
     };
@@ -199,7 +208,7 @@ public final class LogDirectory implements AutoCloseable {
    * Finds checkpointed logs whose directories are missing. A log that this broker renamed with a
    * suffix, such as {@code -delete} or {@code -stray}, does not count.
    */
-  private void findVanished(Map<TopicPartition, Long> offsets, Set<String> names) {
+  private void findMissingLogs(Map<TopicPartition, Long> offsets, Set<String> names) {
     Set<String> known = new HashSet<>(names);
     for (String name : names) {
       if (PartitionDirectoryName.parse(name).state() != PartitionDirectoryName.State.LIVE
@@ -210,7 +219,7 @@ public final class LogDirectory implements AutoCloseable {
     offsets.forEach(
         (partition, offset) -> {
           if (offset > 0 && !known.contains(partition.toString())) {
-            vanished.put(partition, offset);
+            missingLogs.put(partition, offset);
           }
         });
   }
@@ -219,8 +228,8 @@ public final class LogDirectory implements AutoCloseable {
    * Returns the non-empty logs whose directories were missing at startup, with their checkpointed
    * high watermarks.
    */
-  public Map<TopicPartition, Long> vanished() {
-    return Collections.unmodifiableMap(vanished);
+  public Map<TopicPartition, Long> missingLogs() {
+    return Collections.unmodifiableMap(missingLogs);
   }
 
   private static @Nullable Object fileKey(Path directory) {
@@ -238,15 +247,20 @@ public final class LogDirectory implements AutoCloseable {
   public boolean isInPlace() {
     try {
       return Objects.equals(fileKey, fileKey(path));
-    } catch (StorageException gone) {
+    } catch (StorageException e) {
       return false;
     }
   }
 
   /** Returns true if a checkpoint file has been deleted externally since it was read or written. */
   public boolean isCheckpointMissing() {
-    return Stream.of(RECOVERY_POINTS, LOG_STARTS, HIGH_WATERMARKS, CLEANED)
-        .anyMatch(name -> expected.contains(name) && Files.notExists(path.resolve(name)));
+    return Stream.of(
+            RECOVERY_POINT_CHECKPOINT,
+            LOG_START_OFFSET_CHECKPOINT,
+            HIGH_WATERMARK_CHECKPOINT,
+            CLEANER_CHECKPOINT)
+        .anyMatch(
+            name -> expectedCheckpoints.contains(name) && Files.notExists(path.resolve(name)));
   }
 
   /** Rewrites {@code meta.properties} if it has been deleted externally since it was read. */
@@ -268,11 +282,11 @@ public final class LogDirectory implements AutoCloseable {
           new NoSuchFileException(
               path.toString(), null, "the directory was removed or its volume unmounted"));
     }
-    new OffsetCheckpoint(path.resolve(checkpoint)).write(offsets);
-    expected.add(checkpoint);
+    new OffsetCheckpointFile(path.resolve(checkpoint)).write(offsets);
+    expectedCheckpoints.add(checkpoint);
   }
 
-  private Set<String> names() {
+  private Set<String> listNames() {
     try (Stream<Path> entries = Files.list(path)) {
       return entries.map(entry -> entry.getFileName().toString()).collect(Collectors.toSet());
     } catch (IOException e) {
@@ -286,8 +300,8 @@ public final class LogDirectory implements AutoCloseable {
    * @throws StorageException if another process holds the lock or the directory is unreadable
    */
   public static LogDirectory open(Path path) {
-    Directories.create(path);
-    DirectoryLock lock = DirectoryLock.acquire(path, LOCK);
+    DurableFileOps.createDirectory(path);
+    DirectoryLock lock = DirectoryLock.acquire(path, LOCK_FILE);
     boolean opened = false;
     try {
       LogDirectory directory = new LogDirectory(path, lock);
@@ -305,45 +319,45 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /** Returns true if the previous process shut down cleanly. */
-  public boolean isClean() {
-    return clean;
+  public boolean hadCleanShutdown() {
+    return hadCleanShutdown;
   }
 
   /**
    * Returns true if the host crashed or rebooted while the previous process was running, so that
    * unflushed data may be lost and the logs need full recovery.
    */
-  public boolean isCutShort() {
-    return cutShort;
+  public boolean hadHostCrash() {
+    return hostCrashed;
   }
 
   /**
    * Returns true if records may have been lost and the controller has not yet been notified. The
-   * flag survives a clean shutdown and is cleared by {@link #markMachineStart}.
+   * flag survives a clean shutdown and is cleared by {@link #clearDataLossFlag}.
    */
-  public boolean mayLackRecords() {
-    return doubted;
+  public boolean mayHaveLostRecords() {
+    return possibleDataLoss;
   }
 
   /**
    * Clears the possible-data-loss flag once the controller has been notified, by recording the
    * host's current boot id.
    */
-  public void markMachineStart() {
-    boolean marked = MachineStart.mark(path, unopened.stream().map(this::directoryOf).toList());
-    doubted &= !marked; // if the disk is full, the flag stays set for the next startup
-    distrusted &= !marked;
+  public void clearDataLossFlag() {
+    boolean marked = BootIdFile.write(path, unopened.stream().map(this::directoryOf).toList());
+    possibleDataLoss &= !marked; // if the disk is full, the flag stays set for the next startup
+    needsFullRecovery &= !marked;
   }
 
   /**
    * Flags possible data loss without a host crash: the disk is new, or it failed and the kernel may
    * have dropped dirty pages. The next startup treats this like a power loss unless {@link
-   * #markMachineStart} is called first.
+   * #clearDataLossFlag} is called first.
    */
-  public void distrust() {
-    doubted = true;
-    distrusted = true;
-    MachineStart.distrust(path);
+  public void markPossibleDataLoss() {
+    possibleDataLoss = true;
+    needsFullRecovery = true;
+    BootIdFile.markPossibleDataLoss(path);
   }
 
   /**
@@ -352,12 +366,12 @@ public final class LogDirectory implements AutoCloseable {
    * touched any log.
    */
   public void markInUse() {
-    if (!doubted) {
+    if (!possibleDataLoss) {
       // Record the boot id first, so that a process crash right after this is not mistaken for a
       // host crash.
-      MachineStart.mark(path, List.of());
+      BootIdFile.write(path, List.of());
     }
-    CleanShutdown.delete(path);
+    CleanShutdownFile.delete(path);
   }
 
   /** Returns the contents of {@code meta.properties}, or null if the file does not exist. */
@@ -373,7 +387,8 @@ public final class LogDirectory implements AutoCloseable {
   public void writeMeta(int brokerId, String clusterId, long nowMs) {
     MetaProperties present = meta();
     MetaProperties meta =
-        new MetaProperties(brokerId, clusterId, present == null ? Map.of() : present.others());
+        new MetaProperties(
+            brokerId, clusterId, present == null ? Map.of() : present.otherProperties());
     meta.write(path, nowMs);
     knownMeta = meta;
   }
@@ -408,7 +423,7 @@ public final class LogDirectory implements AutoCloseable {
    * Returns the directories of future logs left by unfinished moves into this log directory, by
    * partition.
    */
-  public Map<TopicPartition, Path> futures() {
+  public Map<TopicPartition, Path> futureLogDirectories() {
     Map<TopicPartition, Path> found = new HashMap<>();
     for (Path directory : directories()) {
       PartitionDirectoryName name =
@@ -425,7 +440,7 @@ public final class LogDirectory implements AutoCloseable {
    * Queues the directories that a previous process marked for deletion, and logs a warning about
    * stray logs, which are kept.
    */
-  public void resumeDeletions(DeletionQueue deletions, long dueMs) {
+  public void resumeDeletions(FileDeletionQueue deletions, long dueMs) {
     List<String> deleting = new ArrayList<>();
     List<String> stray = new ArrayList<>();
     for (Path directory : directories()) {
@@ -472,16 +487,16 @@ public final class LogDirectory implements AutoCloseable {
   public PartitionLog openLog(
       TopicPartition topicPartition,
       LogConfig config,
-      DeletionQueue deletions,
+      FileDeletionQueue deletions,
       Runnable ownerCheck,
-      LogRecovery.Progress progress,
+      LogRecovery.ProgressListener progress,
       long nowMs) {
     Path directory = directoryOf(topicPartition);
     if (!Files.isDirectory(directory)) {
-      forgetPositions(topicPartition);
+      removeCheckpointEntries(topicPartition);
       // The new directory is fsynced with its first records, so that creating a topic does not cost
       // one fsync per partition.
-      make(directory);
+      createDirectory(directory);
       return new PartitionLog(
           LogRecovery.ofNewDirectory(topicPartition, directory, nowMs),
           config,
@@ -490,31 +505,32 @@ public final class LogDirectory implements AutoCloseable {
     }
     unopened.add(topicPartition);
     // A host crash also counts if it was detected by an earlier process that never opened this log.
-    boolean logCutShort = cutShort || (!clean && MachineStart.hasChanged(directory));
-    long cleanedUntil = cleaned.getOrDefault(topicPartition, -1L);
+    boolean logHostCrashed =
+        hostCrashed || (!hadCleanShutdown && BootIdFile.hasRebootedSinceLastUse(directory));
+    long cleanerOffset = cleanerOffsets.getOrDefault(topicPartition, -1L);
     PartitionLog log =
         new PartitionLog(
             LogRecovery.open(
                 topicPartition,
                 directory,
                 config,
-                new LogRecovery.Checkpoints(
-                    clean,
-                    logCutShort,
+                new LogRecovery.CheckpointState(
+                    hadCleanShutdown,
+                    logHostCrashed,
                     recoveryPoints.getOrDefault(topicPartition, -1L),
-                    logStarts.getOrDefault(topicPartition, 0L),
+                    logStartOffsets.getOrDefault(topicPartition, 0L),
                     highWatermarks.getOrDefault(topicPartition, -1L),
-                    knowsRecoveryPoints && !damaged.contains(CLEANED)
-                        ? cleanedUntil
+                    recoveryPointsKnown && !corruptCheckpoints.contains(CLEANER_CHECKPOINT)
+                        ? cleanerOffset
                         : Long.MAX_VALUE),
                 progress,
                 nowMs),
             config,
             deletions,
             ownerCheck);
-    log.restoreCleaned(cleanedUntil);
-    if (logCutShort) {
-      MachineStart.forget(directory);
+    log.restoreCleanerOffset(cleanerOffset);
+    if (logHostCrashed) {
+      BootIdFile.delete(directory);
     }
     unopened.remove(topicPartition);
     return log;
@@ -524,11 +540,11 @@ public final class LogDirectory implements AutoCloseable {
    * Returns true if the checkpoints may have an entry for this partition. The entry can belong to a
    * deleted log if the disk was too full to rewrite them at startup. Creating a new log clears it.
    */
-  public boolean remembers(TopicPartition topicPartition) {
+  public boolean hasCheckpointEntry(TopicPartition topicPartition) {
     return recoveryPoints.containsKey(topicPartition)
-        || logStarts.containsKey(topicPartition)
+        || logStartOffsets.containsKey(topicPartition)
         || highWatermarks.containsKey(topicPartition)
-        || cleaned.containsKey(topicPartition);
+        || cleanerOffsets.containsKey(topicPartition);
   }
 
   /** Marks a log as not opened, so that its checkpoint entries are preserved. */
@@ -539,16 +555,17 @@ public final class LogDirectory implements AutoCloseable {
   /**
    * Drops a log's checkpointed offsets, so that a new log with the same name does not inherit them.
    */
-  private void forgetPositions(TopicPartition topicPartition) {
+  private void removeCheckpointEntries(TopicPartition topicPartition) {
     unopened.remove(topicPartition);
     recoveryPoints.remove(topicPartition);
-    logStarts.remove(topicPartition);
+    logStartOffsets.remove(topicPartition);
     highWatermarks.remove(topicPartition);
-    cleaned.remove(topicPartition);
+    cleanerOffsets.remove(topicPartition);
   }
 
   /** Carries the checkpoint entries of unopened logs over into a new checkpoint. */
-  private void keepUnopened(Map<TopicPartition, Long> known, Map<TopicPartition, Long> checkpoint) {
+  private void preserveUnopenedEntries(
+      Map<TopicPartition, Long> known, Map<TopicPartition, Long> checkpoint) {
     for (TopicPartition partition : unopened) {
       Long offset = known.get(partition);
       if (offset != null) {
@@ -566,15 +583,15 @@ public final class LogDirectory implements AutoCloseable {
    */
   public PartitionLog openFuture(
       TopicPartition topicPartition,
-      @Nullable Path leftover,
+      @Nullable Path existingDirectory,
       LogConfig config,
-      DeletionQueue deletions,
+      FileDeletionQueue deletions,
       Runnable ownerCheck,
       long nowMs) {
-    if (leftover == null) {
+    if (existingDirectory == null) {
       Path directory =
           path.resolve(PartitionDirectoryName.future(topicPartition, UUID.randomUUID()));
-      make(directory);
+      createDirectory(directory);
       return new PartitionLog(
           LogRecovery.ofNewDirectory(topicPartition, directory, nowMs),
           config,
@@ -584,10 +601,10 @@ public final class LogDirectory implements AutoCloseable {
     return new PartitionLog(
         LogRecovery.open(
             topicPartition,
-            leftover,
+            existingDirectory,
             config,
-            LogRecovery.Checkpoints.OF_COPY,
-            LogRecovery.Progress.SILENT,
+            LogRecovery.CheckpointState.FUTURE_LOG,
+            LogRecovery.ProgressListener.NONE,
             nowMs),
         config,
         deletions,
@@ -603,20 +620,20 @@ public final class LogDirectory implements AutoCloseable {
    * @param logStartOffset the old log's start offset; the future log may start earlier
    * @param highWatermark the old log's high watermark
    */
-  public PartitionLog adopt(
+  public PartitionLog promoteFuture(
       PartitionLog future,
       long logStartOffset,
       long highWatermark,
       LogConfig config,
-      DeletionQueue deletions,
+      FileDeletionQueue deletions,
       Runnable ownerCheck,
       long nowMs) {
     TopicPartition topicPartition = future.topicPartition();
-    future.end();
+    future.flushForClose();
     long end = future.logEndOffset();
-    Directories.rename(future.directory(), directoryOf(topicPartition));
+    DurableFileOps.rename(future.directory(), directoryOf(topicPartition));
     // closed last, so that the future log stays usable if the disk is full
-    future.abandon();
+    future.closeWithoutFlush();
     // The old log's cleaner offset does not apply, because the future log may have been copied
     // before that compaction. It is compacted from the start.
     return new PartitionLog(
@@ -624,8 +641,8 @@ public final class LogDirectory implements AutoCloseable {
             topicPartition,
             directoryOf(topicPartition),
             config,
-            new LogRecovery.Checkpoints(true, false, end, logStartOffset, highWatermark, -1),
-            LogRecovery.Progress.SILENT,
+            new LogRecovery.CheckpointState(true, false, end, logStartOffset, highWatermark, -1),
+            LogRecovery.ProgressListener.NONE,
             nowMs),
         config,
         deletions,
@@ -634,15 +651,15 @@ public final class LogDirectory implements AutoCloseable {
 
   /** Synchronously deletes a log that has no readers. Runs on the log's lane. */
   public void deleteNow(PartitionLog log) {
-    log.abandon();
+    log.closeWithoutFlush();
     deleteTree(log.directory());
   }
 
   /** Schedules the deletion of a future log left by a previous process. */
   public void deleteFuture(
-      TopicPartition topicPartition, Path future, DeletionQueue deletions, long dueMs) {
+      TopicPartition topicPartition, Path future, FileDeletionQueue deletions, long dueMs) {
     Path to = path.resolve(PartitionDirectoryName.deleting(topicPartition, UUID.randomUUID()));
-    Directories.rename(future, to);
+    DurableFileOps.rename(future, to);
     deletions.add(dueMs, () -> deleteTree(to));
   }
 
@@ -658,10 +675,10 @@ public final class LogDirectory implements AutoCloseable {
   /** Marks a partition's directory for deletion because another log directory also has its log. */
   public void deleteDuplicate(TopicPartition topicPartition) {
     Path to = path.resolve(PartitionDirectoryName.deleting(topicPartition, UUID.randomUUID()));
-    Directories.rename(directoryOf(topicPartition), to);
+    DurableFileOps.rename(directoryOf(topicPartition), to);
   }
 
-  private static void make(Path directory) {
+  private static void createDirectory(Path directory) {
     try {
       Files.createDirectory(directory);
     } catch (IOException e) {
@@ -673,13 +690,13 @@ public final class LogDirectory implements AutoCloseable {
    * Deletes a log. The directory is renamed now, so that the topic can be recreated at once, and
    * removed after {@code file.delete.delay.ms}. Runs on the log's lane.
    */
-  public void deleteLog(PartitionLog log, DeletionQueue deletions, long nowMs) {
-    log.abandon();
+  public void deleteLog(PartitionLog log, FileDeletionQueue deletions, long nowMs) {
+    log.closeWithoutFlush();
     Path from = log.directory();
     Path to =
         path.resolve(PartitionDirectoryName.deleting(log.topicPartition(), UUID.randomUUID()));
     if (!Files.notExists(from)) {
-      Directories.rename(from, to);
+      DurableFileOps.rename(from, to);
       deletions.add(nowMs + log.config().fileDeleteDelayMs(), () -> deleteTree(to));
     }
   }
@@ -688,85 +705,87 @@ public final class LogDirectory implements AutoCloseable {
    * Closes a log and gives its directory the {@code -stray} suffix, so that it is kept but never
    * opened. Returns the new path.
    */
-  public Path setAside(PartitionLog log) {
+  public Path renameToStray(PartitionLog log) {
     Path to = path.resolve(PartitionDirectoryName.stray(log.topicPartition(), UUID.randomUUID()));
-    log.end();
-    Directories.rename(log.directory(), to);
-    log.abandon();
-    forgetPositions(log.topicPartition());
+    log.flushForClose();
+    DurableFileOps.rename(log.directory(), to);
+    log.closeWithoutFlush();
+    removeCheckpointEntries(log.topicPartition());
     return to;
   }
 
   /** Schedules the deletion of a partition directory whose log is not open. */
-  public void deleteUnopened(TopicPartition topicPartition, DeletionQueue deletions, long dueMs) {
-    forgetPositions(topicPartition);
+  public void deleteUnopened(
+      TopicPartition topicPartition, FileDeletionQueue deletions, long dueMs) {
+    removeCheckpointEntries(topicPartition);
     Path from = directoryOf(topicPartition);
     if (Files.isDirectory(from)) {
       Path to = path.resolve(PartitionDirectoryName.deleting(topicPartition, UUID.randomUUID()));
-      Directories.rename(from, to);
+      DurableFileOps.rename(from, to);
       deletions.add(dueMs, () -> deleteTree(to));
     }
   }
 
   /** Durably replaces the recovery point and log start offset checkpoints. */
-  public void writeCheckpoints(Collection<LogPositions> logs) {
+  public void writeCheckpoints(Collection<CheckpointOffsets> logs) {
     Map<TopicPartition, Long> points = new HashMap<>();
     Map<TopicPartition, Long> starts = new HashMap<>();
-    for (LogPositions log : logs) {
+    for (CheckpointOffsets log : logs) {
       points.put(log.topicPartition(), log.recoveryPoint());
       if (log.logStartOffset() >= 0) {
         starts.put(log.topicPartition(), log.logStartOffset());
       }
     }
-    keepUnopened(recoveryPoints, points);
-    keepUnopened(logStarts, starts);
-    write(RECOVERY_POINTS, points);
-    write(LOG_STARTS, starts);
+    preserveUnopenedEntries(recoveryPoints, points);
+    preserveUnopenedEntries(logStartOffsets, starts);
+    write(RECOVERY_POINT_CHECKPOINT, points);
+    write(LOG_START_OFFSET_CHECKPOINT, starts);
   }
 
   /** Durably replaces the cleaner offset checkpoint if it has changed. */
-  public void writeCleaned(Collection<LogPositions> logs) {
+  public void writeCleanerCheckpoint(Collection<CheckpointOffsets> logs) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (LogPositions log : logs) {
-      if (log.cleanedUntil() >= 0) {
-        offsets.put(log.topicPartition(), log.cleanedUntil());
+    for (CheckpointOffsets log : logs) {
+      if (log.cleanerOffset() >= 0) {
+        offsets.put(log.topicPartition(), log.cleanerOffset());
       }
     }
-    keepUnopened(cleaned, offsets);
+    preserveUnopenedEntries(cleanerOffsets, offsets);
     // Skip unchanged content, so that an idle broker does no disk writes.
-    if (!offsets.equals(writtenCleaned)
-        || (expected.contains(CLEANED) && Files.notExists(path.resolve(CLEANED)))) {
-      write(CLEANED, offsets);
-      writtenCleaned = offsets;
+    if (!offsets.equals(writtenCleanerOffsets)
+        || (expectedCheckpoints.contains(CLEANER_CHECKPOINT)
+            && Files.notExists(path.resolve(CLEANER_CHECKPOINT)))) {
+      write(CLEANER_CHECKPOINT, offsets);
+      writtenCleanerOffsets = offsets;
     }
   }
 
   /** Durably replaces the high watermark checkpoint. */
-  public void writeHighWatermarks(Collection<LogPositions> logs) {
+  public void writeHighWatermarks(Collection<CheckpointOffsets> logs) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (LogPositions log : logs) {
+    for (CheckpointOffsets log : logs) {
       offsets.put(log.topicPartition(), log.highWatermark());
     }
-    keepUnopened(highWatermarks, offsets);
-    write(HIGH_WATERMARKS, offsets);
+    preserveUnopenedEntries(highWatermarks, offsets);
+    write(HIGH_WATERMARK_CHECKPOINT, offsets);
   }
 
   /**
    * Records a clean shutdown, after all logs are closed and all checkpoints written. The next
-   * startup skips recovery unless a log was left unopened or {@link #distrust} was called. A
-   * possible-data-loss flag that the controller has not seen is carried over.
+   * startup skips recovery unless a log was left unopened or {@link #markPossibleDataLoss} was
+   * called. A possible-data-loss flag that the controller has not seen is carried over.
    */
   public void markCleanShutdown() {
-    if (distrusted) {
+    if (needsFullRecovery) {
       return;
     }
-    if (!doubted) {
+    if (!possibleDataLoss) {
       // All data is fsynced, so a reboot can no longer lose records. The boot id is also removed
       // because the next process may be Apache Kafka, which would leave it stale.
-      MachineStart.forget(path);
+      BootIdFile.delete(path);
     }
     if (unopened.isEmpty()) {
-      CleanShutdown.mark(path, doubted);
+      CleanShutdownFile.write(path, possibleDataLoss);
     }
   }
 

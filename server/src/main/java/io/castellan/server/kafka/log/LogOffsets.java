@@ -8,18 +8,18 @@ import java.util.function.Supplier;
  * the partition's lane; readers see them through a {@link LogView}.
  */
 final class LogOffsets {
-  long start;
+  long logStartOffset;
 
   /** The offset of the next record. Includes staged appends. */
-  long end;
+  long logEndOffset;
 
   long highWatermark;
 
   /** The first dirty offset, or -1 if the log was never compacted. */
-  long cleanedUntil = -1;
+  long cleanerOffset = -1;
 
   /** The number of truncations that removed records that readers may have seen. */
-  int truncations;
+  int truncationCount;
 
   /** The position in the active segment at which the last group write starts. */
   int lastAppendPosition;
@@ -31,31 +31,31 @@ final class LogOffsets {
   long lastAppendOffset = -1;
 
   /** Creates the offsets of a loaded log, clamping the high watermark to the log's range. */
-  LogOffsets(long start, long end, long highWatermark) {
-    this.start = start;
-    this.end = end;
-    this.highWatermark = bounded(highWatermark);
+  LogOffsets(long logStartOffset, long logEndOffset, long highWatermark) {
+    this.logStartOffset = logStartOffset;
+    this.logEndOffset = logEndOffset;
+    this.highWatermark = clamp(highWatermark);
   }
 
   /** Clamps an offset to the range from the log start offset to the log end offset. */
-  long bounded(long offset) {
-    return Math.max(start, Math.min(offset, end));
+  long clamp(long offset) {
+    return Math.max(logStartOffset, Math.min(offset, logEndOffset));
   }
 
   /**
    * Records a truncation, which invalidates anything that readers have found beyond the new log end
    * offset.
    */
-  void cutAt(long offset) {
-    truncations++;
-    endAt(offset);
+  void truncateTo(long offset) {
+    truncationCount++;
+    resetEndTo(offset);
   }
 
   /** Sets the log end offset and caps the other offsets at it. */
-  void endAt(long offset) {
-    end = offset;
-    cleanedUntil = Math.min(cleanedUntil, offset);
-    start = Math.min(start, offset);
+  void resetEndTo(long offset) {
+    logEndOffset = offset;
+    cleanerOffset = Math.min(cleanerOffset, offset);
+    logStartOffset = Math.min(logStartOffset, offset);
     highWatermark = Math.min(highWatermark, offset);
     lastAppendOffset = -1;
   }
@@ -68,24 +68,25 @@ final class LogOffsets {
    * @param latestView supplies the log's latest view
    */
   LogView view(
-      SegmentList segments,
-      long unstable,
-      List<LeaderEpochs.Entry> epochs,
-      Supplier<LogView> latest) {
-    long stable = unstable < 0 ? highWatermark : Math.min(unstable, highWatermark);
+      LogSegments segments,
+      long firstUnstableOffset,
+      List<LeaderEpochFileCache.Entry> epochs,
+      Supplier<LogView> latestView) {
+    long lastStableOffset =
+        firstUnstableOffset < 0 ? highWatermark : Math.min(firstUnstableOffset, highWatermark);
     return new LogView(
         segments.array(),
         segments.active().sizeInBytes(),
         lastAppendPosition,
         lastAppendOffset,
-        start,
+        logStartOffset,
         highWatermark,
-        Math.max(stable, start),
-        end,
-        cleanedUntil,
-        truncations,
+        Math.max(lastStableOffset, logStartOffset),
+        logEndOffset,
+        cleanerOffset,
+        truncationCount,
         segments.active().maxTimestamp(),
         epochs,
-        latest);
+        latestView);
   }
 }

@@ -43,44 +43,44 @@ public final class LogRecovery {
    * @param cleanerOffset the offset below which compaction may have left gaps, or -1 if never
    *     compacted
    */
-  public record Checkpoints(
-      boolean clean,
-      boolean cutShort,
+  public record CheckpointState(
+      boolean hadCleanShutdown,
+      boolean hostCrashed,
       long recoveryPoint,
       long logStartOffset,
       long highWatermark,
-      long cleanedUntil) {
+      long cleanerOffset) {
     /** The state of a log that has no checkpoint entries. */
-    public static final Checkpoints NONE = new Checkpoints(false, false, -1, 0, -1, -1);
+    public static final CheckpointState NONE = new CheckpointState(false, false, -1, 0, -1, -1);
 
     /**
      * The state of a future log. It is never compacted, so any gap between its segments is treated
      * as data lost in a power failure, and everything after the gap is copied again.
      */
-    static final Checkpoints OF_COPY = new Checkpoints(false, true, -1, 0, -1, -1);
+    static final CheckpointState FUTURE_LOG = new CheckpointState(false, true, -1, 0, -1, -1);
   }
 
   /** Receives the progress of log recovery. */
-  public interface Progress {
+  public interface ProgressListener {
     /** A listener that ignores all progress. */
-    Progress SILENT = (partition, segment, left) -> {};
+    ProgressListener NONE = (partition, segment, remaining) -> {};
 
     /**
      * Called before a segment is scanned.
      *
      * @param remaining the number of segments of this log still to scan after it
      */
-    void onSegment(TopicPartition partition, Path segment, int left);
+    void onSegment(TopicPartition partition, Path segment, int remaining);
   }
 
   /** The segments, offsets and state of a loaded log. */
-  record Opened(
+  record LoadedLog(
       TopicPartition topicPartition,
       Path directory,
-      List<Segment> segments,
-      LeaderEpochs epochs,
+      List<LogSegment> segments,
+      LeaderEpochFileCache epochs,
       TxnIndexList txnIndexes,
-      ProducerStates producers,
+      ProducerStateManager producers,
       long logStartOffset,
       long logEndOffset,
       long recoveryPoint,
@@ -89,28 +89,28 @@ public final class LogRecovery {
   private final TopicPartition topicPartition;
   private final Path directory;
   private final LogConfig config;
-  private final Checkpoints checkpoints;
-  private final Progress progress;
+  private final CheckpointState checkpoints;
+  private final ProgressListener progress;
   private final long nowMs;
-  private final List<Segment> segments = new ArrayList<>();
-  private final LeaderEpochs epochs;
+  private final List<LogSegment> segments = new ArrayList<>();
+  private final LeaderEpochFileCache epochs;
   private final TxnIndexList txnIndexes;
 
   /** The producer state at the log end offset, or null if recovery did not scan up to there. */
-  private @Nullable ProducerStates producersAtEnd;
+  private @Nullable ProducerStateManager producersAtEnd;
 
   /** Whether recovery resumed from the state saved in a recovery mark. */
-  private boolean resumed;
+  private boolean resumedFromMark;
 
   /** Whether every batch of the log was scanned. */
-  private boolean readFromStart;
+  private boolean scannedFromStart;
 
   private LogRecovery(
       TopicPartition topicPartition,
       Path directory,
       LogConfig config,
-      Checkpoints checkpoints,
-      Progress progress,
+      CheckpointState checkpoints,
+      ProgressListener progress,
       long nowMs) {
     this.topicPartition = topicPartition;
     this.directory = directory;
@@ -118,7 +118,7 @@ public final class LogRecovery {
     this.checkpoints = checkpoints;
     this.progress = progress;
     this.nowMs = nowMs;
-    this.epochs = LeaderEpochs.open(directory);
+    this.epochs = LeaderEpochFileCache.open(directory);
     this.txnIndexes = TxnIndexList.read(directory);
   }
 
@@ -128,59 +128,59 @@ public final class LogRecovery {
    * @param directory an existing directory; an empty one yields an empty log
    * @throws StorageException if a file is unreadable or corrupt
    */
-  static Opened open(
+  static LoadedLog open(
       TopicPartition topicPartition,
       Path directory,
       LogConfig config,
-      Checkpoints checkpoints,
-      Progress progress,
+      CheckpointState checkpoints,
+      ProgressListener progress,
       long nowMs) {
     LogRecovery recovery =
         new LogRecovery(topicPartition, directory, config, checkpoints, progress, nowMs);
     boolean opened = false;
     try {
-      Opened log = recovery.run();
+      LoadedLog log = recovery.run();
       opened = true;
       return log;
     } finally {
       if (!opened) {
-        recovery.segments.forEach(Segment::release);
+        recovery.segments.forEach(LogSegment::release);
       }
     }
   }
 
   /** Returns an empty log for a newly created directory. */
-  static Opened ofNewDirectory(TopicPartition topicPartition, Path directory, long nowMs) {
-    return new Opened(
+  static LoadedLog ofNewDirectory(TopicPartition topicPartition, Path directory, long nowMs) {
+    return new LoadedLog(
         topicPartition,
         directory,
-        List.of(Segment.ofNewLog(directory, nowMs)),
-        LeaderEpochs.none(directory),
-        TxnIndexList.none(directory),
-        new ProducerStates(topicPartition.toString()),
+        List.of(LogSegment.ofNewLog(directory, nowMs)),
+        LeaderEpochFileCache.empty(directory),
+        TxnIndexList.empty(directory),
+        new ProducerStateManager(topicPartition.toString()),
         0,
         0,
         0,
         0);
   }
 
-  private Opened run() {
-    for (Path file : SegmentDirectory.tidy(directory)) {
+  private LoadedLog run() {
+    for (Path file : SegmentFileCleanup.cleanUpAndListLogFiles(directory)) {
       Long baseOffset = SegmentFiles.offsetOf(file.getFileName().toString());
       if (baseOffset != null) {
-        segments.add(Segment.open(file, baseOffset, nowMs));
+        segments.add(LogSegment.open(file, baseOffset, nowMs));
       }
     }
-    dropUnused();
+    deleteOverlappingEmptySegments();
     if (segments.isEmpty()) {
       segments.add(
           checkpoints.logStartOffset == 0
-              ? Segment.ofNewLog(directory, nowMs)
-              : Segment.create(directory, checkpoints.logStartOffset, 0, nowMs));
+              ? LogSegment.ofNewLog(directory, nowMs)
+              : LogSegment.create(directory, checkpoints.logStartOffset, 0, nowMs));
     }
     boolean epochsMissing = epochs.entries().isEmpty();
-    long end = checkpoints.clean ? openClean() : recover();
-    if (epochsMissing && !resumed && !readFromStart && hasEpochs()) {
+    long end = checkpoints.hadCleanShutdown ? loadAfterCleanShutdown() : recover();
+    if (epochsMissing && !resumedFromMark && !scannedFromStart && hasEpochs()) {
       LOG.warn(
           "Leader epoch checkpoint is missing or empty; rebuilding it from the log partition={}",
           topicPartition);
@@ -188,20 +188,20 @@ public final class LogRecovery {
       writeEpochs();
     }
     if (end < checkpoints.logStartOffset) {
-      end = startOver();
+      end = resetToLogStartOffset();
     }
-    Segment[] all = segments.toArray(new Segment[0]);
+    LogSegment[] all = segments.toArray(new LogSegment[0]);
     long logStart = Math.max(checkpoints.logStartOffset, segments.get(0).baseOffset());
     epochs.truncateFromEnd(end);
     epochs.truncateFromStart(logStart);
     ProducerSnapshot.deleteStray(directory, segments, end);
-    ProducerStates producers = producers(all, logStart, end);
+    ProducerStateManager producers = producers(all, logStart, end);
     long recoveryPoint =
-        checkpoints.clean ? end : Math.max(0, Math.min(checkpoints.recoveryPoint, end));
+        checkpoints.hadCleanShutdown ? end : Math.max(0, Math.min(checkpoints.recoveryPoint, end));
     long highWatermark = checkpoints.highWatermark < 0 ? logStart : checkpoints.highWatermark;
     // a broker may have more segments than file descriptors
-    segments.forEach(Segment::closeFiles);
-    return new Opened(
+    segments.forEach(LogSegment::closeFiles);
+    return new LoadedLog(
         topicPartition,
         directory,
         List.copyOf(segments),
@@ -220,13 +220,13 @@ public final class LogRecovery {
   private boolean hasEpochs() {
     for (int i = segments.size() - 1; i >= 0; i--) {
       if (segments.get(i).sizeInBytes() > 0) {
-        BatchCursor cursor = segments.get(i).cursorFromLastEntry();
-        int epoch = LeaderEpochs.UNDEFINED_EPOCH;
+        BatchHeaderCursor cursor = segments.get(i).cursorFromLastEntry();
+        int epoch = LeaderEpochFileCache.UNDEFINED_EPOCH;
         try {
           while (cursor.next()) {
             epoch = cursor.leaderEpoch();
           }
-        } catch (InvalidRecordException damaged) {
+        } catch (InvalidRecordException e) {
           return true;
         }
         return epoch >= 0;
@@ -238,29 +238,29 @@ public final class LogRecovery {
   private void writeEpochs() {
     try {
       epochs.writeIfDirty();
-    } catch (StorageException failed) {
-      if (!failed.isFull()) { // if the disk is full, the next flush writes the checkpoint
-        throw failed;
+    } catch (StorageException e) {
+      if (!e.isFull()) { // if the disk is full, the next flush writes the checkpoint
+        throw e;
       }
     }
   }
 
-  private boolean loadIndexes(int number) {
-    Segment segment = segments.get(number);
-    return segment.loadIndexes(nextBase(number)) && !txnIndexes.isLost(segment);
+  private boolean loadIndexes(int index) {
+    LogSegment segment = segments.get(index);
+    return segment.loadIndexes(nextBaseOffset(index)) && !txnIndexes.isIndexLost(segment);
   }
 
   /**
    * Returns the producer state at the log end offset, without replaying batches below the log start
    * offset.
    */
-  private ProducerStates producers(Segment[] all, long logStart, long end) {
-    ProducerStates known = producersAtEnd;
-    if (known != null && (resumed || logStart == all[0].baseOffset())) {
-      return known;
+  private ProducerStateManager producers(LogSegment[] all, long logStart, long end) {
+    ProducerStateManager recovered = producersAtEnd;
+    if (recovered != null && (resumedFromMark || logStart == all[0].baseOffset())) {
+      return recovered;
     }
-    ProducerStates producers = new ProducerStates(topicPartition.toString());
-    new ProducerReplay(directory, all).rebuild(producers, logStart, end);
+    ProducerStateManager producers = new ProducerStateManager(topicPartition.toString());
+    new ProducerStateRebuilder(directory, all).rebuild(producers, logStart, end);
     return producers;
   }
 
@@ -268,10 +268,10 @@ public final class LogRecovery {
    * Deletes empty segments whose base offset lies inside the previous segment. A failed roll leaves
    * such a file while appends continue in the old segment.
    */
-  private void dropUnused() {
+  private void deleteOverlappingEmptySegments() {
     for (int i = 1; i < segments.size(); ) {
-      Segment segment = segments.get(i);
-      if (segment.sizeInBytes() > 0 || !goesOnAt(segments.get(i - 1), segment.baseOffset())) {
+      LogSegment segment = segments.get(i);
+      if (segment.sizeInBytes() > 0 || !continuesPast(segments.get(i - 1), segment.baseOffset())) {
         i++;
         continue;
       }
@@ -286,9 +286,9 @@ public final class LogRecovery {
    * Returns true if the segment has a batch that reaches the offset and directly follows the
    * previous batch. A batch with a corrupt base offset does not satisfy both.
    */
-  private boolean goesOnAt(Segment segment, long offset) {
-    BatchCursor cursor =
-        checkpoints.clean && segment.loadIndexes(Long.MAX_VALUE)
+  private boolean continuesPast(LogSegment segment, long offset) {
+    BatchHeaderCursor cursor =
+        checkpoints.hadCleanShutdown && segment.loadIndexes(Long.MAX_VALUE)
             ? segment.cursorFrom(offset - 1)
             : segment.cursor(0, segment.sizeInBytes());
     long end = -1;
@@ -299,12 +299,12 @@ public final class LogRecovery {
         }
         end = cursor.lastOffset() + 1;
       }
-    } catch (InvalidRecordException damaged) {
+    } catch (InvalidRecordException e) {
       LOG.debug(
           "Found a corrupt batch while checking for overlapping segments; recovery will report it"
               + " segment={}",
           segment.path(),
-          damaged);
+          e);
     }
     return false;
   }
@@ -313,9 +313,9 @@ public final class LogRecovery {
    * Loads a cleanly closed log, scanning only segments whose indexes are missing or corrupt.
    * Returns the log end offset.
    */
-  private long openClean() {
+  private long loadAfterCleanShutdown() {
     for (int i = 0; i < segments.size(); i++) {
-      Segment segment = segments.get(i);
+      LogSegment segment = segments.get(i);
       if (!loadIndexes(i)) {
         LOG.warn("Index is missing or damaged; rebuilding it segment={}", segment.path());
         long end = recover(i, i + 1);
@@ -324,12 +324,12 @@ public final class LogRecovery {
         }
       }
     }
-    Segment active = segments.get(segments.size() - 1);
+    LogSegment active = segments.get(segments.size() - 1);
     long end = active.baseOffset();
     if (active.sizeInBytes() == 0) {
       return end; // common for idle partitions; the file is not even opened
     }
-    BatchCursor cursor = active.cursorFromLastEntry();
+    BatchHeaderCursor cursor = active.cursorFromLastEntry();
     try {
       while (cursor.next()) {
         end = cursor.lastOffset() + 1;
@@ -337,7 +337,7 @@ public final class LogRecovery {
     } catch (InvalidRecordException e) {
       return recover(segments.size() - 1);
     }
-    if (cursor.end() == active.sizeInBytes() && !active.indexes().endBefore(end)) {
+    if (cursor.end() == active.sizeInBytes() && !active.indexes().allEntriesBelow(end)) {
       LOG.warn("Index is missing or damaged; rebuilding it segment={}", active.path());
       return recover(segments.size() - 1);
     }
@@ -350,7 +350,7 @@ public final class LogRecovery {
    * Returns the index of the first segment with unflushed records, after loading the indexes of the
    * segments before it.
    */
-  private int firstUnsafe() {
+  private int firstUnflushedIndex() {
     int first = segments.size() - 1;
     while (first > 0 && segments.get(first).baseOffset() > checkpoints.recoveryPoint) {
       first--;
@@ -365,8 +365,8 @@ public final class LogRecovery {
   }
 
   private long recover() {
-    int first = firstUnsafe();
-    long end = first == segments.size() - 1 ? resume() : -1;
+    int first = firstUnflushedIndex();
+    long end = first == segments.size() - 1 ? recoverFromMark() : -1;
     return end >= 0 ? end : recover(first);
   }
 
@@ -374,26 +374,26 @@ public final class LogRecovery {
    * Scans the active segment from the recovery mark, provided the host has not rebooted since the
    * mark was written. Returns the log end offset, or -1 if there is no usable mark.
    */
-  private long resume() {
+  private long recoverFromMark() {
     int last = segments.size() - 1;
-    Segment active = segments.get(last);
+    LogSegment active = segments.get(last);
     RecoveryMark mark =
-        checkpoints.cutShort ? null : RecoveryMark.read(directory, MachineStart.id());
+        checkpoints.hostCrashed ? null : RecoveryMark.read(directory, BootIdFile.currentBootId());
     int position = mark == null ? -1 : positionOf(mark, active);
     if (mark == null || position < 0) {
       return -1;
     }
     progress.onSegment(topicPartition, active.path(), 0);
     epochs.restore(mark.epochs());
-    ProducerStates replayed = new ProducerStates(topicPartition.toString());
+    ProducerStateManager replayed = new ProducerStateManager(topicPartition.toString());
     mark.producers().forEach(replayed::restore);
     producersAtEnd = replayed;
-    resumed = true;
+    resumedFromMark = true;
     if (checkpoints.recoveryPoint < mark.offset()) {
-      active.verifyLater(
+      active.scheduleVerification(
           Math.max(checkpoints.recoveryPoint, active.baseOffset()), mark.offset(), position);
     }
-    return read(last, position, mark.offset(), replayed);
+    return scanSegment(last, position, mark.offset(), replayed);
   }
 
   /**
@@ -401,22 +401,22 @@ public final class LogRecovery {
    * it. Returns -1 if the indexes are corrupt or the mark is stale, for example because Apache
    * Kafka, which ignores marks, truncated the log and appended records of a later epoch.
    */
-  private int positionOf(RecoveryMark mark, Segment active) {
+  private int positionOf(RecoveryMark mark, LogSegment active) {
     SegmentIndexes indexes = active.indexes();
     if (mark.offset() <= active.baseOffset()
         || !active.hasFiles()
         || !indexes.load(active.sizeInBytes())
-        || txnIndexes.isLost(active)
+        || txnIndexes.isIndexLost(active)
         // a loose upper bound that rejects garbage
-        || !indexes.endBefore(mark.offset() + active.sizeInBytes())
+        || !indexes.allEntriesBelow(mark.offset() + active.sizeInBytes())
         || (indexes.offsets().count() > 0 && active.lacksTimestamps())) {
       return -1;
     }
     indexes.truncateTo(mark.offset());
     TimestampOffset largest = indexes.times().last();
-    BatchCursor cursor = active.cursorFrom(mark.offset());
+    BatchHeaderCursor cursor = active.cursorFrom(mark.offset());
     long end = -1;
-    int epoch = LeaderEpochs.UNDEFINED_EPOCH;
+    int epoch = LeaderEpochFileCache.UNDEFINED_EPOCH;
     try {
       // Stop at the mark, because only preallocated space may follow it.
       while (end < mark.offset() && cursor.next() && cursor.lastOffset() < mark.offset()) {
@@ -426,10 +426,10 @@ public final class LogRecovery {
           largest = new TimestampOffset(cursor.maxTimestamp(), end - 1);
         }
       }
-    } catch (InvalidRecordException damaged) {
+    } catch (InvalidRecordException e) {
       return -1; // fall back to scanning the whole segment
     }
-    indexes.largestIs(largest);
+    indexes.setMaxTimestamp(largest);
     return end == mark.offset() && epoch == mark.latestEpoch() ? cursor.end() : -1;
   }
 
@@ -444,9 +444,9 @@ public final class LogRecovery {
    */
   private long recover(int first, int until) {
     // Producer state is needed to find the transactions that the markers in these segments abort.
-    ProducerStates replayed = new ProducerStates(topicPartition.toString());
-    Segment[] all = segments.toArray(new Segment[0]);
-    new ProducerReplay(directory, all).rebuild(replayed, 0, all[first].baseOffset());
+    ProducerStateManager replayed = new ProducerStateManager(topicPartition.toString());
+    LogSegment[] all = segments.toArray(new LogSegment[0]);
+    new ProducerStateRebuilder(directory, all).rebuild(replayed, 0, all[first].baseOffset());
     long end = all[first].baseOffset();
     if (until == all.length) {
       // Rebuild the epochs from the batches. The checkpoint may still list an epoch that was
@@ -456,8 +456,8 @@ public final class LogRecovery {
     for (int i = first; i < Math.min(until, segments.size()); i++) {
       progress.onSegment(topicPartition, all[i].path(), until - 1 - i);
       end = recover(i, replayed);
-      if (endIsLost(i, end)) {
-        dropAfter(i);
+      if (isMissingTailBatches(i, end)) {
+        deleteSegmentsAfter(i);
       }
       if (i < segments.size() - 1) {
         all[i].seal();
@@ -465,16 +465,16 @@ public final class LogRecovery {
     }
     if (until == all.length) {
       producersAtEnd = replayed;
-      readFromStart = first == 0;
+      scannedFromStart = first == 0;
     }
     return end;
   }
 
-  private long recover(int number, ProducerStates replayed) {
-    Segment segment = segments.get(number);
+  private long recover(int index, ProducerStateManager replayed) {
+    LogSegment segment = segments.get(index);
     SegmentIndexes indexes = segment.clearIndexes();
-    long end = read(number, 0, segment.baseOffset(), replayed);
-    indexes.onMade();
+    long end = scanSegment(index, 0, segment.baseOffset(), replayed);
+    indexes.finishRebuild();
     return end;
   }
 
@@ -485,27 +485,28 @@ public final class LogRecovery {
    * @param offset the lowest valid offset at that position
    * @return the offset after the last batch
    */
-  private long read(int number, int from, long offset, ProducerStates replayed) {
-    Segment segment = segments.get(number);
+  private long scanSegment(int index, int from, long offset, ProducerStateManager replayed) {
+    LogSegment segment = segments.get(index);
     int size = segment.sizeInBytes();
     if (size == from) {
       return offset;
     }
     long end = offset;
-    BatchCursor cursor =
-        BatchCursor.ofRecovery().over(segment.path(), segment.channel(), from, size);
+    BatchHeaderCursor cursor =
+        BatchHeaderCursor.threadLocalForRecovery()
+            .reset(segment.path(), segment.channel(), from, size);
     // The CRC does not cover a batch's base offset, so check it against the previous batch, the
     // next segment and the 32-bit relative offsets of the index.
-    long limit = Math.min(nextBase(number), segment.baseOffset() + Integer.MAX_VALUE + 1L);
+    long limit = Math.min(nextBaseOffset(index), segment.baseOffset() + Integer.MAX_VALUE + 1L);
     String problem = null;
-    boolean misplaced = false;
+    boolean badOffsets = false;
     try {
       while (cursor.next()) {
         cursor.ensureValid();
         long base = cursor.baseOffset();
         long last = cursor.lastOffset();
         if (base < end || last < base || last >= limit) {
-          misplaced = true;
+          badOffsets = true;
           problem =
               "batch offsets: "
                   + base
@@ -518,14 +519,14 @@ public final class LogRecovery {
                   + ")";
           break;
         }
-        end = takeNote(segment, cursor, replayed);
+        end = applyBatch(segment, cursor, replayed);
       }
     } catch (InvalidRecordException e) {
       problem = String.valueOf(e.getMessage());
     }
-    int valid = problem == null ? cursor.end() : cursor.position();
-    if (valid < size) {
-      cutTail(number, valid, end, problem, misplaced);
+    int validBytes = problem == null ? cursor.end() : cursor.position();
+    if (validBytes < size) {
+      truncateTail(index, validBytes, end, problem, badOffsets);
     }
     return end;
   }
@@ -536,30 +537,31 @@ public final class LogRecovery {
    * the recovery point, and Apache Kafka's below the cleaner offset. Gaps below the log start
    * offset do not count either.
    */
-  private boolean endIsLost(int number, long end) {
-    return checkpoints.cutShort
-        && number < segments.size() - 1
+  private boolean isMissingTailBatches(int index, long end) {
+    return checkpoints.hostCrashed
+        && index < segments.size() - 1
         && end >= checkpoints.recoveryPoint
-        && end < nextBase(number)
-        && nextBase(number) > checkpoints.cleanedUntil
-        && nextBase(number) > checkpoints.logStartOffset;
+        && end < nextBaseOffset(index)
+        && nextBaseOffset(index) > checkpoints.cleanerOffset
+        && nextBaseOffset(index) > checkpoints.logStartOffset;
   }
 
-  private long nextBase(int number) {
-    return number + 1 < segments.size() ? segments.get(number + 1).baseOffset() : Long.MAX_VALUE;
+  private long nextBaseOffset(int index) {
+    return index + 1 < segments.size() ? segments.get(index + 1).baseOffset() : Long.MAX_VALUE;
   }
 
-  private long takeNote(Segment segment, BatchCursor cursor, ProducerStates replayed)
+  private long applyBatch(
+      LogSegment segment, BatchHeaderCursor cursor, ProducerStateManager replayed)
       throws InvalidRecordException {
     long end = cursor.lastOffset() + 1;
-    segment.index(
+    segment.updateIndexes(
         cursor.position(),
         cursor.sizeInBytes(),
         end - 1,
         new TimestampOffset(cursor.maxTimestamp(), end - 1),
         config.indexIntervalBytes());
     epochs.assign(cursor.leaderEpoch(), cursor.baseOffset());
-    AbortedTxn aborted = ProducerReplay.apply(cursor, replayed);
+    AbortedTxn aborted = ProducerStateRebuilder.apply(cursor, replayed);
     if (aborted != null) {
       segment.txnIndex().append(aborted);
     }
@@ -573,43 +575,44 @@ public final class LogRecovery {
    * @param badOffsets whether only the batch's offsets are invalid; its CRC matched, so zeros in it
    *     are not lost pages
    */
-  private void cutTail(
-      int number, int valid, long end, @Nullable String damage, boolean misplaced) {
-    boolean cutShort = damage == null;
-    String problem = cutShort ? "last batch is incomplete" : damage;
-    Segment segment = segments.get(number);
+  private void truncateTail(
+      int index, int validBytes, long end, @Nullable String corruption, boolean badOffsets) {
+    boolean partialBatch = corruption == null;
+    String problem = partialBatch ? "last batch is incomplete" : corruption;
+    LogSegment segment = segments.get(index);
     // Lost pages or a partial batch are plausible only in unflushed data. A log without a
     // checkpointed recovery point is new, so all of it counts as unflushed.
-    boolean unforced = !misplaced && end >= checkpoints.recoveryPoint;
-    boolean lost = unforced && LostPages.in(segment, valid);
-    Path sound = null;
+    boolean unflushed = !badOffsets && end >= checkpoints.recoveryPoint;
+    boolean lostToPowerFailure = unflushed && LostPageDetector.hasLostPages(segment, validBytes);
+    Path nextValidFile = null;
     // Everything after lost pages is discarded anyway, so skip the search, which is slow in a
     // preallocated file.
-    long soundAt = lost ? -1 : TornTail.findBatchAfter(segment, valid, end);
-    if (soundAt >= 0) {
-      sound = segment.path();
+    long nextValidPosition =
+        lostToPowerFailure ? -1 : TornWriteDetector.findValidBatchAfter(segment, validBytes, end);
+    if (nextValidPosition >= 0) {
+      nextValidFile = segment.path();
     }
-    for (int i = number + 1; i < segments.size() && sound == null; i++) {
+    for (int i = index + 1; i < segments.size() && nextValidFile == null; i++) {
       if (segments.get(i).sizeInBytes() > 0) {
-        sound = segments.get(i).path();
-        soundAt = 0;
+        nextValidFile = segments.get(i).path();
+        nextValidPosition = 0;
       }
     }
-    lost |=
-        unforced
-            && cutShort
-            && !segment.path().equals(sound)
-            && LostPages.isCutShort(segment, valid);
-    if (sound != null && !lost) {
+    lostToPowerFailure |=
+        unflushed
+            && partialBatch
+            && !segment.path().equals(nextValidFile)
+            && LostPageDetector.isPartialBatch(segment, validBytes);
+    if (nextValidFile != null && !lostToPowerFailure) {
       throw StorageException.corrupt(
           segment.path(),
-          valid,
+          validBytes,
           "cannot open the log because it is damaged in the middle: "
               + problem
               + "; records follow in "
-              + sound
+              + nextValidFile
               + " at position "
-              + soundAt
+              + nextValidPosition
               + ". If another replica is in sync, move this partition's directory away and restart"
               + " to copy it from there; otherwise restore the file, or truncate it at the damage"
               + " and delete the later segments");
@@ -618,21 +621,21 @@ public final class LogRecovery {
         "Truncating a torn write at the end of the segment file={} position={} bytes={} offset={}"
             + " problem=\"{}\"",
         segment.path(),
-        valid,
-        segment.sizeInBytes() - valid,
+        validBytes,
+        segment.sizeInBytes() - validBytes,
         end,
         problem);
-    segment.cutTail(valid);
-    if (lost && end < nextBase(number)) {
+    segment.truncateTail(validBytes);
+    if (lostToPowerFailure && end < nextBaseOffset(index)) {
       // otherwise only unused preallocated space was removed
-      dropAfter(number);
+      deleteSegmentsAfter(index);
     }
   }
 
   /** Deletes the segments that follow a gap left by a power loss. */
-  private void dropAfter(int number) {
-    List<Segment> gone = segments.subList(number + 1, segments.size());
-    for (Segment segment : gone) {
+  private void deleteSegmentsAfter(int index) {
+    List<LogSegment> removed = segments.subList(index + 1, segments.size());
+    for (LogSegment segment : removed) {
       LOG.warn(
           "Deleting a segment that follows records lost in a power failure file={} bytes={}",
           segment.path(),
@@ -640,25 +643,25 @@ public final class LogRecovery {
       segment.deleteFiles();
       segment.release();
     }
-    gone.clear();
+    removed.clear();
   }
 
   /**
    * Replaces a log that ends below its checkpointed log start offset with an empty log at that
    * offset.
    */
-  private long startOver() {
+  private long resetToLogStartOffset() {
     LOG.warn(
         "Log ends below its checkpointed log start offset; deleting all its segments partition={}"
             + " logStartOffset={}",
         topicPartition,
         checkpoints.logStartOffset);
-    for (Segment segment : segments) {
+    for (LogSegment segment : segments) {
       segment.deleteFiles();
       segment.release();
     }
     segments.clear();
-    segments.add(Segment.create(directory, checkpoints.logStartOffset, 0, nowMs));
+    segments.add(LogSegment.create(directory, checkpoints.logStartOffset, 0, nowMs));
     ProducerSnapshot.deleteAbove(directory, -1);
     epochs.clear();
     producersAtEnd = null;

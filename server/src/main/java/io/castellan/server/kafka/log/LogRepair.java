@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.storage.Directories;
+import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Repairs an open log after its files were deleted externally or a {@link Verification} found
+ * Repairs an open log after its files were deleted externally or a {@link DeferredCrcCheck} found
  * corruption. Runs on the log's lane.
  *
  * <p>A deleted active segment that is still open is copied back from its file descriptor, because
@@ -24,9 +24,9 @@ final class LogRepair {
 
   private final TopicPartition partition;
   private final Path directory;
-  private final SegmentList segments;
+  private final LogSegments segments;
   private final LogConfig config;
-  private final LogOwner owner;
+  private final PartitionLogOwner owner;
   private final long endOffset;
   private final Runnable publish;
 
@@ -35,11 +35,12 @@ final class LogRepair {
    *
    * @param publish publishes the changed segment list to readers
    */
-  LogRepair(PartitionLog of, SegmentList segments, LogOwner owner, Runnable publish) {
-    this.partition = of.topicPartition();
-    this.directory = of.directory();
-    this.config = of.config();
-    this.endOffset = of.logEndOffset();
+  LogRepair(
+      PartitionLog partitionLog, LogSegments segments, PartitionLogOwner owner, Runnable publish) {
+    this.partition = partitionLog.topicPartition();
+    this.directory = partitionLog.directory();
+    this.config = partitionLog.config();
+    this.endOffset = partitionLog.logEndOffset();
     this.segments = segments;
     this.owner = owner;
     this.publish = publish;
@@ -55,7 +56,7 @@ final class LogRepair {
           "find the files of", directory, new NoSuchFileException(directory.toString()));
     }
     if (!Files.isDirectory(directory)) {
-      Directories.create(directory);
+      DurableFileOps.createDirectory(directory);
       warn(
           "Partition directory was deleted while the server was running; created it again",
           "directory={}",
@@ -63,26 +64,26 @@ final class LogRepair {
     }
     RecoveryMark.delete(directory);
 
-    Segment active = segments.active();
+    LogSegment active = segments.active();
     if (active.sizeInBytes() > 0 && !active.isOpen() && active.isLogMissing()) {
       // The new active segment's file name preserves the log end offset.
       segments.add(endOffset, config, active.createdMs());
       publish.run();
     }
-    for (Segment segment : segments.array()) {
+    for (LogSegment segment : segments.array()) {
       repair(segment);
     }
   }
 
-  private void repair(Segment segment) {
+  private void repair(LogSegment segment) {
     boolean missing = segment.isLogMissing();
-    Verification verification = segment.verification();
+    DeferredCrcCheck verification = segment.verification();
     if (missing && segment != segments.active()) {
-      drop(segment);
+      dropSegment(segment);
     } else if (missing
         || segment.isDamaged()
         || (verification != null && segment.isIndexMissing())) {
-      copy(segment, missing);
+      copySegment(segment, missing);
     } else if (segment.isIndexMissing()) {
       replace(segment, SegmentRepair.reindex(segment, config.indexIntervalBytes()));
       warn(
@@ -92,33 +93,33 @@ final class LogRepair {
     }
   }
 
-  private void drop(Segment segment) {
-    long until = segments.endOf(segment, endOffset);
+  private void dropSegment(LogSegment segment) {
+    long nextOffset = segments.endOffsetOf(segment, endOffset);
     if (segment.sizeInBytes() > 0) {
       owner.onRecordsLost(segment.baseOffset());
     }
     segments.substitute(segment, null);
     publish.run();
-    segment.disown();
+    segment.releaseByOwner();
     warn(
         "Segment was deleted while the server was running; this replica has lost its records. Use"
             + " retention or kafka-delete-records.sh to free disk space",
         "file={} fromOffset={} untilOffset={}",
         segment.path(),
         segment.baseOffset(),
-        until);
+        nextOffset);
     segment.deleteFiles();
   }
 
-  private void copy(Segment segment, boolean missing) {
-    long until = segments.endOf(segment, endOffset);
+  private void copySegment(LogSegment segment, boolean missing) {
+    long nextOffset = segments.endOffsetOf(segment, endOffset);
     if (segment.isDamaged() && segment == segments.active() && segment.baseOffset() < endOffset) {
       // roll first, because the repair may drop the last batch
       segments.add(endOffset, config, segment.createdMs());
       publish.run();
     }
     SegmentRepair.Result copied =
-        SegmentRepair.copy(segment, until, config.indexIntervalBytes(), owner::onRecordsLost);
+        SegmentRepair.copy(segment, nextOffset, config.indexIntervalBytes(), owner::onRecordsLost);
     if (copied.lostFrom() >= 0) {
       owner
           .logger()
@@ -143,13 +144,13 @@ final class LogRepair {
     }
   }
 
-  private void replace(Segment old, Segment next) {
+  private void replace(LogSegment old, LogSegment next) {
     segments.substitute(old, next);
     publish.run();
-    old.disown();
+    old.releaseByOwner();
   }
 
-  private void warn(String message, String tail, Object... values) {
-    owner.logger().log(log, Level.WARN, message, partition, tail, values);
+  private void warn(String message, String format, Object... values) {
+    owner.logger().log(log, Level.WARN, message, partition, format, values);
   }
 }

@@ -17,12 +17,12 @@ import java.util.List;
  */
 public final class LogSlice {
   private final LogView view;
-  private final Segment segment;
+  private final LogSegment segment;
   private final int position;
   private final int size;
 
   /** Creates a slice that takes over one reference to the segment. */
-  LogSlice(LogView view, Segment segment, int position, int size) {
+  LogSlice(LogView view, LogSegment segment, int position, int size) {
     this.view = view;
     this.segment = segment;
     this.position = position;
@@ -55,21 +55,21 @@ public final class LogSlice {
   }
 
   /** Returns true if the reader's upper offset limit lies in a later segment than this slice. */
-  public boolean isBeforeSegmentOf(Isolation isolation) {
-    return view.isBeforeSegmentOf(view.limit(isolation), segment.baseOffset());
+  public boolean hasLaterSegment(FetchIsolation isolation) {
+    return view.isInLaterSegment(view.maxReadOffset(isolation), segment.baseOffset());
   }
 
   /**
    * Returns true if the slice is probably in the page cache. Otherwise a thread that may block
-   * should {@linkplain #bring load it} before it is sent.
+   * should {@linkplain #loadIntoPageCache load it} before it is sent.
    */
-  public boolean isAtHand() {
-    return segment.warmth().has(position, size, segment.sizeInBytes());
+  public boolean isLikelyCached() {
+    return segment.pageCache().isLikelyCached(position, size, segment.sizeInBytes());
   }
 
   /** Returns true if the slice was appended very recently, meaning that its reader is caught up. */
-  public boolean isJustWritten() {
-    return segment.warmth().isJustWritten(position, segment.sizeInBytes());
+  public boolean isRecentlyWritten() {
+    return segment.pageCache().isRecentlyWritten(position, segment.sizeInBytes());
   }
 
   /**
@@ -77,8 +77,8 @@ public final class LogSlice {
    *
    * @return true if it was already cached and the following bytes seem to be; false for a backfill
    */
-  public boolean bring() {
-    return segment.warmth().bring(path(), channel(), position, size, segment.sizeInBytes());
+  public boolean loadIntoPageCache() {
+    return segment.pageCache().load(path(), channel(), position, size, segment.sizeInBytes());
   }
 
   /**
@@ -86,7 +86,7 @@ public final class LogSlice {
    */
   public void readAhead() throws IOException {
     int end = position + size;
-    Warmth.readAhead(channel(), end, Math.min(size, segment.sizeInBytes() - end));
+    PageCacheEstimator.readAhead(channel(), end, Math.min(size, segment.sizeInBytes() - end));
   }
 
   /**
@@ -96,12 +96,13 @@ public final class LogSlice {
    * @throws IOException if the read fails or the file is too short
    */
   public void readInto(ByteBuf buffer, int from, int bytes) throws IOException {
-    for (int done = 0; done < bytes; ) {
-      int step = buffer.writeBytes(channel(), (long) position + from + done, bytes - done);
-      if (step < 0) {
+    for (int totalRead = 0; totalRead < bytes; ) {
+      int bytesRead =
+          buffer.writeBytes(channel(), (long) position + from + totalRead, bytes - totalRead);
+      if (bytesRead < 0) {
         throw new EOFException("unexpected end of file");
       }
-      done += step;
+      totalRead += bytesRead;
     }
   }
 
@@ -114,20 +115,21 @@ public final class LogSlice {
    *
    * @param untilOffset batches that start at or after this offset are omitted, except the first
    */
-  public List<SlicedBatch> batches(long untilOffset) {
-    List<SlicedBatch> batches = new ArrayList<>();
-    BatchCursor cursor = BatchCursor.ofThread().over(path(), channel(), position, position + size);
+  public List<SliceBatchHeader> batches(long untilOffset) {
+    List<SliceBatchHeader> batches = new ArrayList<>();
+    BatchHeaderCursor cursor =
+        BatchHeaderCursor.threadLocal().reset(path(), channel(), position, position + size);
     try {
       while (cursor.next() && (batches.isEmpty() || cursor.baseOffset() < untilOffset)) {
-        boolean old = cursor.magic() < RecordBatch.MAGIC;
+        boolean isLegacy = cursor.magic() < RecordBatch.MAGIC;
         batches.add(
-            new SlicedBatch(
+            new SliceBatchHeader(
                 cursor.baseOffset(),
                 cursor.lastOffset(),
                 cursor.position() - position,
                 cursor.sizeInBytes(),
-                !old && cursor.batch().isControl(),
-                !old && cursor.batch().isTransactional()
+                !isLegacy && cursor.batch().isControl(),
+                !isLegacy && cursor.batch().isTransactional()
                     ? cursor.batch().producerId()
                     : RecordBatch.NO_PRODUCER_ID));
       }
@@ -140,16 +142,16 @@ public final class LogSlice {
   /**
    * Returns a sub-slice that takes over this slice's reference, so this slice must not be released.
    */
-  public LogSlice part(int from, int partBytes) {
-    return new LogSlice(view, segment, position + from, partBytes);
+  public LogSlice subSlice(int from, int length) {
+    return new LogSlice(view, segment, position + from, length);
   }
 
   /** Returns a sub-slice with its own reference, so both slices must be released. */
-  public LogSlice retainedPart(int from, int partBytes) {
+  public LogSlice retainedSubSlice(int from, int length) {
     if (!segment.retain()) {
       throw new IllegalStateException("Log slice was used after it was released: " + this);
     }
-    return part(from, partBytes);
+    return subSlice(from, length);
   }
 
   /** Releases the reference to the segment. */

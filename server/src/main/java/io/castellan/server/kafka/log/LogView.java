@@ -21,9 +21,9 @@ public final class LogView {
    * Recent appends up to this size are scanned without the index, which may have no entry for them
    * and may not be cached.
    */
-  private static final int UNINDEXED_BYTES = 8192;
+  private static final int MAX_LINEAR_SCAN_BYTES = 8192;
 
-  private final Segment[] segments;
+  private final LogSegment[] segments;
   private final int activeBytes;
   private final int lastAppendPosition;
   private final long lastAppendOffset;
@@ -31,11 +31,11 @@ public final class LogView {
   private final long highWatermark;
   private final long lastStableOffset;
   private final long logEndOffset;
-  private final long cleanedUntil;
-  private final int truncations;
+  private final long cleanerOffset;
+  private final int truncationCount;
   private final TimestampOffset activeMaxTimestamp;
-  private final List<LeaderEpochs.Entry> leaderEpochs;
-  private final Supplier<LogView> latest;
+  private final List<LeaderEpochFileCache.Entry> leaderEpochs;
+  private final Supplier<LogView> latestView;
 
   /**
    * Creates a view.
@@ -46,7 +46,7 @@ public final class LogView {
    *     is deleted
    */
   LogView(
-      Segment[] segments,
+      LogSegment[] segments,
       int activeBytes,
       int lastAppendPosition,
       long lastAppendOffset,
@@ -54,11 +54,11 @@ public final class LogView {
       long highWatermark,
       long lastStableOffset,
       long logEndOffset,
-      long cleanedUntil,
-      int truncations,
+      long cleanerOffset,
+      int truncationCount,
       TimestampOffset activeMaxTimestamp,
-      List<LeaderEpochs.Entry> leaderEpochs,
-      Supplier<LogView> latest) {
+      List<LeaderEpochFileCache.Entry> leaderEpochs,
+      Supplier<LogView> latestView) {
     this.segments = segments;
     this.activeBytes = activeBytes;
     this.lastAppendPosition = lastAppendPosition;
@@ -67,11 +67,11 @@ public final class LogView {
     this.highWatermark = highWatermark;
     this.lastStableOffset = lastStableOffset;
     this.logEndOffset = logEndOffset;
-    this.cleanedUntil = cleanedUntil;
-    this.truncations = truncations;
+    this.cleanerOffset = cleanerOffset;
+    this.truncationCount = truncationCount;
     this.activeMaxTimestamp = activeMaxTimestamp;
     this.leaderEpochs = leaderEpochs;
-    this.latest = latest;
+    this.latestView = latestView;
   }
 
   public long logStartOffset() {
@@ -97,21 +97,21 @@ public final class LogView {
   }
 
   /** Returns the first dirty offset, or -1 if the log was never compacted. */
-  public long cleanedUntil() {
-    return cleanedUntil;
+  public long cleanerOffset() {
+    return cleanerOffset;
   }
 
   /** Returns the number of truncations since the log was opened. */
-  public int truncations() {
-    return truncations;
+  public int truncationCount() {
+    return truncationCount;
   }
 
   /**
    * Returns true if the log was truncated after this view was taken, so its files may now hold
    * different records. May also return true after a move to another log directory.
    */
-  public boolean isCutSince() {
-    return latest.get().truncations != truncations;
+  public boolean isTruncatedSince() {
+    return latestView.get().truncationCount != truncationCount;
   }
 
   /**
@@ -128,7 +128,7 @@ public final class LogView {
    * Returns the segments. The caller must not modify the array and must retain a segment before
    * reading it.
    */
-  Segment[] segments() {
+  LogSegment[] segments() {
     return segments;
   }
 
@@ -142,7 +142,7 @@ public final class LogView {
   }
 
   /** Returns true if the offset lies in a later segment than the one with the given base offset. */
-  boolean isBeforeSegmentOf(long offset, long baseOffset) {
+  boolean isInLaterSegment(long offset, long baseOffset) {
     return baseOffset < segments[segments.length - 1].baseOffset()
         && baseOffset < segments[floorIndex(offset)].baseOffset();
   }
@@ -152,11 +152,11 @@ public final class LogView {
   }
 
   /** Returns the exclusive upper offset bound for a read at this isolation level. */
-  public long limit(Isolation isolation) {
+  public long maxReadOffset(FetchIsolation isolation) {
     return switch (isolation) {
       case LOG_END -> logEndOffset;
       case HIGH_WATERMARK -> highWatermark;
-      case COMMITTED -> lastStableOffset;
+      case TXN_COMMITTED -> lastStableOffset;
     };
   }
 
@@ -168,8 +168,9 @@ public final class LogView {
    * @param minOneBatch whether to return a first batch larger than {@code maxBytes} in full
    *     (KIP-74); otherwise nothing is returned in that case
    */
-  public LogRead read(long offset, int maxBytes, Isolation isolation, boolean wholeFirstBatch) {
-    return requireNonNull(read(offset, maxBytes, isolation, wholeFirstBatch, true));
+  public LogReadResult read(
+      long offset, int maxBytes, FetchIsolation isolation, boolean minOneBatch) {
+    return requireNonNull(read(offset, maxBytes, isolation, minOneBatch, true));
   }
 
   /**
@@ -178,113 +179,118 @@ public final class LogView {
    * @return the result, or null if {@code mayBlock} is false and the index or batch headers may not
    *     be in the page cache
    */
-  public @Nullable LogRead read(
-      long offset, int maxBytes, Isolation isolation, boolean wholeFirstBatch, boolean mayWait) {
+  public @Nullable LogReadResult read(
+      long offset, int maxBytes, FetchIsolation isolation, boolean minOneBatch, boolean mayBlock) {
     if (offset < logStartOffset || offset > logEndOffset) {
-      return LogRead.OUT_OF_RANGE;
+      return LogReadResult.OUT_OF_RANGE;
     }
-    long limit = limit(isolation);
-    if (offset >= limit || (maxBytes <= 0 && !wholeFirstBatch)) {
-      return LogRead.NOTHING;
+    long limit = maxReadOffset(isolation);
+    if (offset >= limit || (maxBytes <= 0 && !minOneBatch)) {
+      return LogReadResult.EMPTY;
     }
     try {
-      return readBelow(limit, offset, maxBytes, wholeFirstBatch, mayWait);
-    } catch (SegmentGoneException e) {
+      return readBelow(limit, offset, maxBytes, minOneBatch, mayBlock);
+    } catch (SegmentFileMissingException e) {
       // The segment was deleted or compacted after this view was taken, so retry with the latest
       // view.
-      LogView newest = latest.get();
+      LogView newest = latestView.get();
       if (newest != this) {
-        return newest.read(offset, maxBytes, isolation, wholeFirstBatch, mayWait);
+        return newest.read(offset, maxBytes, isolation, minOneBatch, mayBlock);
       }
       // unless the log is closed, the file was deleted externally
-      segments[0].reportProblem();
-      return LogRead.CLOSED;
+      segments[0].requestRepair();
+      return LogReadResult.CLOSED;
     }
   }
 
   /** Returns true if the offset is within the readable range for this isolation level. */
-  public boolean hasRecordsAt(long offset, Isolation isolation) {
-    return offset >= logStartOffset && offset < limit(isolation);
+  public boolean hasRecordsAt(long offset, FetchIsolation isolation) {
+    return offset >= logStartOffset && offset < maxReadOffset(isolation);
   }
 
-  private @Nullable LogRead readBelow(
-      long limit, long offset, int maxBytes, boolean wholeFirstBatch, boolean mayWait) {
+  private @Nullable LogReadResult readBelow(
+      long limit, long offset, int maxBytes, boolean minOneBatch, boolean mayBlock) {
     for (int i = floorIndex(offset); i < segments.length && segments[i].baseOffset() < limit; i++) {
-      Segment segment = segments[i];
+      LogSegment segment = segments[i];
       if (!segment.retain()) {
-        throw new SegmentGoneException(segment.path());
+        throw new SegmentFileMissingException(segment.path());
       }
       LogSlice slice = null;
       try {
-        int from = mayWait ? searchFrom(i, offset) : searchAtHandFrom(i, offset);
-        if (from == Warmth.UNKNOWN || (!mayWait && isUnverified(segment, from))) {
+        int from = mayBlock ? scanStartPosition(i, offset) : scanStartPositionIfCached(i, offset);
+        if (from == PageCacheEstimator.UNKNOWN || (!mayBlock && isUnverified(segment, from))) {
           return null;
         }
-        slice = slice(i, from, offset, maxBytes, limit, wholeFirstBatch);
+        slice = slice(i, from, offset, maxBytes, limit, minOneBatch);
       } finally {
         if (slice == null) {
           segment.release();
         }
       }
       if (slice != null) {
-        return slice.sizeInBytes() == 0 ? released(slice) : new LogRead(ErrorCode.NONE, slice);
+        return slice.sizeInBytes() == 0
+            ? releaseEmpty(slice)
+            : new LogReadResult(ErrorCode.NONE, slice);
       }
       // Compaction may have removed the rest of this segment, so continue with the next one.
     }
-    return LogRead.NOTHING;
+    return LogReadResult.EMPTY;
   }
 
-  private static boolean isUnverified(Segment segment, int position) {
-    Verification pending = segment.verification();
+  private static boolean isUnverified(LogSegment segment, int position) {
+    DeferredCrcCheck pending = segment.verification();
     return pending != null && pending.isPendingAt(position);
   }
 
   /** Returns the position of a batch at or before the one that contains the offset. */
-  private int searchFrom(int index, long offset) {
-    if (isOfLastAppend(index, offset)) {
+  private int scanStartPosition(int index, long offset) {
+    if (isInLastAppend(index, offset)) {
       return lastAppendPosition;
     }
-    Segment segment = segments[index];
-    int lately = segment.warmth().startOfAppendsWith(offset);
-    return lately != Warmth.UNKNOWN && segment.sizeInBytes() - lately <= UNINDEXED_BYTES
-        ? lately
-        : Math.max(lately, segment.positionOf(offset));
+    LogSegment segment = segments[index];
+    int recentPosition = segment.pageCache().recentAppendPosition(offset);
+    return recentPosition != PageCacheEstimator.UNKNOWN
+            && segment.sizeInBytes() - recentPosition <= MAX_LINEAR_SCAN_BYTES
+        ? recentPosition
+        : Math.max(recentPosition, segment.positionOf(offset));
   }
 
   /**
    * Returns the scan start position if the index and batches are probably in the page cache,
-   * otherwise {@link Warmth#UNKNOWN}.
+   * otherwise {@link PageCacheEstimator#UNKNOWN}.
    */
-  private int searchAtHandFrom(int index, long offset) {
-    Warmth warmth = segments[index].warmth();
-    if (warmth.startOfAppendsWith(offset) != Warmth.UNKNOWN) {
-      return searchFrom(index, offset);
+  private int scanStartPositionIfCached(int index, long offset) {
+    PageCacheEstimator pageCache = segments[index].pageCache();
+    if (pageCache.recentAppendPosition(offset) != PageCacheEstimator.UNKNOWN) {
+      return scanStartPosition(index, offset);
     }
-    if (!warmth.isBeingRead()) {
-      return Warmth.UNKNOWN;
+    if (!pageCache.isBeingRead()) {
+      return PageCacheEstimator.UNKNOWN;
     }
-    int from = searchFrom(index, offset);
-    return warmth.has(from, 1, segments[index].sizeInBytes()) ? from : Warmth.UNKNOWN;
+    int from = scanStartPosition(index, offset);
+    return pageCache.isLikelyCached(from, 1, segments[index].sizeInBytes())
+        ? from
+        : PageCacheEstimator.UNKNOWN;
   }
 
   /**
    * Returns true if the offset is in the last append, whose position is known. This is the fast
    * path for caught-up readers.
    */
-  private boolean isOfLastAppend(int index, long offset) {
+  private boolean isInLastAppend(int index, long offset) {
     return index == segments.length - 1
         && offset >= lastAppendOffset
         && lastAppendOffset >= segments[index].baseOffset();
   }
 
-  private static LogRead released(LogSlice slice) {
+  private static LogReadResult releaseEmpty(LogSlice slice) {
     slice.release();
-    return LogRead.NOTHING;
+    return LogReadResult.EMPTY;
   }
 
   private @Nullable LogSlice slice(
-      int index, int from, long offset, int maxBytes, long limit, boolean wholeFirstBatch) {
-    Segment segment = segments[index];
+      int index, int from, long offset, int maxBytes, long limit, boolean minOneBatch) {
+    LogSegment segment = segments[index];
     int until = positionOf(limit, index);
     if (from >= until) {
       return null;
@@ -292,8 +298,8 @@ public final class LogView {
     int position = from;
     int firstBytes = 0;
     // A read of the whole last append does not need the size of its first batch.
-    if (!isOfLastAppend(index, offset) || offset > lastAppendOffset || maxBytes < until - from) {
-      BatchCursor cursor = segment.findFrom(from, offset, until);
+    if (!isInLastAppend(index, offset) || offset > lastAppendOffset || maxBytes < until - from) {
+      BatchHeaderCursor cursor = segment.findFrom(from, offset, until);
       if (cursor == null) {
         return null;
       }
@@ -303,13 +309,13 @@ public final class LogView {
     int size = Math.min(maxBytes, until - position);
     if (size < firstBytes) {
       // Never return only a partial batch (KIP-74).
-      size = wholeFirstBatch ? firstBytes : 0;
+      size = minOneBatch ? firstBytes : 0;
     }
-    Verification pending = segment.verification();
+    DeferredCrcCheck pending = segment.verification();
     if (pending != null) {
       size = pending.validBytes(position, size);
     }
-    segment.holdOpen();
+    segment.ensureOpen();
     return new LogSlice(this, segment, position, size);
   }
 
@@ -323,7 +329,8 @@ public final class LogView {
     if (active ? limit >= logEndOffset : limit >= segments[index + 1].baseOffset()) {
       return end;
     }
-    BatchCursor cursor = segments[index].findFrom(searchFrom(index, limit), limit, end);
+    BatchHeaderCursor cursor =
+        segments[index].findFrom(scanStartPosition(index, limit), limit, end);
     return cursor == null ? end : cursor.position();
   }
 
@@ -360,7 +367,7 @@ public final class LogView {
   }
 
   private long upperBound(int index, LogSlice slice) {
-    long bound = segments[index].boundAt((int) slice.position() + slice.sizeInBytes());
+    long bound = segments[index].upperBoundOffset((int) slice.position() + slice.sizeInBytes());
     if (bound >= 0) {
       return Math.min(bound, lastStableOffset);
     }
@@ -372,12 +379,12 @@ public final class LogView {
   /**
    * Returns the first record with a timestamp at or after the given one, or null if there is none.
    */
-  public @Nullable FoundOffset offsetForTimestamp(long timestamp) {
+  public @Nullable TimestampAndOffset offsetForTimestamp(long timestamp) {
     try {
       return firstAtOrAfter(timestamp);
-    } catch (SegmentGoneException e) {
-      LogView newest = latest.get();
-      return newest == this ? goneFromNewest(e) : newest.offsetForTimestamp(timestamp);
+    } catch (SegmentFileMissingException e) {
+      LogView newest = latestView.get();
+      return newest == this ? handleMissingSegment(e) : newest.offsetForTimestamp(timestamp);
     }
   }
 
@@ -385,20 +392,20 @@ public final class LogView {
    * Returns null if the log is closed. In an open log the file was deleted externally, so this
    * reports it and throws rather than claim that no record matches.
    */
-  private @Nullable FoundOffset goneFromNewest(SegmentGoneException gone) {
-    Segment active = segments[segments.length - 1];
+  private @Nullable TimestampAndOffset handleMissingSegment(SegmentFileMissingException e) {
+    LogSegment active = segments[segments.length - 1];
     if (!active.retain()) {
       return null;
     }
     active.release();
-    active.reportProblem();
-    throw gone;
+    active.requestRepair();
+    throw e;
   }
 
-  private @Nullable FoundOffset firstAtOrAfter(long timestamp) {
+  private @Nullable TimestampAndOffset firstAtOrAfter(long timestamp) {
     for (int i = 0; i < segments.length; i++) {
       if (maxTimestamp(i) >= timestamp) {
-        FoundOffset found = searchSegment(i, timestamp, logStartOffset);
+        TimestampAndOffset found = searchSegment(i, timestamp, logStartOffset);
         if (found != null) {
           return found;
         }
@@ -412,7 +419,7 @@ public final class LogView {
    * timestamp. The record may be below the log start offset while its segment exists, because the
    * index stores only each segment's maximum.
    */
-  public @Nullable FoundOffset offsetOfMaxTimestamp() {
+  public @Nullable TimestampAndOffset offsetOfMaxTimestamp() {
     int largest = -1;
     long timestamp = -1;
     for (int i = 0; i < segments.length; i++) {
@@ -425,20 +432,20 @@ public final class LogView {
       return null;
     }
     try {
-      FoundOffset found = searchSegment(largest, timestamp, logStartOffset);
+      TimestampAndOffset found = searchSegment(largest, timestamp, logStartOffset);
       return found != null
           ? found
           : searchSegment(largest, timestamp, segments[largest].baseOffset());
-    } catch (SegmentGoneException e) {
-      LogView newest = latest.get();
-      return newest == this ? goneFromNewest(e) : newest.offsetOfMaxTimestamp();
+    } catch (SegmentFileMissingException e) {
+      LogView newest = latestView.get();
+      return newest == this ? handleMissingSegment(e) : newest.offsetOfMaxTimestamp();
     }
   }
 
-  private @Nullable FoundOffset searchSegment(int index, long timestamp, long fromOffset) {
-    Segment segment = segments[index];
+  private @Nullable TimestampAndOffset searchSegment(int index, long timestamp, long fromOffset) {
+    LogSegment segment = segments[index];
     if (!segment.retain()) {
-      throw new SegmentGoneException(segment.path());
+      throw new SegmentFileMissingException(segment.path());
     }
     try {
       boolean active = index == segments.length - 1;
@@ -460,46 +467,46 @@ public final class LogView {
    *     limit
    */
   public List<Long> segmentOffsetsBefore(
-      long timestamp, int most, Isolation isolation, long nowMs) {
+      long timestamp, int maxCount, FetchIsolation isolation, long nowMs) {
     int newest = timestamp == -2 ? 0 : segments.length - 1;
-    boolean ends = timestamp == -1 || timestamp >= nowMs;
+    boolean includeLogEnd = timestamp == -1 || timestamp >= nowMs;
     while (timestamp >= 0
-        && !ends
+        && !includeLogEnd
         && newest >= 0
         && segments[newest].lastModifiedMs() > timestamp) {
       newest--;
     }
     List<Long> offsets = new ArrayList<>();
-    if (ends && activeBytes > 0) {
+    if (includeLogEnd && activeBytes > 0) {
       offsets.add(logEndOffset);
     }
-    for (int i = newest; i >= 0 && offsets.size() < most; i--) {
+    for (int i = newest; i >= 0 && offsets.size() < maxCount; i--) {
       offsets.add(Math.max(segments[i].baseOffset(), logStartOffset));
     }
-    List<Long> listed = offsets.subList(0, Math.min(Math.max(most, 0), offsets.size()));
-    long limit = limit(isolation);
+    List<Long> listed = offsets.subList(0, Math.min(Math.max(maxCount, 0), offsets.size()));
+    long limit = maxReadOffset(isolation);
     if (listed.isEmpty() || listed.get(0) <= limit) {
       return listed;
     }
-    List<Long> seen = new ArrayList<>(List.of(limit));
-    listed.stream().filter(offset -> offset <= limit).forEach(seen::add);
-    return seen;
+    List<Long> visible = new ArrayList<>(List.of(limit));
+    listed.stream().filter(offset -> offset <= limit).forEach(visible::add);
+    return visible;
   }
 
   /** Returns the matching leader epoch and its end offset (KIP-101), both -1 if unknown. */
-  public LeaderEpochs.Entry endOffsetForEpoch(int epoch) {
-    return LeaderEpochs.endOffsetFor(leaderEpochs, epoch, logEndOffset);
+  public LeaderEpochFileCache.Entry endOffsetForEpoch(int epoch) {
+    return LeaderEpochFileCache.endOffsetFor(leaderEpochs, epoch, logEndOffset);
   }
 
   /** Returns the leader epoch that contains an offset, or -1 if unknown. */
-  public int leaderEpochOf(long offset) {
-    return LeaderEpochs.epochOf(leaderEpochs, offset);
+  public int leaderEpochForOffset(long offset) {
+    return LeaderEpochFileCache.epochForOffset(leaderEpochs, offset);
   }
 
   /** Returns the log's latest leader epoch, or -1 if there is none. */
   public int latestLeaderEpoch() {
     return leaderEpochs.isEmpty()
-        ? LeaderEpochs.UNDEFINED_EPOCH
+        ? LeaderEpochFileCache.UNDEFINED_EPOCH
         : leaderEpochs.get(leaderEpochs.size() - 1).epoch();
   }
 
@@ -508,7 +515,7 @@ public final class LogView {
    * leader may then have exposed a higher one, so the latest offset cannot be reported to
    * consumers.
    */
-  public boolean isBehindEarlierLeaders() {
+  public boolean isHighWatermarkBehindEpochStart() {
     return !leaderEpochs.isEmpty()
         && highWatermark < leaderEpochs.get(leaderEpochs.size() - 1).startOffset();
   }

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.log;
 
-import io.castellan.server.storage.Checkpoint;
+import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.io.StringReader;
@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param otherProperties keys unused in ZooKeeper mode, which are preserved when the file is
  *     rewritten
  */
-public record MetaProperties(int brokerId, @Nullable String clusterId, Map<String, String> others) {
+public record MetaProperties(
+    int brokerId, @Nullable String clusterId, Map<String, String> otherProperties) {
   /** The name of the file. */
   public static final String FILE = "meta.properties";
 
@@ -35,7 +36,7 @@ public record MetaProperties(int brokerId, @Nullable String clusterId, Map<Strin
    */
   static @Nullable MetaProperties read(Path directory) {
     Path file = directory.resolve(FILE);
-    String text = new Checkpoint(file).read();
+    String text = new CheckpointFile(file).read();
     if (text == null) {
       return null;
     }
@@ -43,11 +44,11 @@ public record MetaProperties(int brokerId, @Nullable String clusterId, Map<Strin
     try {
       properties.load(new StringReader(text));
     } catch (IOException | IllegalArgumentException e) {
-      throw damaged(file, "not a properties file: " + e.getMessage());
+      throw corruptFileError(file, "not a properties file: " + e.getMessage());
     }
     String version = properties.getProperty(VERSION, "").trim();
     if (version.isEmpty()) {
-      throw damaged(file, "no version line");
+      throw corruptFileError(file, "no version line");
     }
     if (!version.equals("0")) {
       throw StorageException.corrupt(
@@ -57,21 +58,21 @@ public record MetaProperties(int brokerId, @Nullable String clusterId, Map<Strin
               + " (expected: 0, a broker on ZooKeeper). Version 1 is a KRaft directory; set"
               + " log.dirs to a different directory");
     }
-    Map<String, String> others = new TreeMap<>();
+    Map<String, String> otherProperties = new TreeMap<>();
     for (String key : properties.stringPropertyNames()) {
       if (!key.equals(VERSION) && !key.equals(BROKER_ID) && !key.equals(CLUSTER_ID)) {
-        others.put(key, properties.getProperty(key));
+        otherProperties.put(key, properties.getProperty(key));
       }
     }
     return new MetaProperties(
-        brokerId(properties, file), properties.getProperty(CLUSTER_ID), others);
+        brokerId(properties, file), properties.getProperty(CLUSTER_ID), otherProperties);
   }
 
   /**
    * Returns the error for a corrupt file. The file is not rebuilt, because only it stops a broker
    * from serving the logs of another broker or cluster.
    */
-  private static StorageException damaged(Path file, String problem) {
+  private static StorageException corruptFileError(Path file, String problem) {
     return StorageException.corrupt(
         file,
         "the file is empty or damaged ("
@@ -100,7 +101,8 @@ public record MetaProperties(int brokerId, @Nullable String clusterId, Map<Strin
       text.append(BROKER_ID).append('=').append(brokerId).append('\n');
     }
     text.append(VERSION).append("=0\n");
-    others.forEach((key, value) -> text.append(key).append('=').append(value).append('\n'));
-    new Checkpoint(directory.resolve(FILE)).write(text.toString());
+    otherProperties.forEach(
+        (key, value) -> text.append(key).append('=').append(value).append('\n'));
+    new CheckpointFile(directory.resolve(FILE)).write(text.toString());
   }
 }

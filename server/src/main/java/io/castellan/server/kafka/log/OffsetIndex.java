@@ -21,7 +21,7 @@ final class OffsetIndex extends SparseIndex {
   }
 
   /** Returns true if the first and last entries are plausible for a log file of this size. */
-  boolean isSane(long logBytes) {
+  boolean isValid(long logBytes) {
     int count = count();
     if (count == 0) {
       lastOffset = -1;
@@ -69,9 +69,9 @@ final class OffsetIndex extends SparseIndex {
    * Returns an exclusive upper bound on the offsets stored before a position, or -1 if the index
    * has none.
    */
-  long boundAt(int position) {
-    int number = floor(entry -> entry.getInt(4) < position) + 1;
-    return number >= count() ? -1 : baseOffset + entry(number).getInt(0) + 1;
+  long upperBoundOffset(int position) {
+    int index = floor(entry -> entry.getInt(4) < position) + 1;
+    return index >= count() ? -1 : baseOffset + entry(index).getInt(0) + 1;
   }
 
   /** Removes the entries at or above an offset. */

@@ -22,17 +22,17 @@ final class OffsetMap {
   /** The size of an entry: a 16-byte hash and an 8-byte offset. */
   static final int ENTRY_BYTES = 24;
 
-  private static final int LONGS = ENTRY_BYTES / Long.BYTES;
+  private static final int LONGS_PER_ENTRY = ENTRY_BYTES / Long.BYTES;
   private static final int HASH_BYTES = 16;
-  private static final int FIRST_SLOTS = 1 << 12;
-  private static final double GROW_AT = 0.75;
+  private static final int INITIAL_SLOTS = 1 << 12;
+  private static final double GROW_LOAD_FACTOR = 0.75;
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
   private final MessageDigest digest;
   private final byte[] hash = new byte[HASH_BYTES];
   private final int maxSlots;
-  private final int fullAt;
+  private final int maxEntries;
   private long[] table;
   private int slots;
   private int count;
@@ -47,11 +47,12 @@ final class OffsetMap {
   OffsetMap(long maxBytes, double loadFactor) {
     // The table is one array, which limits it to about 16 GiB.
     this.maxSlots =
-        (int) Math.max(2, Math.min(maxBytes / ENTRY_BYTES, Integer.MAX_VALUE / LONGS - 8));
+        (int)
+            Math.max(2, Math.min(maxBytes / ENTRY_BYTES, Integer.MAX_VALUE / LONGS_PER_ENTRY - 8));
     // Keep one slot free, so that a probe for a missing key terminates.
-    this.fullAt = (int) Math.min(maxSlots * loadFactor, maxSlots - 1);
-    this.slots = Math.min(FIRST_SLOTS, maxSlots);
-    this.table = new long[slots * LONGS];
+    this.maxEntries = (int) Math.min(maxSlots * loadFactor, maxSlots - 1);
+    this.slots = Math.min(INITIAL_SLOTS, maxSlots);
+    this.table = new long[slots * LONGS_PER_ENTRY];
     try {
       this.digest = MessageDigest.getInstance("MD5");
     } catch (NoSuchAlgorithmException e) {
@@ -61,8 +62,8 @@ final class OffsetMap {
 
   /** Removes all entries and shrinks the table to its initial size. */
   void clear() {
-    slots = Math.min(FIRST_SLOTS, maxSlots);
-    table = new long[slots * LONGS];
+    slots = Math.min(INITIAL_SLOTS, maxSlots);
+    table = new long[slots * LONGS_PER_ENTRY];
     count = 0;
     latestOffset = -1;
   }
@@ -74,7 +75,7 @@ final class OffsetMap {
 
   /** Returns true if no more keys can be added. */
   boolean isFull() {
-    return count >= fullAt;
+    return count >= maxEntries;
   }
 
   /** Returns the last offset that the map covers, or -1 if it covers none. */
@@ -92,18 +93,18 @@ final class OffsetMap {
     if (isFull()) {
       throw new IllegalStateException("Cannot add a key to a full offset map, size: " + count);
     }
-    if (slots < maxSlots && count >= slots * GROW_AT) {
+    if (slots < maxSlots && count >= slots * GROW_LOAD_FACTOR) {
       grow();
     }
     hash(key);
-    int at = find(table, slots, (long) LONG.get(hash, 0), (long) LONG.get(hash, Long.BYTES));
-    if (table[at + 2] == 0) {
-      table[at] = (long) LONG.get(hash, 0);
-      table[at + 1] = (long) LONG.get(hash, Long.BYTES);
+    int index = find(table, slots, (long) LONG.get(hash, 0), (long) LONG.get(hash, Long.BYTES));
+    if (table[index + 2] == 0) {
+      table[index] = (long) LONG.get(hash, 0);
+      table[index + 1] = (long) LONG.get(hash, Long.BYTES);
       count++;
     }
     // Store offset + 1, so that 0 marks a free slot.
-    table[at + 2] = offset + 1;
+    table[index + 2] = offset + 1;
     latestOffset = offset;
   }
 
@@ -119,27 +120,32 @@ final class OffsetMap {
    * Returns the array index of the hash, or of the free slot for it. The table always has a free
    * slot.
    */
-  private static int find(long[] in, int slots, long high, long low) {
+  private static int find(long[] entries, int slots, long high, long low) {
     int slot = (int) Long.remainderUnsigned(low, slots);
     while (true) {
-      int at = slot * LONGS;
-      if (in[at + 2] == 0 || (in[at] == high && in[at + 1] == low)) {
-        return at;
+      int index = slot * LONGS_PER_ENTRY;
+      if (entries[index + 2] == 0 || (entries[index] == high && entries[index + 1] == low)) {
+        return index;
       }
       slot = slot + 1 == slots ? 0 : slot + 1;
     }
   }
 
   private void grow() {
-    int larger = (int) Math.min(maxSlots, 2L * slots);
-    long[] to = new long[larger * LONGS];
-    for (int from = 0; from < table.length; from += LONGS) {
+    int newSlots = (int) Math.min(maxSlots, 2L * slots);
+    long[] newTable = new long[newSlots * LONGS_PER_ENTRY];
+    for (int from = 0; from < table.length; from += LONGS_PER_ENTRY) {
       if (table[from + 2] != 0) {
-        System.arraycopy(table, from, to, find(to, larger, table[from], table[from + 1]), LONGS);
+        System.arraycopy(
+            table,
+            from,
+            newTable,
+            find(newTable, newSlots, table[from], table[from + 1]),
+            LONGS_PER_ENTRY);
       }
     }
-    table = to;
-    slots = larger;
+    table = newTable;
+    slots = newSlots;
   }
 
   private void hash(ByteBuf key) {

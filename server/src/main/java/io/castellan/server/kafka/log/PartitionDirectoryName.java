@@ -31,16 +31,16 @@ record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartiti
   /** The file name limit in bytes, which equals characters because topic names are ASCII. */
   static final int MAX_LENGTH = 255;
 
-  private static final Pattern MARKED =
+  private static final Pattern SUFFIXED =
       Pattern.compile("(\\S+)-(\\d+)\\.([0-9a-f]{32})-(delete|future|stray)");
   private static final Pattern PLAIN = Pattern.compile("(\\S+)-(\\d+)");
 
   static PartitionDirectoryName parse(String name) {
-    Matcher marked = MARKED.matcher(name);
-    if (marked.matches()) {
-      return switch (marked.group(4)) {
+    Matcher suffixed = SUFFIXED.matcher(name);
+    if (suffixed.matches()) {
+      return switch (suffixed.group(4)) {
         case "delete" -> new PartitionDirectoryName(State.DELETING, null);
-        case "future" -> new PartitionDirectoryName(State.FUTURE, partition(marked));
+        case "future" -> new PartitionDirectoryName(State.FUTURE, partition(suffixed));
         default -> new PartitionDirectoryName(State.STRAY, null);
       };
     }
@@ -67,7 +67,7 @@ record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartiti
 
   /** Returns the directory name of a log marked for deletion, truncating the topic name to fit. */
   static String deleting(TopicPartition partition, UUID unique) {
-    return marked(partition, unique, "-delete");
+    return withSuffix(partition, unique, "-delete");
   }
 
   /**
@@ -75,13 +75,14 @@ record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartiti
    * name.
    */
   static String stray(TopicPartition partition, UUID unique) {
-    return marked(partition, unique, "-stray");
+    return withSuffix(partition, unique, "-stray");
   }
 
-  private static String marked(TopicPartition partition, UUID unique, String mark) {
-    String suffix = "-" + partition.partition() + "." + unique.toString().replace("-", "") + mark;
-    int room = MAX_LENGTH - suffix.length();
+  private static String withSuffix(TopicPartition partition, UUID unique, String stateSuffix) {
+    String suffix =
+        "-" + partition.partition() + "." + unique.toString().replace("-", "") + stateSuffix;
+    int maxTopicLength = MAX_LENGTH - suffix.length();
     String topic = partition.topic();
-    return (topic.length() <= room ? topic : topic.substring(0, room)) + suffix;
+    return (topic.length() <= maxTopicLength ? topic : topic.substring(0, maxTopicLength)) + suffix;
   }
 }

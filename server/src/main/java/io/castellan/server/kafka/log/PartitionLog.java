@@ -43,20 +43,20 @@ public final class PartitionLog {
   private final TopicPartition topicPartition;
   private final Runnable ownerCheck;
   private final Records records = new Records();
-  private final ProducerStates producers;
+  private final ProducerStateManager producers;
   private final Path directory;
-  private final LeaderEpochs epochs;
+  private final LeaderEpochFileCache epochs;
   private final TxnIndexList txnIndexes;
-  private final SegmentList segments;
-  private final Durability durability;
-  private final TxnGuards guards = new TxnGuards();
-  private final LeaderAppend leaderAppend;
-  private final FollowerAppend followerAppend;
+  private final LogSegments segments;
+  private final LogFlusher flusher;
+  private final TxnVerificationState guards = new TxnVerificationState();
+  private final LeaderAppender leaderAppender;
+  private final FollowerAppender followerAppender;
   private LogConfig config;
   private final LogOffsets offsets;
-  private final RollAge rollAge;
+  private final SegmentRollAge rollAge;
   private final long checkpointedHighWatermark;
-  private LogOwner owner = LogOwner.NONE;
+  private PartitionLogOwner owner = PartitionLogOwner.NONE;
   private boolean staged;
 
   /** Whether indexes and producer state still describe records that a truncation has removed. */
@@ -65,11 +65,11 @@ public final class PartitionLog {
   /** Whether a repair has changed the segments and the result has not been fsynced yet. */
   private boolean repairPending;
 
-  /** Whether a segment may still have a pending {@link Verification}. */
+  /** Whether a segment may still have a pending {@link DeferredCrcCheck}. */
   private boolean verifying;
 
   /** The log end offset when the active segment's file was last confirmed to exist. */
-  private long checkedEnd;
+  private long lastCheckedEndOffset;
 
   private long nextRetentionWarningMs;
 
@@ -79,24 +79,27 @@ public final class PartitionLog {
 
   /** Creates a log from the result of {@link LogRecovery}. */
   PartitionLog(
-      LogRecovery.Opened opened, LogConfig config, DeletionQueue deletions, Runnable ownerCheck) {
+      LogRecovery.LoadedLog opened,
+      LogConfig config,
+      FileDeletionQueue deletions,
+      Runnable ownerCheck) {
     this.topicPartition = opened.topicPartition();
     this.directory = opened.directory();
     this.config = config;
     this.ownerCheck = ownerCheck;
-    this.segments = new SegmentList(directory, opened.segments(), deletions);
+    this.segments = new LogSegments(directory, opened.segments(), deletions);
     this.epochs = opened.epochs();
     this.txnIndexes = opened.txnIndexes();
-    this.durability = new Durability(directory, epochs, opened.recoveryPoint());
+    this.flusher = new LogFlusher(directory, epochs, opened.recoveryPoint());
     this.producers = opened.producers();
-    this.leaderAppend = new LeaderAppend(producers, guards, this::stage);
-    this.followerAppend = new FollowerAppend(this, this::stage);
+    this.leaderAppender = new LeaderAppender(producers, guards, this::stage);
+    this.followerAppender = new FollowerAppender(this, this::stage);
     this.offsets =
         new LogOffsets(opened.logStartOffset(), opened.logEndOffset(), opened.highWatermark());
-    this.rollAge = new RollAge(topicPartition, config);
+    this.rollAge = new SegmentRollAge(topicPartition, config);
     this.checkpointedHighWatermark = opened.highWatermark();
     this.verifying = segments.active().verification() != null;
-    this.checkedEnd = offsets.end;
+    this.lastCheckedEndOffset = offsets.logEndOffset;
     producers.onHighWatermark(offsets.highWatermark);
     this.view =
         offsets.view(segments, producers.firstUnstableOffset(), epochs.entries(), this::latestView);
@@ -132,12 +135,12 @@ public final class PartitionLog {
   }
 
   /** Registers the log's segments with its lane's cache of open files. */
-  public void countIn(OpenFiles all) {
-    segments.countIn(all);
+  public void setOpenSegmentCache(OpenSegmentCache all) {
+    segments.setOpenSegmentCache(all);
   }
 
   /** Sets the partition that owns the log. */
-  public void ownedBy(LogOwner partition) {
+  public void setOwner(PartitionLogOwner partition) {
     owner = partition;
   }
 
@@ -153,29 +156,29 @@ public final class PartitionLog {
   public void updateConfig(LogConfig newConfig) {
     ownerCheck.run();
     config = newConfig;
-    rollAge.choose(config);
+    rollAge.recompute(config);
   }
 
   /** Returns the offset of the next record, including staged appends. */
   public long logEndOffset() {
-    return offsets.end;
+    return offsets.logEndOffset;
   }
 
   /** Returns the offset below which the log is fsynced and verified, and needs no recovery. */
   public long recoveryPoint() {
-    Verification pending = pendingVerification();
+    DeferredCrcCheck pending = pendingVerification();
     return Math.min(
-        durability.recoveryPoint(), pending == null ? Long.MAX_VALUE : pending.fromOffset());
+        flusher.recoveryPoint(), pending == null ? Long.MAX_VALUE : pending.fromOffset());
   }
 
   /**
    * Returns the pending CRC check of the batches that recovery skipped, or null. The caller runs it
    * on another thread.
    */
-  public @Nullable Verification pendingVerification() {
+  public @Nullable DeferredCrcCheck pendingVerification() {
     if (verifying) {
-      for (Segment segment : segments.array()) {
-        Verification pending = segment.verification();
+      for (LogSegment segment : segments.array()) {
+        DeferredCrcCheck pending = segment.verification();
         if (pending != null) {
           return pending;
         }
@@ -185,7 +188,7 @@ public final class PartitionLog {
     return null;
   }
 
-  PartitionLogger logger() {
+  RateLimitedPartitionLogger logger() {
     return owner.logger();
   }
 
@@ -199,19 +202,19 @@ public final class PartitionLog {
   }
 
   public long logStartOffset() {
-    return offsets.start;
+    return offsets.logStartOffset;
   }
 
   /** Returns the offsets to write to the log directory's checkpoints. */
-  public LogPositions positions() {
+  public CheckpointOffsets checkpointOffsets() {
     ownerCheck.run(); // no commit is needed: these offsets do not depend on staged appends
-    boolean named = offsets.start <= segments.first().baseOffset();
-    return new LogPositions(
+    boolean impliedByFirstSegment = offsets.logStartOffset <= segments.first().baseOffset();
+    return new CheckpointOffsets(
         topicPartition,
         recoveryPoint(),
-        named ? -1 : offsets.start,
+        impliedByFirstSegment ? -1 : offsets.logStartOffset,
         offsets.highWatermark,
-        offsets.cleanedUntil);
+        offsets.cleanerOffset);
   }
 
   /**
@@ -222,10 +225,10 @@ public final class PartitionLog {
    */
   public long becomeLeader(int leaderEpoch) {
     commitIfStaged();
-    epochs.assign(leaderEpoch, offsets.end);
+    epochs.assign(leaderEpoch, offsets.logEndOffset);
     guards.clear();
     publish();
-    return offsets.end;
+    return offsets.logEndOffset;
   }
 
   /**
@@ -255,25 +258,40 @@ public final class PartitionLog {
    * @throws StorageException as in {@link #commit}
    */
   public AppendResult stage(
-      ByteBuf buffer, int leaderEpoch, long nowMs, AppendOrigin origin, @Nullable TxnGuard guard) {
+      ByteBuf buffer,
+      int leaderEpoch,
+      long nowMs,
+      AppendOrigin origin,
+      @Nullable VerificationGuard guard) {
     ownerCheck.run();
     try {
       finishTruncation();
-      return judgeAndStage(buffer, leaderEpoch, nowMs, origin, guard);
+      return validateAndStage(buffer, leaderEpoch, nowMs, origin, guard);
     } catch (StorageException e) {
-      throw e.isRetriable() ? undone(e) : e;
+      throw e.isRetriable() ? rollBackStaged(e) : e;
     }
   }
 
-  private AppendResult judgeAndStage(
-      ByteBuf buffer, int leaderEpoch, long nowMs, AppendOrigin origin, @Nullable TxnGuard guard) {
+  private AppendResult validateAndStage(
+      ByteBuf buffer,
+      int leaderEpoch,
+      long nowMs,
+      AppendOrigin origin,
+      @Nullable VerificationGuard guard) {
     if (origin == AppendOrigin.REPLICATION) {
-      return followerAppend.run(buffer, config.segmentBytes(), offsets.start, offsets.end, nowMs);
+      return followerAppender.append(
+          buffer, config.segmentBytes(), offsets.logStartOffset, offsets.logEndOffset, nowMs);
     }
-    return leaderAppend.run(
+    return leaderAppender.appendAsLeader(
         buffer,
-        new LeaderAppend.Terms(
-            config, origin, guard, leaderEpoch, offsets.start, offsets.end, nowMs));
+        new LeaderAppender.Context(
+            config,
+            origin,
+            guard,
+            leaderEpoch,
+            offsets.logStartOffset,
+            offsets.logEndOffset,
+            nowMs));
   }
 
   private void stage(ByteBuf batches, long nextOffset, TimestampOffset largest, long nowMs) {
@@ -284,25 +302,26 @@ public final class PartitionLog {
     }
     if (segments
         .active()
-        .mustRoll(config, rollAge.ms(), bytes, largest.timestamp(), nextOffset - 1, nowMs)) {
+        .shouldRoll(
+            config, rollAge.maxAgeMs(), bytes, largest.timestamp(), nextOffset - 1, nowMs)) {
       roll(nowMs);
     }
-    Segment active = segments.writable(config);
+    LogSegment active = segments.writable(config);
     if (!staged) {
-      active.holdOpen(); // open the file first, so that a failure needs no rollback
+      active.ensureOpen(); // open the file first, so that a failure needs no rollback
       staged = true;
       offsets.lastAppendPosition = active.sizeInBytes();
-      offsets.lastAppendOffset = offsets.end;
+      offsets.lastAppendOffset = offsets.logEndOffset;
     }
     active.stage(batches, nextOffset - 1, largest, config.indexIntervalBytes());
-    durability.onAppend(nextOffset - offsets.end, nowMs);
-    offsets.end = nextOffset;
-    applyEffects(active, batches, index, bytes);
+    flusher.onAppend(nextOffset - offsets.logEndOffset, nowMs);
+    offsets.logEndOffset = nextOffset;
+    updateStateFromBatches(active, batches, index, bytes);
   }
 
   private void openActive() {
     try {
-      segments.writable(config).holdOpen();
+      segments.writable(config).ensureOpen();
     } catch (StorageException e) {
       if (!e.isMissing()) {
         throw e;
@@ -324,7 +343,7 @@ public final class PartitionLog {
       commitStaged();
     }
     // Check even if nothing is staged, because a roll may already have written the appends.
-    if (durability.isDue(config, nowMs)) {
+    if (flusher.isFlushDue(config, nowMs)) {
       flush();
     }
   }
@@ -334,7 +353,7 @@ public final class PartitionLog {
       // a failed write is permanent unless the disk was only full
       segments.active().write();
     } catch (StorageException e) {
-      throw e.isFull() ? undone(e) : e;
+      throw e.isFull() ? rollBackStaged(e) : e;
     }
     staged = false;
     publish();
@@ -344,32 +363,32 @@ public final class PartitionLog {
    * Rolls back the staged appends after a retriable failure, restoring the state that readers have
    * seen all along. Replays the batches since the last producer snapshot.
    */
-  private StorageException undone(StorageException full) {
+  private StorageException rollBackStaged(StorageException cause) {
     if (staged) {
       staged = false;
       long from = offsets.lastAppendOffset;
       int epoch = epochs.latestEpoch();
-      segments.active().unstage(offsets.lastAppendPosition);
-      cutTo(from);
+      segments.active().discardStaged(offsets.lastAppendPosition);
+      beginTruncation(from);
       // the truncation also removed the leader's epoch if it had no records yet
       epochs.assign(epoch, from);
       publish();
       try {
         finishTruncation();
-      } catch (StorageException again) {
-        if (!again.isRetriable()) {
-          throw again;
+      } catch (StorageException e) {
+        if (!e.isRetriable()) {
+          throw e;
         }
       }
     }
-    return full;
+    return cause;
   }
 
   /**
    * Commits staged appends and completes any pending truncation. Every other change to the log
    * starts with this, to preserve ordering.
    */
-  private void own() {
+  private void prepareForChange() {
     commitIfStaged();
     finishTruncation();
   }
@@ -382,7 +401,7 @@ public final class PartitionLog {
   }
 
   /** Updates the leader epochs, producer state and transaction index from staged batches. */
-  private void applyEffects(Segment active, ByteBuf batches, int index, int bytes) {
+  private void updateStateFromBatches(LogSegment active, ByteBuf batches, int index, int bytes) {
     try {
       for (records.wrap(batches, index, bytes); records.next(); ) {
         if (records.magic() < RecordBatch.MAGIC) {
@@ -394,7 +413,7 @@ public final class PartitionLog {
           AbortedTxn aborted =
               producers.apply(batch, batch.isControl() ? ControlRecord.of(batch) : null);
           if (aborted != null && active.txnIndex().append(aborted)) {
-            durability.onNamesChanged();
+            flusher.onDirectoryChanged();
           }
         }
       }
@@ -410,17 +429,17 @@ public final class PartitionLog {
    * fsynced later through {@link #pendingFlush}.
    */
   public void roll(long nowMs) {
-    own();
+    prepareForChange();
     checkActiveSegment();
-    Segment active = segments.active();
-    if (active.sizeInBytes() == 0 && active.baseOffset() == offsets.end) {
+    LogSegment active = segments.active();
+    if (active.sizeInBytes() == 0 && active.baseOffset() == offsets.logEndOffset) {
       return;
     }
-    durability.seal(active, offsets.end, config);
-    durability.onSnapshot(ProducerSnapshot.write(directory, offsets.end, producers, false));
-    segments.add(offsets.end, config, nowMs);
-    durability.onNamesChanged();
-    rollAge.choose(config);
+    flusher.seal(active, offsets.logEndOffset, config);
+    flusher.onSnapshot(ProducerSnapshot.write(directory, offsets.logEndOffset, producers, false));
+    segments.add(offsets.logEndOffset, config, nowMs);
+    flusher.onDirectoryChanged();
+    rollAge.recompute(config);
     offsets.lastAppendOffset = -1;
     publish();
   }
@@ -430,12 +449,12 @@ public final class PartitionLog {
    * of its source.
    */
   public void skipTo(long offset, long nowMs) {
-    own();
-    if (offset > offsets.end) {
-      durability.seal(segments.active(), offsets.end, config);
+    prepareForChange();
+    if (offset > offsets.logEndOffset) {
+      flusher.seal(segments.active(), offsets.logEndOffset, config);
       segments.add(offset, config, nowMs);
-      durability.onNamesChanged();
-      offsets.end = offset;
+      flusher.onDirectoryChanged();
+      offsets.logEndOffset = offset;
       offsets.lastAppendOffset = -1;
       publish();
     }
@@ -448,7 +467,7 @@ public final class PartitionLog {
    */
   public boolean updateHighWatermark(long offset) {
     commitIfStaged();
-    long bounded = offsets.bounded(offset);
+    long bounded = offsets.clamp(offset);
     if (bounded == offsets.highWatermark) {
       return false;
     }
@@ -465,17 +484,17 @@ public final class PartitionLog {
    * @return {@code OFFSET_OUT_OF_RANGE} if the offset is above the high watermark, otherwise {@code
    *     NONE}
    */
-  public ErrorCode advanceLogStart(long offset, long nowMs) {
-    own();
+  public ErrorCode advanceLogStartOffset(long offset, long nowMs) {
+    prepareForChange();
     if (offset > offsets.highWatermark) {
       return ErrorCode.OFFSET_OUT_OF_RANGE;
     }
-    if (offset > offsets.start) {
-      offsets.start = offset;
+    if (offset > offsets.logStartOffset) {
+      offsets.logStartOffset = offset;
       epochs.truncateFromStart(offset);
       publish();
-      int count = Retention.countBeforeStart(segments.array(), offsets.start);
-      logDeletion(count, Retention.BEFORE_START);
+      int count = RetentionPolicy.countBelowLogStart(segments.array(), offsets.logStartOffset);
+      logDeletion(count, RetentionPolicy.REASON_BELOW_LOG_START);
       deleteOldest(count, nowMs);
     }
     return ErrorCode.NONE;
@@ -488,12 +507,20 @@ public final class PartitionLog {
    * @return the number of segments deleted
    */
   public int applyRetention(long nowMs) {
-    own();
+    prepareForChange();
     int count =
-        Retention.count(
-            segments.array(), config, offsets.start, offsets.highWatermark, offsets.end, nowMs);
+        RetentionPolicy.deletableCount(
+            segments.array(),
+            config,
+            offsets.logStartOffset,
+            offsets.highWatermark,
+            offsets.logEndOffset,
+            nowMs);
     if (count > 0) {
-      logDeletion(count, Retention.reason(segments.array(), count, config, offsets.start, nowMs));
+      logDeletion(
+          count,
+          RetentionPolicy.deletionReason(
+              segments.array(), count, config, offsets.logStartOffset, nowMs));
     }
     if (count == segments.count()) {
       // The log must always have a segment. Delete the others first, because the roll needs disk
@@ -510,7 +537,7 @@ public final class PartitionLog {
 
   private void logDeletion(int count, String reason) {
     if (count > 0) {
-      Segment[] all = segments.array();
+      LogSegment[] all = segments.array();
       owner
           .logger()
           .log(
@@ -521,16 +548,16 @@ public final class PartitionLog {
               "reason=[{}] segments={} bytes={} fromOffset={} untilOffset={}",
               reason,
               count,
-              Arrays.stream(all, 0, count).mapToLong(Segment::sizeInBytes).sum(),
+              Arrays.stream(all, 0, count).mapToLong(LogSegment::sizeInBytes).sum(),
               all[0].baseOffset(),
-              segments.endOf(all[count - 1], offsets.end));
+              segments.endOffsetOf(all[count - 1], offsets.logEndOffset));
     }
   }
 
   private void warnIfRetentionIsBlocked(long nowMs) {
-    Segment oldest = segments.first();
+    LogSegment oldest = segments.first();
     if (nowMs >= nextRetentionWarningMs
-        && Retention.isBlockedByFutureTimestamp(oldest, config, nowMs)) {
+        && RetentionPolicy.isBlockedByFutureTimestamp(oldest, config, nowMs)) {
       nextRetentionWarningMs = nowMs + WARNING_INTERVAL_MS;
       owner
           .logger()
@@ -544,7 +571,7 @@ public final class PartitionLog {
               "timestamp={} offset={} nextSegmentOffset={} segments={} bytes={}",
               Instant.ofEpochMilli(oldest.maxTimestamp().timestamp()),
               oldest.maxTimestamp().offset(),
-              segments.endOf(oldest, offsets.end),
+              segments.endOffsetOf(oldest, offsets.logEndOffset),
               segments.count(),
               view.sizeInBytes());
     }
@@ -552,7 +579,7 @@ public final class PartitionLog {
 
   /** Returns true if {@link #checkAppendedFile} has work to do. */
   public boolean hasUncheckedAppends() {
-    return checkedEnd != offsets.end || repairPending || truncationPending;
+    return lastCheckedEndOffset != offsets.logEndOffset || repairPending || truncationPending;
   }
 
   /**
@@ -563,8 +590,8 @@ public final class PartitionLog {
     if (repairPending || segments.active().isLogMissing()) {
       repair();
     }
-    own();
-    checkedEnd = offsets.end;
+    prepareForChange();
+    lastCheckedEndOffset = offsets.logEndOffset;
   }
 
   /**
@@ -579,7 +606,7 @@ public final class PartitionLog {
   }
 
   private void checkActiveSegment() {
-    Segment active = segments.active();
+    LogSegment active = segments.active();
     if (active.isLogMissing()
         || active.isIndexMissing()
         || (!active.hasFiles() && Files.notExists(directory))) {
@@ -588,8 +615,8 @@ public final class PartitionLog {
   }
 
   /**
-   * Checks every file and repairs those that were deleted externally or that a {@link Verification}
-   * found corrupt; see {@link LogRepair}. May block for a long time.
+   * Checks every file and repairs those that were deleted externally or that a {@link
+   * DeferredCrcCheck} found corrupt; see {@link LogRepair}. May block for a long time.
    */
   public void repair() {
     commitIfStaged();
@@ -605,11 +632,12 @@ public final class PartitionLog {
       finishTruncation();
       // Snapshot and flush at the log end, so that recovery neither replays across the gap nor
       // mistakes it for a power loss.
-      durability.onTruncate(offsets.end);
-      if (offsets.end > 0) {
-        durability.onSnapshot(ProducerSnapshot.write(directory, offsets.end, producers, false));
+      flusher.onTruncate(offsets.logEndOffset);
+      if (offsets.logEndOffset > 0) {
+        flusher.onSnapshot(
+            ProducerSnapshot.write(directory, offsets.logEndOffset, producers, false));
       }
-      epochs.checkFile();
+      epochs.markDirtyIfFileMissing();
       flush();
       repairPending = false;
       owner.onRepaired();
@@ -618,23 +646,23 @@ public final class PartitionLog {
 
   private void onSegmentsRepaired() {
     repairPending = true;
-    offsets.start = Math.max(offsets.start, segments.first().baseOffset());
-    offsets.highWatermark = offsets.bounded(offsets.highWatermark);
+    offsets.logStartOffset = Math.max(offsets.logStartOffset, segments.first().baseOffset());
+    offsets.highWatermark = offsets.clamp(offsets.highWatermark);
     offsets.lastAppendOffset = -1;
-    epochs.truncateFromStart(offsets.start);
+    epochs.truncateFromStart(offsets.logStartOffset);
     publish();
   }
 
   /** Returns the last record of each active producer, which compaction must preserve. */
-  public Map<Long, LastRecord> lastRecords() {
-    own();
+  public Map<Long, ProducerLastRecord> lastRecords() {
+    prepareForChange();
     return producers.lastRecords();
   }
 
   /** Returns the active producers in no particular order. */
   public List<ActiveProducer> activeProducers() {
     ownerCheck.run();
-    return producers.all().stream().map(ProducerState::description).toList();
+    return producers.all().stream().map(ProducerStateEntry::toActiveProducer).toList();
   }
 
   /**
@@ -642,16 +670,16 @@ public final class PartitionLog {
    *
    * @return false, with the log unchanged, if a source has since been deleted or truncated
    */
-  public boolean replace(CleanedSegment cleaned, long nowMs) {
-    own();
+  public boolean replaceSegments(CleanedGroup cleaned, long nowMs) {
+    prepareForChange();
     if (closed
-        || cleaned.truncations() != offsets.truncations
+        || cleaned.truncationCount() != offsets.truncationCount
         || !segments.replace(cleaned.segment(), cleaned.sources())) {
       return false;
     }
-    durability.onNamesChanged();
+    flusher.onDirectoryChanged();
     publish();
-    segments.deleteAt(cleaned.sources(), nowMs + config.fileDeleteDelayMs());
+    segments.scheduleDeletion(cleaned.sources(), nowMs + config.fileDeleteDelayMs());
     for (int i = 1; i < cleaned.sources().size(); i++) {
       ProducerSnapshot.delete(directory, cleaned.sources().get(i).baseOffset());
     }
@@ -664,20 +692,20 @@ public final class PartitionLog {
    * @return false if the log was truncated or moved meanwhile, so that the range may hold different
    *     records
    */
-  public boolean onCleaned(Compaction compaction) {
-    own();
-    if (!compaction.isOf(this) || compaction.truncations() != offsets.truncations) {
+  public boolean onCleaned(LogCompaction compaction) {
+    prepareForChange();
+    if (!compaction.isFor(this) || compaction.truncationCount() != offsets.truncationCount) {
       return false;
     }
-    offsets.cleanedUntil = Math.min(compaction.endOffset(), offsets.end);
+    offsets.cleanerOffset = Math.min(compaction.endOffset(), offsets.logEndOffset);
     publish();
     return true;
   }
 
   /** Restores the cleaner offset from the checkpoint, before the log is handed to its lane. */
-  void restoreCleaned(long offset) {
+  void restoreCleanerOffset(long offset) {
     // recovery may have truncated the log since
-    offsets.cleanedUntil = Math.min(offset, offsets.end);
+    offsets.cleanerOffset = Math.min(offset, offsets.logEndOffset);
     publish();
   }
 
@@ -685,13 +713,13 @@ public final class PartitionLog {
     if (count == 0) {
       return;
     }
-    List<Segment> gone = segments.dropFirst(count);
-    durability.onNamesChanged();
-    offsets.start = Math.max(offsets.start, segments.first().baseOffset());
-    epochs.truncateFromStart(offsets.start);
+    List<LogSegment> removed = segments.removeOldest(count);
+    flusher.onDirectoryChanged();
+    offsets.logStartOffset = Math.max(offsets.logStartOffset, segments.first().baseOffset());
+    epochs.truncateFromStart(offsets.logStartOffset);
     publish();
-    SegmentList.markDeleted(gone);
-    segments.deleteAt(gone, nowMs + config.fileDeleteDelayMs());
+    LogSegments.markDeleted(removed);
+    segments.scheduleDeletion(removed, nowMs + config.fileDeleteDelayMs());
     ProducerSnapshot.deleteBelow(directory, segments.first().baseOffset());
     // written last, because the deletions above free the disk space that it needs
     epochs.writeIfDirty();
@@ -704,10 +732,10 @@ public final class PartitionLog {
    * @param offset the upper bound for the new log end offset
    */
   public void truncateTo(long offset, long nowMs) {
-    own();
-    if (offset >= offsets.end) {
+    prepareForChange();
+    if (offset >= offsets.logEndOffset) {
       // A former leader that wrote no records has an epoch that the new leader may not know.
-      epochs.truncateFromEnd(offsets.end);
+      epochs.truncateFromEnd(offsets.logEndOffset);
       publish();
       return;
     }
@@ -717,18 +745,20 @@ public final class PartitionLog {
       return;
     }
     // Open the files before changing anything, because opening can fail transiently.
-    Segment last = segments.floor(offset);
-    BatchCursor first = last.find(offset, last.sizeInBytes());
+    LogSegment last = segments.floor(offset);
+    BatchHeaderCursor first = last.find(offset, last.sizeInBytes());
     long end =
-        first == null ? offset : Math.min(offset, Math.max(offsets.start, first.baseOffset()));
-    List<Segment> gone = segments.dropAfter(offset);
-    SegmentList.markDeleted(gone); // newest first, so that a crash leaves no gap
+        first == null
+            ? offset
+            : Math.min(offset, Math.max(offsets.logStartOffset, first.baseOffset()));
+    List<LogSegment> removed = segments.removeAfter(offset);
+    LogSegments.markDeleted(removed); // newest first, so that a crash leaves no gap
     if (first != null) {
       last.truncateLog(first.position());
     }
-    offsets.cutAt(end);
-    cutTo(end);
-    segments.deleteAt(gone, nowMs + config.fileDeleteDelayMs());
+    offsets.truncateTo(end);
+    beginTruncation(end);
+    segments.scheduleDeletion(removed, nowMs + config.fileDeleteDelayMs());
     try {
       finishTruncation();
     } finally {
@@ -741,9 +771,9 @@ public final class PartitionLog {
    * Applies a truncation to the offsets and epochs without opening any file. {@link
    * #finishTruncation} completes it.
    */
-  private void cutTo(long offset) {
-    durability.onTruncate(offset);
-    offsets.endAt(offset);
+  private void beginTruncation(long offset) {
+    flusher.onTruncate(offset);
+    offsets.resetEndTo(offset);
     epochs.truncateFromEnd(offset);
     truncationPending = true;
   }
@@ -754,10 +784,11 @@ public final class PartitionLog {
    */
   private void finishTruncation() {
     if (truncationPending) {
-      segments.active().truncateIndexes(offsets.end);
-      ProducerSnapshot.deleteAbove(directory, offsets.end);
-      ProducerStates replayed = new ProducerStates(topicPartition.toString());
-      new ProducerReplay(directory, segments.array()).rebuild(replayed, offsets.start, offsets.end);
+      segments.active().truncateIndexes(offsets.logEndOffset);
+      ProducerSnapshot.deleteAbove(directory, offsets.logEndOffset);
+      ProducerStateManager replayed = new ProducerStateManager(topicPartition.toString());
+      new ProducerStateRebuilder(directory, segments.array())
+          .rebuild(replayed, offsets.logStartOffset, offsets.logEndOffset);
       producers.replaceWith(replayed);
       producers.onHighWatermark(offsets.highWatermark);
       truncationPending = false;
@@ -770,32 +801,32 @@ public final class PartitionLog {
    * below the leader's log start offset.
    */
   public void truncateFullyAndStartAt(long offset, long nowMs) {
-    own();
-    List<Segment> gone = segments.replaceAll(offset, config, nowMs);
-    durability.onTruncate(offset);
-    offsets.cutAt(offset);
-    offsets.start = offset;
+    prepareForChange();
+    List<LogSegment> removed = segments.replaceAll(offset, config, nowMs);
+    flusher.onTruncate(offset);
+    offsets.truncateTo(offset);
+    offsets.logStartOffset = offset;
     offsets.highWatermark = offset;
     producers.clear();
     epochs.clear();
     publish();
-    segments.deleteAt(gone, nowMs + config.fileDeleteDelayMs());
+    segments.scheduleDeletion(removed, nowMs + config.fileDeleteDelayMs());
     epochs.writeIfDirty();
     ProducerSnapshot.deleteAbove(directory, -1);
   }
 
   /** Fsyncs everything that has been appended. May block for a long time. */
   public void flush() {
-    own();
-    durability.flush(segments.array(), offsets.end);
+    prepareForChange();
+    flusher.flush(segments.array(), offsets.logEndOffset);
   }
 
   /**
    * Flushes the log if {@code flush.ms} or {@code flush.messages} is exceeded. Called periodically.
    */
   public void flushIfDue(long nowMs) {
-    own();
-    if (durability.isDue(config, nowMs)) {
+    prepareForChange();
+    if (flusher.isFlushDue(config, nowMs)) {
       flush();
     }
   }
@@ -804,25 +835,26 @@ public final class PartitionLog {
    * Returns a task that fsyncs the unflushed closed segments on another thread, or null if there
    * are none or a task is already in flight.
    */
-  public @Nullable FlushTask pendingFlush() {
-    own();
-    return durability.pending(segments.array());
+  public @Nullable SegmentFlushTask pendingFlush() {
+    prepareForChange();
+    return flusher.nextFlushTask(segments.array());
   }
 
   /** Records that a task from {@link #pendingFlush} has finished, successfully or not. */
-  public void onFlushed(FlushTask task) {
+  public void onFlushed(SegmentFlushTask task) {
     ownerCheck.run();
-    durability.onFlushed(task);
+    flusher.onFlushed(task);
   }
 
   /**
    * Writes a recovery mark if crash recovery would otherwise scan more than {@code intervalBytes}.
    * Returns true if a mark was written.
    */
-  public boolean mark(int mostBytes) {
-    own();
+  public boolean maybeWriteRecoveryMark(int intervalBytes) {
+    prepareForChange();
     txnIndexes.update(segments.array());
-    return durability.mark(segments.active(), offsets.end, producers, mostBytes);
+    return flusher.maybeWriteRecoveryMark(
+        segments.active(), offsets.logEndOffset, producers, intervalBytes);
   }
 
   /**
@@ -840,33 +872,33 @@ public final class PartitionLog {
   /** Flushes and closes the log. Does no writes if nothing was appended since it was opened. */
   public void close() {
     if (!closed) {
-      end();
-      abandon();
+      flushForClose();
+      closeWithoutFlush();
     }
   }
 
   /**
    * Writes and fsyncs everything that {@link #close} needs. May be retried if the disk was full.
    */
-  void end() {
+  void flushForClose() {
     commitIfStaged();
     checkActiveSegment();
     finishTruncation();
     txnIndexes.update(segments.array());
     if (segments.active().seal()) {
-      durability.onSealed();
+      flusher.onSealed();
     }
-    if (offsets.end > 0 && !ProducerSnapshot.exists(directory, offsets.end)) {
-      durability.onSnapshot(ProducerSnapshot.write(directory, offsets.end, producers, false));
+    if (offsets.logEndOffset > 0 && !ProducerSnapshot.exists(directory, offsets.logEndOffset)) {
+      flusher.onSnapshot(ProducerSnapshot.write(directory, offsets.logEndOffset, producers, false));
     }
-    durability.end(segments.array(), offsets.end);
+    flusher.flushForClose(segments.array(), offsets.logEndOffset);
   }
 
   /**
    * Releases the files without writing anything, because the log is being deleted or its directory
    * has failed.
    */
-  public void abandon() {
+  public void closeWithoutFlush() {
     ownerCheck.run();
     if (!closed) {
       closed = true;

@@ -41,12 +41,12 @@ final class ProducerSnapshot {
    * Writes the snapshot for an offset, optionally with an fsync. A crash during the write leaves a
    * file that fails its CRC check and is skipped.
    */
-  static Path write(Path directory, long offset, ProducerStates producers, boolean force) {
+  static Path write(Path directory, long offset, ProducerStateManager producers, boolean fsync) {
     Path path = SegmentFiles.path(directory, offset, SegmentFiles.SNAPSHOT);
     ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + ENTRY_BYTES * producers.all().size());
     bytes.putShort(VERSION).putInt(0).putInt(producers.all().size());
-    for (ProducerState producer : producers.all()) {
-      ProducerState.Batch last = producer.last();
+    for (ProducerStateEntry producer : producers.all()) {
+      ProducerStateEntry.BatchMetadata last = producer.lastBatch();
       bytes
           .putLong(producer.producerId)
           .putShort(producer.epoch)
@@ -67,7 +67,7 @@ final class ProducerSnapshot {
       while (bytes.hasRemaining()) {
         file.write(bytes);
       }
-      if (force) {
+      if (fsync) {
         file.force(true);
       }
     } catch (IOException e) {
@@ -77,14 +77,14 @@ final class ProducerSnapshot {
   }
 
   /** Fsyncs a snapshot if it still exists. */
-  static void force(Path path) {
+  static void fsync(Path path) {
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
       file.force(true);
     } catch (java.nio.file.NoSuchFileException e) {
       // The snapshot was deleted with its segment before the flush ran.
       return;
     } catch (IOException e) {
-      throw StorageException.broken("fsync", path, e);
+      throw StorageException.unrecoverable("fsync", path, e);
     }
   }
 
@@ -93,7 +93,7 @@ final class ProducerSnapshot {
    *
    * @return a description of the corruption, or null if the file is valid
    */
-  static @Nullable String read(Path path, ProducerStates into) {
+  static @Nullable String read(Path path, ProducerStateManager producers) {
     ByteBuffer bytes;
     try {
       bytes = ByteBuffer.wrap(Files.readAllBytes(path));
@@ -123,20 +123,21 @@ final class ProducerSnapshot {
           + " bytes)";
     }
     for (int i = 0; i < count; i++) {
-      into.restore(readProducer(bytes));
+      producers.restore(readProducer(bytes));
     }
     return null;
   }
 
-  private static ProducerState readProducer(ByteBuffer bytes) {
-    ProducerState producer = new ProducerState(bytes.getLong());
+  private static ProducerStateEntry readProducer(ByteBuffer bytes) {
+    ProducerStateEntry producer = new ProducerStateEntry(bytes.getLong());
     producer.epoch = bytes.getShort();
     int lastSequence = bytes.getInt();
     long lastOffset = bytes.getLong();
     int offsetDelta = bytes.getInt();
     long timestamp = bytes.getLong();
     if (lastOffset >= 0) {
-      producer.add(new ProducerState.Batch(lastSequence, lastOffset, offsetDelta, timestamp));
+      producer.add(
+          new ProducerStateEntry.BatchMetadata(lastSequence, lastOffset, offsetDelta, timestamp));
     }
     producer.lastTimestamp = timestamp;
     producer.coordinatorEpoch = bytes.getInt();
@@ -176,11 +177,11 @@ final class ProducerSnapshot {
    * Deletes the snapshots above the log end offset, and those from earlier shutdowns that neither
    * match a segment's base offset nor are the newest.
    */
-  static void deleteStray(Path directory, List<Segment> segments, long endOffset) {
+  static void deleteStray(Path directory, List<LogSegment> segments, long endOffset) {
     NavigableMap<Long, Path> all = list(directory);
     all.tailMap(endOffset, false).values().forEach(ProducerSnapshot::delete);
     NavigableMap<Long, Path> valid = all.headMap(endOffset, true);
-    Set<Long> bases = segments.stream().map(Segment::baseOffset).collect(Collectors.toSet());
+    Set<Long> bases = segments.stream().map(LogSegment::baseOffset).collect(Collectors.toSet());
     for (Map.Entry<Long, Path> snapshot : valid.entrySet()) {
       if (!bases.contains(snapshot.getKey()) && !snapshot.getKey().equals(valid.lastKey())) {
         delete(snapshot.getValue());

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The file is never fsynced and is valid only under the boot id that it records, when everything
  * written before it should still be in the page cache or on disk. A volume can lose unflushed pages
- * without a reboot, so the skipped batches are checked after startup; see {@link Verification}.
+ * without a reboot, so the skipped batches are checked after startup; see {@link DeferredCrcCheck}.
  *
  * <pre>
  * crc uint32 (CRC-32C over what follows), version int16 = 0, bootId utf, offset int64,
@@ -38,7 +38,8 @@ import org.slf4j.LoggerFactory;
  * @param producers the producer state with all cached batches, unlike a snapshot, so that retries
  *     of unacknowledged batches are detected as duplicates
  */
-record RecoveryMark(long offset, List<LeaderEpochs.Entry> epochs, List<ProducerState> producers) {
+record RecoveryMark(
+    long offset, List<LeaderEpochFileCache.Entry> epochs, List<ProducerStateEntry> producers) {
   private static final Logger log = LoggerFactory.getLogger(RecoveryMark.class);
 
   /** The name of the file. */
@@ -49,14 +50,16 @@ record RecoveryMark(long offset, List<LeaderEpochs.Entry> epochs, List<ProducerS
 
   /** Returns the leader epoch of the last record before the mark. */
   int latestEpoch() {
-    return epochs.isEmpty() ? LeaderEpochs.UNDEFINED_EPOCH : epochs.get(epochs.size() - 1).epoch();
+    return epochs.isEmpty()
+        ? LeaderEpochFileCache.UNDEFINED_EPOCH
+        : epochs.get(epochs.size() - 1).epoch();
   }
 
   /** Atomically replaces the log's recovery mark. */
-  void write(Path directory, String machineStart) {
+  void write(Path directory, String bootId) {
     Path temporary = directory.resolve(FILE + ".tmp");
     try {
-      byte[] bytes = encode(machineStart);
+      byte[] bytes = encode(bootId);
       CRC32C crc = new CRC32C();
       crc.update(bytes, CRC_BYTES, bytes.length - CRC_BYTES);
       ByteBuffer.wrap(bytes).putInt((int) crc.getValue());
@@ -67,34 +70,34 @@ record RecoveryMark(long offset, List<LeaderEpochs.Entry> epochs, List<ProducerS
     }
   }
 
-  private byte[] encode(String machineStart) throws IOException {
+  private byte[] encode(String bootId) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);
     out.writeInt(0);
     out.writeShort(VERSION);
-    out.writeUTF(machineStart);
+    out.writeUTF(bootId);
     out.writeLong(offset);
     out.writeInt(epochs.size());
-    for (LeaderEpochs.Entry entry : epochs) {
+    for (LeaderEpochFileCache.Entry entry : epochs) {
       out.writeInt(entry.epoch());
       out.writeLong(entry.startOffset());
     }
     out.writeInt(producers.size());
-    for (ProducerState producer : producers) {
+    for (ProducerStateEntry producer : producers) {
       write(producer, out);
     }
     return bytes.toByteArray();
   }
 
-  private static void write(ProducerState producer, DataOutputStream out) throws IOException {
+  private static void write(ProducerStateEntry producer, DataOutputStream out) throws IOException {
     out.writeLong(producer.producerId);
     out.writeShort(producer.epoch);
     out.writeInt(producer.coordinatorEpoch);
     out.writeLong(producer.lastTimestamp);
     out.writeLong(producer.txnFirstOffset);
-    List<ProducerState.Batch> batches = producer.batches();
+    List<ProducerStateEntry.BatchMetadata> batches = producer.batches();
     out.writeByte(batches.size());
-    for (ProducerState.Batch batch : batches) {
+    for (ProducerStateEntry.BatchMetadata batch : batches) {
       out.writeInt(batch.lastSequence());
       out.writeLong(batch.lastOffset());
       out.writeInt(batch.offsetDelta());
@@ -103,7 +106,7 @@ record RecoveryMark(long offset, List<LeaderEpochs.Entry> epochs, List<ProducerS
   }
 
   /** Returns the log's recovery mark, or null if it is missing, corrupt or from another boot. */
-  static @Nullable RecoveryMark read(Path directory, String machineStart) {
+  static @Nullable RecoveryMark read(Path directory, String bootId) {
     Path path = directory.resolve(FILE);
     try {
       byte[] bytes = Files.readAllBytes(path);
@@ -113,8 +116,8 @@ record RecoveryMark(long offset, List<LeaderEpochs.Entry> epochs, List<ProducerS
       if (in.readInt() != (int) crc.getValue()) {
         throw new IOException("CRC mismatch");
       }
-      boolean counts = in.readShort() == VERSION && in.readUTF().equals(machineStart);
-      return counts ? decode(in) : null;
+      boolean applicable = in.readShort() == VERSION && in.readUTF().equals(bootId);
+      return applicable ? decode(in) : null;
     } catch (NoSuchFileException e) {
       return null;
     } catch (IOException | IndexOutOfBoundsException e) {
@@ -128,26 +131,27 @@ record RecoveryMark(long offset, List<LeaderEpochs.Entry> epochs, List<ProducerS
 
   private static RecoveryMark decode(DataInputStream in) throws IOException {
     long offset = in.readLong();
-    List<LeaderEpochs.Entry> epochs = new ArrayList<>();
-    for (int left = in.readInt(); left > 0; left--) {
-      epochs.add(new LeaderEpochs.Entry(in.readInt(), in.readLong()));
+    List<LeaderEpochFileCache.Entry> epochs = new ArrayList<>();
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      epochs.add(new LeaderEpochFileCache.Entry(in.readInt(), in.readLong()));
     }
-    List<ProducerState> producers = new ArrayList<>();
-    for (int left = in.readInt(); left > 0; left--) {
+    List<ProducerStateEntry> producers = new ArrayList<>();
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
       producers.add(readProducer(in));
     }
     return new RecoveryMark(offset, epochs, producers);
   }
 
-  private static ProducerState readProducer(DataInputStream in) throws IOException {
-    ProducerState producer = new ProducerState(in.readLong());
+  private static ProducerStateEntry readProducer(DataInputStream in) throws IOException {
+    ProducerStateEntry producer = new ProducerStateEntry(in.readLong());
     producer.epoch = in.readShort();
     producer.coordinatorEpoch = in.readInt();
     long lastTimestamp = in.readLong();
     producer.txnFirstOffset = in.readLong();
-    for (int left = in.readByte(); left > 0; left--) {
+    for (int remaining = in.readByte(); remaining > 0; remaining--) {
       producer.add(
-          new ProducerState.Batch(in.readInt(), in.readLong(), in.readInt(), in.readLong()));
+          new ProducerStateEntry.BatchMetadata(
+              in.readInt(), in.readLong(), in.readInt(), in.readLong()));
     }
     producer.lastTimestamp = lastTimestamp;
     return producer;

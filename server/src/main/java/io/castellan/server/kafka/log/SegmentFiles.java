@@ -86,12 +86,12 @@ final class SegmentFiles {
    *
    * @param cause the original failure, to which deletion errors are added as suppressed exceptions
    */
-  static void deleteAll(Path directory, long offset, String suffix, StorageException why) {
-    for (String kind : List.of(LOG, OFFSET_INDEX, TIME_INDEX, TXN_INDEX)) {
+  static void deleteAll(Path directory, long offset, String suffix, StorageException cause) {
+    for (String extension : List.of(LOG, OFFSET_INDEX, TIME_INDEX, TXN_INDEX)) {
       try {
-        delete(path(directory, offset, kind + suffix));
+        delete(path(directory, offset, extension + suffix));
       } catch (StorageException e) {
-        why.addSuppressed(e);
+        cause.addSuppressed(e);
       }
     }
   }
@@ -109,7 +109,7 @@ final class SegmentFiles {
     }
   }
 
-  static void setTimeMs(Path file, long timeMs) {
+  static void setLastModifiedMs(Path file, long timeMs) {
     try {
       Files.setLastModifiedTime(file, FileTime.fromMillis(timeMs));
     } catch (IOException e) {
@@ -118,7 +118,7 @@ final class SegmentFiles {
   }
 
   /** Returns a file's modification time, or 0 if it does not exist. */
-  static long timeMs(Path file) {
+  static long lastModifiedMs(Path file) {
     try {
       return Files.getLastModifiedTime(file).toMillis();
     } catch (NoSuchFileException e) {

@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * The offset, time and aborted transaction indexes of one segment. The threading rules of {@link
- * Segment} apply.
+ * LogSegment} apply.
  */
 final class SegmentIndexes {
   private final long baseOffset;
@@ -41,20 +41,20 @@ final class SegmentIndexes {
 
   /** Loads the indexes. Returns false if one is missing or corrupt. */
   boolean load(int segmentBytes) {
-    boolean sane =
+    boolean valid =
         offsets.load()
-            && offsets.isSane(segmentBytes)
+            && offsets.isValid(segmentBytes)
             && times.load()
-            && times.isSane()
+            && times.isValid()
             && txns.load();
-    if (sane) {
+    if (valid) {
       maxTimestamp = times.last();
     }
-    return sane;
+    return valid;
   }
 
   /** Returns true if every entry refers to an offset below this one. */
-  boolean endBefore(long endOffset) {
+  boolean allEntriesBelow(long endOffset) {
     List<AbortedTxn> aborted = txns.all();
     return offsets.lastOffset() < endOffset
         && (times.count() == 0 || maxTimestamp.offset() <= endOffset)
@@ -69,13 +69,13 @@ final class SegmentIndexes {
   }
 
   /**
-   * Clears the indexes for a rebuild, which ends with {@link #onMade}. Meanwhile the offset index
-   * has a temporary name that startup deletes, so that a crash cannot leave indexes that look
+   * Clears the indexes for a rebuild, which ends with {@link #finishRebuild}. Meanwhile the offset
+   * index has a temporary name that startup deletes, so that a crash cannot leave indexes that look
    * complete but lack aborted transactions.
    */
   SegmentIndexes clear() {
     offsets.delete();
-    offsets.renamed(offsetIndex(SegmentFiles.CLEANED));
+    offsets.setPath(offsetIndex(SegmentFiles.CLEANED));
     times.clear();
     txns.truncateTo(baseOffset);
     maxTimestamp = TimestampOffset.NONE;
@@ -87,9 +87,9 @@ final class SegmentIndexes {
    * Completes the rebuild started by {@link #clear}: fsyncs the transaction index, then restores
    * the offset index's name.
    */
-  void onMade() {
-    txns.force();
-    offsets.renamed(SegmentFiles.renameIfExists(offsets.path(), offsetIndex("")));
+  void finishRebuild() {
+    txns.fsync();
+    offsets.setPath(SegmentFiles.renameIfExists(offsets.path(), offsetIndex("")));
   }
 
   private Path offsetIndex(String suffix) {
@@ -116,7 +116,8 @@ final class SegmentIndexes {
   }
 
   /** Updates the indexes for a run of appended batches. */
-  void note(int position, int bytes, long lastOffset, TimestampOffset largest, int intervalBytes) {
+  void onAppend(
+      int position, int bytes, long lastOffset, TimestampOffset largest, int intervalBytes) {
     if (largest.timestamp() > maxTimestamp.timestamp()) {
       maxTimestamp = largest;
     }
@@ -136,18 +137,18 @@ final class SegmentIndexes {
   /**
    * Adds a final time index entry for the largest timestamp and writes all entries to the files.
    */
-  void save() {
+  void seal() {
     times.append(maxTimestamp);
-    saveUnended();
+    writeEntries();
   }
 
   /** Writes the buffered entries to the files, without a final time index entry. */
-  void saveUnended() {
-    offsets.save();
-    times.save();
+  void writeEntries() {
+    offsets.writeEntries();
+    times.writeEntries();
   }
 
-  /** Removes the entries at or above an offset. Must be followed by {@link #largestIs}. */
+  /** Removes the entries at or above an offset. Must be followed by {@link #setMaxTimestamp}. */
   void truncateTo(long offset) {
     offsets.truncateTo(offset);
     times.truncateTo(offset);
@@ -156,27 +157,27 @@ final class SegmentIndexes {
   }
 
   /** Sets the largest timestamp of the records that remain after a truncation. */
-  void largestIs(TimestampOffset largest) {
+  void setMaxTimestamp(TimestampOffset largest) {
     maxTimestamp = largest;
   }
 
-  /** Fsyncs the offset and time indexes. Call after {@link #save}. */
-  void force() {
-    offsets.force();
-    times.force();
+  /** Fsyncs the offset and time indexes. Call after {@link #seal}. */
+  void fsync() {
+    offsets.fsync();
+    times.fsync();
   }
 
   /** Renames the index files to have the given suffix. */
   void renameTo(Path directory, String suffix) {
-    offsets.renamed(
+    offsets.setPath(
         SegmentFiles.renameIfExists(
             offsets.path(),
             SegmentFiles.path(directory, baseOffset, SegmentFiles.OFFSET_INDEX + suffix)));
-    times.renamed(
+    times.setPath(
         SegmentFiles.renameIfExists(
             times.path(),
             SegmentFiles.path(directory, baseOffset, SegmentFiles.TIME_INDEX + suffix)));
-    txns.renamed(
+    txns.setPath(
         SegmentFiles.renameIfExists(
             txns.path(),
             SegmentFiles.path(directory, baseOffset, SegmentFiles.TXN_INDEX + suffix)));

@@ -14,7 +14,7 @@ import java.util.function.LongConsumer;
  * Builds a replacement for a segment whose files were deleted or corrupted while the log is open.
  * Runs on the log's lane.
  *
- * <p>The replacement is a new {@link Segment}, so readers of the old one are unaffected. It is
+ * <p>The replacement is a new {@link LogSegment}, so readers of the old one are unaffected. It is
  * built under temporary names that startup deletes, and its log file is renamed last. A failure
  * therefore leaves the old segment in use, and the next check detects the problem again.
  */
@@ -26,15 +26,15 @@ final class SegmentRepair {
    *
    * @param lostFrom the first offset that was lost, or -1 if every batch was copied
    */
-  record Result(Segment segment, long lostFrom) {}
+  record Result(LogSegment segment, long lostFrom) {}
 
   /** The end of a run of valid batches, as a file position and the next offset. */
-  record End(int position, long offset) {}
+  record ValidRangeEnd(int position, long offset) {}
 
   private SegmentRepair() {}
 
   /** Rebuilds the indexes from the log file, which is not modified. */
-  static Segment reindex(Segment old, int indexIntervalBytes) {
+  static LogSegment reindex(LogSegment old, int indexIntervalBytes) {
     return install(old, old.path(), old.sizeInBytes(), indexIntervalBytes);
   }
 
@@ -45,7 +45,7 @@ final class SegmentRepair {
    * @param endOffset the offset after the segment
    * @param onLoss receives the first lost offset before the corrupt file is replaced
    */
-  static Result copy(Segment old, long endOffset, int indexIntervalBytes, LongConsumer onLoss) {
+  static Result copy(LogSegment old, long endOffset, int indexIntervalBytes, LongConsumer onLoss) {
     Path copy = old.path().resolveSibling(old.path().getFileName() + SUFFIX);
     long lostFrom = -1;
     try {
@@ -59,9 +59,10 @@ final class SegmentRepair {
         int size = old.sizeInBytes();
         long offset = old.baseOffset();
         for (int from = 0; from >= 0 && from < size; ) {
-          End end =
+          ValidRangeEnd end =
               scanValid(
-                  BatchCursor.ofRecovery().over(old.path(), old.channel(), from, size),
+                  BatchHeaderCursor.threadLocalForRecovery()
+                      .reset(old.path(), old.channel(), from, size),
                   offset,
                   endOffset,
                   size);
@@ -74,7 +75,7 @@ final class SegmentRepair {
           from =
               end.position == size
                   ? size
-                  : (int) TornTail.findBatchAfter(old, end.position, offset);
+                  : (int) TornWriteDetector.findValidBatchAfter(old, end.position, offset);
         }
         bytes = (int) to.position();
       } catch (IOException e) {
@@ -94,11 +95,12 @@ final class SegmentRepair {
    *     base offset
    * @param stopPosition the scan ends at the first batch boundary at or after this position
    */
-  static End scanValid(BatchCursor cursor, long offset, long endOffset, int wanted) {
+  static ValidRangeEnd scanValid(
+      BatchHeaderCursor cursor, long offset, long endOffset, int stopPosition) {
     int position = cursor.position();
     long next = offset;
     try {
-      while (position < wanted
+      while (position < stopPosition
           && cursor.next()
           && cursor.baseOffset() >= next
           && cursor.lastOffset() >= next
@@ -107,25 +109,26 @@ final class SegmentRepair {
         position = cursor.end();
         next = cursor.lastOffset() + 1;
       }
-    } catch (InvalidRecordException damaged) {
-      return new End(position, next);
+    } catch (InvalidRecordException e) {
+      return new ValidRangeEnd(position, next);
     }
-    return new End(position, next);
+    return new ValidRangeEnd(position, next);
   }
 
-  private static void transfer(Segment old, int from, int until, FileChannel to)
+  private static void transfer(LogSegment old, int from, int until, FileChannel to)
       throws IOException {
-    for (long at = from; at < until; ) {
-      long moved = old.channel().transferTo(at, until - at, to);
-      if (moved <= 0) {
-        throw new EOFException("unexpected end of file " + old.path() + " at position " + at);
+    for (long position = from; position < until; ) {
+      long transferred = old.channel().transferTo(position, until - position, to);
+      if (transferred <= 0) {
+        throw new EOFException("unexpected end of file " + old.path() + " at position " + position);
       }
-      at += moved;
+      position += transferred;
     }
   }
 
-  private static Segment install(Segment old, Path logFile, int bytes, int indexIntervalBytes) {
-    Segment next = old.replacement(logFile, bytes, SUFFIX);
+  private static LogSegment install(
+      LogSegment old, Path logFile, int bytes, int indexIntervalBytes) {
+    LogSegment next = old.replacement(logFile, bytes, SUFFIX);
     List<Path> temporary = next.indexes().files();
     boolean installed = false;
     try {
@@ -133,8 +136,8 @@ final class SegmentRepair {
       index(next, indexIntervalBytes);
       old.txnIndex().all().forEach(next.txnIndex()::append);
       next.seal();
-      next.forceSealed();
-      next.takeNames();
+      next.fsyncWithIndexes();
+      next.renameToFinalNames();
       installed = true;
       return next;
     } finally {
@@ -145,12 +148,12 @@ final class SegmentRepair {
     }
   }
 
-  private static void index(Segment segment, int indexIntervalBytes) {
-    BatchCursor cursor = segment.cursor(0, segment.sizeInBytes());
+  private static void index(LogSegment segment, int indexIntervalBytes) {
+    BatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
     try {
       while (cursor.next()) {
         long last = cursor.lastOffset();
-        segment.index(
+        segment.updateIndexes(
             cursor.position(),
             cursor.sizeInBytes(),
             last,

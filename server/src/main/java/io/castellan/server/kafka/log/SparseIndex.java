@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Base class of the offset and time indexes: a file of fixed-size entries in ascending order.
  *
- * <p>New entries are buffered in memory and written when 512 have accumulated or on {@link #save}.
- * A crash loses the buffered entries, but recovery scans that segment anyway and rebuilds them. An
- * idle partition therefore has no open index file or memory mapping, and a busy one does an index
- * write every few megabytes.
+ * <p>New entries are buffered in memory and written when 512 have accumulated or on {@link
+ * #writeEntries}. A crash loses the buffered entries, but recovery scans that segment anyway and
+ * rebuilds them. An idle partition therefore has no open index file or memory mapping, and a busy
+ * one does an index write every few megabytes.
  *
  * <p>Only the partition's lane appends, truncates and writes. Any thread that holds a reference to
  * the segment may do lookups. Entries are published with one volatile write and then change only by
@@ -27,19 +27,19 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class SparseIndex {
   /** The number of entries buffered in memory before they are written. */
-  private static final int CHUNK_ENTRIES = 512;
+  private static final int MAX_BUFFERED_ENTRIES = 512;
 
-  private static final int FIRST_ENTRIES = 8;
+  private static final int INITIAL_BUFFER_ENTRIES = 8;
 
   /** The number of entries that a search reads from the file at a time. */
   private static final int BLOCK_ENTRIES = 512;
 
-  private static final int LARGEST_ENTRY_BYTES = 16;
+  private static final int MAX_ENTRY_BYTES = 16;
 
   private static final ThreadLocal<ByteBuffer> BLOCK =
-      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(BLOCK_ENTRIES * LARGEST_ENTRY_BYTES));
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(BLOCK_ENTRIES * MAX_ENTRY_BYTES));
   private static final ThreadLocal<ByteBuffer> SCRATCH =
-      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(LARGEST_ENTRY_BYTES));
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(MAX_ENTRY_BYTES));
 
   /**
    * A snapshot of the visible entries.
@@ -114,53 +114,53 @@ abstract class SparseIndex {
   }
 
   /** Reads an entry into a thread-local buffer, which is valid until the thread's next call. */
-  final ByteBuffer entry(int number) {
-    return entry(entries, number);
+  final ByteBuffer entry(int index) {
+    return entry(entries, index);
   }
 
-  private ByteBuffer entry(Entries from, int number) {
+  private ByteBuffer entry(Entries from, int index) {
     ByteBuffer scratch = SCRATCH.get().clear().limit(entryBytes);
-    if (number >= from.inFile) {
-      return scratch.put(from.tail, (number - from.inFile) * entryBytes, entryBytes).flip();
+    if (index >= from.inFile) {
+      return scratch.put(from.tail, (index - from.inFile) * entryBytes, entryBytes).flip();
     }
-    return read(scratch, number);
+    return read(scratch, index);
   }
 
   /** Fills a buffer with entries from the file, starting at an entry index. */
-  private ByteBuffer read(ByteBuffer into, int number) {
-    long position = (long) number * entryBytes;
+  private ByteBuffer read(ByteBuffer target, int index) {
+    long position = (long) index * entryBytes;
     try {
       FileChannel file = openExisting();
-      while (into.hasRemaining()) {
-        if (file.read(into, position + into.position()) < 0) {
-          throw new EOFException("unexpected end of file before index entry " + number);
+      while (target.hasRemaining()) {
+        if (file.read(target, position + target.position()) < 0) {
+          throw new EOFException("unexpected end of file before index entry " + index);
         }
       }
-      return into.flip();
+      return target.flip();
     } catch (IOException e) {
       throw StorageException.failed("read at position " + position, path, e);
     }
   }
 
   /** Compares an index entry with the search target. */
-  interface Match {
+  interface SearchKey {
     boolean isAtOrBefore(ByteBuffer entry);
   }
 
   /** Returns the index of the last entry at or before the target, or -1 if there is none. */
-  final int floor(Match target) {
-    Entries seen = entries;
+  final int floor(SearchKey target) {
+    Entries snapshot = entries;
     // Most readers follow the end of the log, so search the buffered entries first and read the
     // file only if all are past the target.
-    int inTail = floor(ByteBuffer.wrap(seen.tail), seen.inTail, target);
-    return inTail >= 0 ? seen.inFile + inTail : floorInFile(seen.inFile, target);
+    int inTail = floor(ByteBuffer.wrap(snapshot.tail), snapshot.inTail, target);
+    return inTail >= 0 ? snapshot.inFile + inTail : floorInFile(snapshot.inFile, target);
   }
 
   /**
    * Binary-searches the file one block at a time, which costs no more than reading one entry.
    * Starts where the last search ended, because readers move sequentially.
    */
-  private int floorInFile(int count, Match target) {
+  private int floorInFile(int count, SearchKey target) {
     int found = -1;
     int low = 0;
     int high = count - 1;
@@ -188,7 +188,7 @@ abstract class SparseIndex {
    * Returns the index of the last entry at or before the target among the first {@code count}
    * entries of a buffer.
    */
-  private int floor(ByteBuffer block, int count, Match target) {
+  private int floor(ByteBuffer block, int count, SearchKey target) {
     ByteBuffer scratch = SCRATCH.get().clear();
     int low = 0;
     int high = count - 1;
@@ -205,32 +205,37 @@ abstract class SparseIndex {
 
   /** Returns a buffer in which to write the next entry. Must be followed by {@link #publish}. */
   final ByteBuffer reserve() {
-    Entries seen = entries;
-    if (seen.inTail == CHUNK_ENTRIES) {
-      save();
-      seen = entries;
+    Entries snapshot = entries;
+    if (snapshot.inTail == MAX_BUFFERED_ENTRIES) {
+      writeEntries();
+      snapshot = entries;
     }
-    if ((seen.inTail + 1) * entryBytes > seen.tail.length) {
-      int room = Math.min(CHUNK_ENTRIES, Math.max(FIRST_ENTRIES, seen.inTail * 2));
-      seen = new Entries(seen.inFile, Arrays.copyOf(seen.tail, room * entryBytes), seen.inTail);
-      entries = seen;
+    if ((snapshot.inTail + 1) * entryBytes > snapshot.tail.length) {
+      int capacity =
+          Math.min(MAX_BUFFERED_ENTRIES, Math.max(INITIAL_BUFFER_ENTRIES, snapshot.inTail * 2));
+      snapshot =
+          new Entries(
+              snapshot.inFile,
+              Arrays.copyOf(snapshot.tail, capacity * entryBytes),
+              snapshot.inTail);
+      entries = snapshot;
     }
-    return ByteBuffer.wrap(seen.tail, seen.inTail * entryBytes, entryBytes);
+    return ByteBuffer.wrap(snapshot.tail, snapshot.inTail * entryBytes, entryBytes);
   }
 
   /** Makes the entry written to the buffer from {@link #reserve} visible to readers. */
   final void publish() {
-    Entries seen = entries;
-    entries = new Entries(seen.inFile, seen.tail, seen.inTail + 1);
+    Entries snapshot = entries;
+    entries = new Entries(snapshot.inFile, snapshot.tail, snapshot.inTail + 1);
   }
 
   /** Writes the buffered entries to the file, creating it if necessary. */
-  final void save() {
-    Entries seen = entries;
+  final void writeEntries() {
+    Entries snapshot = entries;
     try {
       FileChannel file = open(StandardOpenOption.CREATE);
-      ByteBuffer bytes = ByteBuffer.wrap(seen.tail, 0, seen.inTail * entryBytes);
-      long position = (long) seen.inFile * entryBytes;
+      ByteBuffer bytes = ByteBuffer.wrap(snapshot.tail, 0, snapshot.inTail * entryBytes);
+      long position = (long) snapshot.inFile * entryBytes;
       while (bytes.hasRemaining()) {
         position += file.write(bytes, position);
       }
@@ -242,18 +247,18 @@ abstract class SparseIndex {
     } catch (IOException e) {
       throw StorageException.failed("write", path, e);
     }
-    entries = new Entries(seen.count(), NONE.tail, 0);
+    entries = new Entries(snapshot.count(), NONE.tail, 0);
   }
 
   /** Keeps only the first {@code count} entries. */
   final void truncateTo(int count) {
-    Entries seen = entries;
-    if (count >= seen.count()) {
+    Entries snapshot = entries;
+    if (count >= snapshot.count()) {
       return;
     }
-    if (count >= seen.inFile) {
+    if (count >= snapshot.inFile) {
       // Copy the array, because readers may still use the old one while new entries are added.
-      entries = new Entries(seen.inFile, seen.tail.clone(), count - seen.inFile);
+      entries = new Entries(snapshot.inFile, snapshot.tail.clone(), count - snapshot.inFile);
       return;
     }
     entries = new Entries(count, NONE.tail, 0);
@@ -265,13 +270,13 @@ abstract class SparseIndex {
   }
 
   /** Fsyncs the file. Buffered entries must have been written first. */
-  final void force() {
+  final void fsync() {
     try {
       open(StandardOpenOption.READ).force(true);
     } catch (NoSuchFileException e) {
       return; // the file has since been renamed for deletion and must not be recreated
     } catch (IOException e) {
-      throw StorageException.broken("fsync", path, e);
+      throw StorageException.unrecoverable("fsync", path, e);
     }
   }
 
@@ -283,7 +288,7 @@ abstract class SparseIndex {
   }
 
   /** Updates the path after the file has been renamed. */
-  final void renamed(Path to) {
+  final void setPath(Path to) {
     path = to;
   }
 
@@ -301,14 +306,14 @@ abstract class SparseIndex {
 
   /** Opens the file for a reader, without recreating it if it has been deleted. */
   private FileChannel openExisting() throws IOException {
-    Path tried = path;
+    Path attemptedPath = path;
     try {
       return open(StandardOpenOption.READ);
     } catch (NoSuchFileException e) {
-      if (!tried.equals(path)) {
+      if (!attemptedPath.equals(path)) {
         return openExisting(); // the file was renamed concurrently
       }
-      throw new SegmentGoneException(path);
+      throw new SegmentFileMissingException(path);
     }
   }
 
@@ -317,15 +322,15 @@ abstract class SparseIndex {
     if (open != null) {
       return open;
     }
-    FileChannel mine =
+    FileChannel opened =
         FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE, option);
     // If two readers race to open the file, the loser uses the winner's channel.
-    FileChannel theirs = channel.compareAndExchange(null, mine);
-    if (theirs == null) {
+    FileChannel existing = channel.compareAndExchange(null, opened);
+    if (existing == null) {
       onOpen.run();
-      return mine;
+      return opened;
     }
-    mine.close();
-    return theirs;
+    opened.close();
+    return existing;
   }
 }

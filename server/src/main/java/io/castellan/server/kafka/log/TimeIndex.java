@@ -21,7 +21,7 @@ final class TimeIndex extends SparseIndex {
   }
 
   /** Returns true if the first and last entries are plausible and in order. */
-  boolean isSane() {
+  boolean isValid() {
     int count = count();
     if (count == 0) {
       lastTimestamp = -1;
@@ -54,13 +54,13 @@ final class TimeIndex extends SparseIndex {
   /** Returns the last entry, or {@code NONE} if the index is empty. */
   TimestampOffset last() {
     int count = count();
-    return count == 0 ? TimestampOffset.NONE : at(count - 1);
+    return count == 0 ? TimestampOffset.NONE : entryAt(count - 1);
   }
 
   /** Returns the last entry at or below this timestamp, or {@code NONE}. */
   TimestampOffset lookup(long timestamp) {
     int found = floor(entry -> entry.getLong(0) <= timestamp);
-    return found < 0 ? TimestampOffset.NONE : at(found);
+    return found < 0 ? TimestampOffset.NONE : entryAt(found);
   }
 
   /** Removes the entries at or above an offset. */
@@ -76,8 +76,8 @@ final class TimeIndex extends SparseIndex {
     lastTimestamp = -1;
   }
 
-  private TimestampOffset at(int number) {
-    ByteBuffer entry = entry(number);
+  private TimestampOffset entryAt(int index) {
+    ByteBuffer entry = entry(index);
     return new TimestampOffset(entry.getLong(0), baseOffset + entry.getInt(8));
   }
 }

@@ -23,17 +23,18 @@ final class TimestampSearch {
    * @param endPosition the end of the visible range
    * @return the record's timestamp, offset and leader epoch, or null if there is none
    */
-  static @Nullable FoundOffset find(Segment segment, long timestamp, long fromOffset, int until) {
+  static @Nullable TimestampAndOffset find(
+      LogSegment segment, long timestamp, long fromOffset, int endPosition) {
     TimestampOffset before = segment.indexes().times().lookup(timestamp);
     long start = Math.max(before.offset(), fromOffset);
-    BatchCursor cursor = segment.find(start, until);
+    BatchHeaderCursor cursor = segment.find(start, endPosition);
     if (cursor == null) {
       return null;
     }
     try {
       do {
         if (cursor.maxTimestamp() >= timestamp && cursor.lastOffset() >= fromOffset) {
-          FoundOffset found = findInBatch(cursor, timestamp, fromOffset);
+          TimestampAndOffset found = findInBatch(cursor, timestamp, fromOffset);
           if (found != null) {
             return found;
           }
@@ -45,17 +46,17 @@ final class TimestampSearch {
     }
   }
 
-  private static @Nullable FoundOffset findInBatch(
-      BatchCursor cursor, long timestamp, long fromOffset) throws InvalidRecordException {
+  private static @Nullable TimestampAndOffset findInBatch(
+      BatchHeaderCursor cursor, long timestamp, long fromOffset) throws InvalidRecordException {
     if (cursor.magic() < RecordBatch.MAGIC) {
-      return findInMessages(cursor.readWhole(), timestamp, fromOffset);
+      return findInMessages(cursor.readBatch(), timestamp, fromOffset);
     }
-    RecordBatch batch = new RecordBatch().wrap(cursor.readWhole(), 0);
+    RecordBatch batch = new RecordBatch().wrap(cursor.readBatch(), 0);
     try (RecordReader reader = new RecordReader(RecordReader.Depth.SHAPE, 0)) {
       reader.open(batch);
       while (reader.next()) {
         if (reader.record().timestamp() >= timestamp && reader.record().offset() >= fromOffset) {
-          return new FoundOffset(
+          return new TimestampAndOffset(
               reader.record().timestamp(), reader.record().offset(), batch.partitionLeaderEpoch());
         }
       }
@@ -63,13 +64,13 @@ final class TimestampSearch {
     return null;
   }
 
-  private static @Nullable FoundOffset findInMessages(
+  private static @Nullable TimestampAndOffset findInMessages(
       ByteBuf entry, long timestamp, long fromOffset) throws InvalidRecordException {
     try (LegacyReader reader = new LegacyReader(Expansion.MAX_BYTES)) {
       reader.open(new LegacyMessages().wrap(entry, 0));
       while (reader.next()) {
         if (reader.record().timestamp() >= timestamp && reader.record().offset() >= fromOffset) {
-          return new FoundOffset(
+          return new TimestampAndOffset(
               reader.record().timestamp(), reader.record().offset(), RecordBatch.NO_LEADER_EPOCH);
         }
       }
@@ -81,9 +82,9 @@ final class TimestampSearch {
    * Returns the segment's largest timestamp, from the last time index entry and the batches after
    * it.
    */
-  static TimestampOffset largest(Segment segment) {
+  static TimestampOffset findMaxTimestamp(LogSegment segment) {
     TimestampOffset largest = segment.indexes().times().last();
-    BatchCursor cursor = segment.cursorFrom(Math.max(largest.offset(), segment.baseOffset()));
+    BatchHeaderCursor cursor = segment.cursorFrom(Math.max(largest.offset(), segment.baseOffset()));
     try {
       while (cursor.next()) {
         if (cursor.maxTimestamp() > largest.timestamp()) {

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.log;
 
-import io.castellan.server.storage.Checkpoint;
+import io.castellan.server.storage.CheckpointFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,40 +31,40 @@ final class TxnIndexList {
   }
 
   /** Returns an empty list for a new log. */
-  static TxnIndexList none(Path directory) {
+  static TxnIndexList empty(Path directory) {
     return new TxnIndexList(directory.resolve(FILE), Set.of());
   }
 
   static TxnIndexList read(Path directory) {
     Path file = directory.resolve(FILE);
-    String text = Files.exists(file) ? new Checkpoint(file).read() : null;
+    String text = Files.exists(file) ? new CheckpointFile(file).read() : null;
     return new TxnIndexList(file, text == null ? Set.of() : Set.copyOf(text.lines().toList()));
   }
 
   /** Returns true if a segment is listed but its loaded transaction index is empty. */
-  boolean isLost(Segment segment) {
+  boolean isIndexLost(LogSegment segment) {
     return segment.txnIndex().all().isEmpty()
         && listed.contains(Long.toString(segment.baseOffset()));
   }
 
   /** Writes the file if it is out of date. */
-  void update(Segment[] segments) {
-    Set<String> now = new LinkedHashSet<>();
-    for (Segment segment : segments) {
+  void update(LogSegment[] segments) {
+    Set<String> current = new LinkedHashSet<>();
+    for (LogSegment segment : segments) {
       if (!segment.txnIndex().all().isEmpty()) {
-        now.add(Long.toString(segment.baseOffset()));
+        current.add(Long.toString(segment.baseOffset()));
       }
     }
-    if (now.equals(listed)) {
+    if (current.equals(listed)) {
       return;
     }
     try {
-      if (now.isEmpty()) {
+      if (current.isEmpty()) {
         Files.deleteIfExists(file);
       } else {
-        Files.write(file, now);
+        Files.write(file, current);
       }
-      listed = now;
+      listed = current;
     } catch (IOException e) {
       log.debug("Cannot write the list of transaction indexes; it is retried file={}", file, e);
     }

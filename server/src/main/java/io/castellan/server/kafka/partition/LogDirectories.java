@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.log.DeletionQueue;
+import io.castellan.server.kafka.log.FileDeletionQueue;
 import io.castellan.server.kafka.log.LogDirectory;
-import io.castellan.server.kafka.log.LogTail;
+import io.castellan.server.kafka.log.LogTailFingerprint;
 import io.castellan.server.kafka.log.MetaProperties;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.InvalidPathException;
@@ -33,27 +33,29 @@ public final class LogDirectories implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LogDirectories.class);
 
   /** The location of a future log left by a previous process. */
-  record Future(LogDirectory directory, Path path) {}
+  record FutureLogLocation(LogDirectory directory, Path path) {}
 
-  /** The maximum number of preferences that {@link #prefer} remembers. */
-  private static final int MOST_PREFERRED = 10_000;
+  /** The maximum number of preferences that {@link #setPreferredDirectory} remembers. */
+  private static final int MAX_PREFERRED_ENTRIES = 10_000;
 
   private final Map<Path, LogDirectory> opened;
   private final Map<Path, String> offline = new ConcurrentHashMap<>();
-  private final List<Path> unread = new ArrayList<>();
-  private final ConcurrentHashMap<TopicPartition, LogDirectory> places = new ConcurrentHashMap<>();
-  private final ConcurrentHashMap<LogDirectory, Integer> counts = new ConcurrentHashMap<>();
-  private final Map<TopicPartition, Future> futures = new ConcurrentHashMap<>();
+  private final List<Path> offlineAtStartup = new ArrayList<>();
+  private final ConcurrentHashMap<TopicPartition, LogDirectory> locations =
+      new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<LogDirectory, Integer> partitionCounts =
+      new ConcurrentHashMap<>();
+  private final Map<TopicPartition, FutureLogLocation> futureLogs = new ConcurrentHashMap<>();
 
   /**
    * The directory of the second log of each partition that has two diverging logs, neither of which
    * can be deleted safely.
    */
-  private final Map<TopicPartition, LogDirectory> disputed = new ConcurrentHashMap<>();
+  private final Map<TopicPartition, LogDirectory> conflictingLogs = new ConcurrentHashMap<>();
 
   private final Map<TopicPartition, LogDirectory> preferred = new ConcurrentHashMap<>();
   private volatile Consumer<Path> onOffline = path -> {};
-  private volatile boolean mayLackRecords;
+  private volatile boolean possibleDataLoss;
   private volatile @Nullable StorageException lastFailure;
 
   private LogDirectories(Map<Path, LogDirectory> opened) {
@@ -75,34 +77,37 @@ public final class LogDirectories implements AutoCloseable {
         try {
           LogDirectory directory = LogDirectory.open(absolute);
           opened.put(absolute, directory);
-          directory.partitions().forEach(partition -> directories.claim(partition, directory));
           directory
-              .futures()
+              .partitions()
+              .forEach(partition -> directories.registerLog(partition, directory));
+          directory
+              .futureLogDirectories()
               .forEach(
                   (partition, future) ->
-                      directories.futures.put(partition, new Future(directory, future)));
-        } catch (StorageException failed) {
-          if (failed.getCause() == null) {
-            throw failed;
+                      directories.futureLogs.put(
+                          partition, new FutureLogLocation(directory, future)));
+        } catch (StorageException e) {
+          if (e.getCause() == null) {
+            throw e;
           }
-          directories.unread.add(absolute);
-          directories.takeOffline(absolute, failed);
+          directories.offlineAtStartup.add(absolute);
+          directories.takeOffline(absolute, e);
         }
       }
-      directories.online().forEach(directories::markVanished);
+      directories.online().forEach(directories::handleMissingLogs);
       directories.checkOnline();
       return directories;
-    } catch (RuntimeException refused) {
+    } catch (RuntimeException e) {
       directories.close();
-      throw refused;
+      throw e;
     }
   }
 
   /** Treats logs that were deleted while the broker was down like those of a replaced disk. */
-  private void markVanished(LogDirectory directory) {
-    Map<TopicPartition, Long> gone = new TreeMap<>(directory.vanished());
-    gone.keySet().removeIf(places::containsKey); // these were moved to another directory
-    if (gone.isEmpty()) {
+  private void handleMissingLogs(LogDirectory directory) {
+    Map<TopicPartition, Long> missing = new TreeMap<>(directory.missingLogs());
+    missing.keySet().removeIf(locations::containsKey); // these were moved to another directory
+    if (missing.isEmpty()) {
       return;
     }
     log.warn(
@@ -110,33 +115,33 @@ public final class LogDirectories implements AutoCloseable {
             + " their leaders; the others start empty unless the directories are restored while the"
             + " broker is stopped directory={} count={} lastHighWatermarks={}",
         directory.path(),
-        gone.size(),
-        gone.entrySet().stream().limit(10).toList());
+        missing.size(),
+        missing.entrySet().stream().limit(10).toList());
     try {
-      NewDisks.mark(directory, gone.keySet());
-      directory.distrust();
-    } catch (StorageException failed) {
-      log.warn("Cannot record which partitions are missing reason={}", failed.getMessage());
+      LostLogGuard.recordPossiblyLost(directory, missing.keySet());
+      directory.markPossibleDataLoss();
+    } catch (StorageException e) {
+      log.warn("Cannot record which partitions are missing reason={}", e.getMessage());
     }
   }
 
-  private void claim(TopicPartition partition, LogDirectory directory) {
-    LogDirectory other = places.putIfAbsent(partition, directory);
+  private void registerLog(TopicPartition partition, LogDirectory directory) {
+    LogDirectory other = locations.putIfAbsent(partition, directory);
     if (other == null) {
-      counts.merge(directory, 1, Integer::sum);
+      partitionCounts.merge(directory, 1, Integer::sum);
       return;
     }
     // A move was interrupted during its final swap. One of the two logs may have been appended to
     // since.
     Path first = other.directoryOf(partition);
     Path second = directory.directoryOf(partition);
-    if (LogTail.isWithin(second, first)) {
+    if (LogTailFingerprint.isPrefixOf(second, first)) {
       deleteDuplicate(partition, directory, first);
-    } else if (LogTail.isWithin(first, second)) {
+    } else if (LogTailFingerprint.isPrefixOf(first, second)) {
       deleteDuplicate(partition, other, second);
-      place(partition, directory);
+      assign(partition, directory);
     } else {
-      disputed.put(partition, directory);
+      conflictingLogs.put(partition, directory);
       other.leaveUnopened(partition);
       directory.leaveUnopened(partition);
     }
@@ -148,11 +153,11 @@ public final class LogDirectories implements AutoCloseable {
    * @throws StorageException if it has two diverging logs, for example because a disk failed before
    *     its log could be deleted and later came back
    */
-  void checkUndisputed(TopicPartition partition) {
-    LogDirectory second = disputed.get(partition);
-    LogDirectory first = places.get(partition);
+  void checkNoConflictingLog(TopicPartition partition) {
+    LogDirectory second = conflictingLogs.get(partition);
+    LogDirectory first = locations.get(partition);
     if (second != null && first != null) {
-      throw StorageException.refused(
+      throw StorageException.invalidState(
           second.directoryOf(partition),
           "the partition has two diverging logs; stop the broker and move one of them away (the"
               + " other is "
@@ -162,11 +167,11 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /** Deletes the unopened log of a partition, or both logs if it has two. */
-  void deleteUnopened(TopicPartition partition, DeletionQueue deletions, long dueMs) {
-    for (LogDirectory one :
-        new LogDirectory[] {places.get(partition), disputed.remove(partition)}) {
-      if (one != null) {
-        one.deleteUnopened(partition, deletions, dueMs);
+  void deleteUnopened(TopicPartition partition, FileDeletionQueue deletions, long dueMs) {
+    for (LogDirectory directory :
+        new LogDirectory[] {locations.get(partition), conflictingLogs.remove(partition)}) {
+      if (directory != null) {
+        directory.deleteUnopened(partition, deletions, dueMs);
       }
     }
   }
@@ -196,7 +201,7 @@ public final class LogDirectories implements AutoCloseable {
       MetaProperties meta = directory.meta();
       if (meta != null && meta.brokerId() >= 0) {
         if (id >= 0 && meta.brokerId() != id) {
-          throw StorageException.refused(
+          throw StorageException.invalidState(
               directory.path().resolve(MetaProperties.FILE),
               "broker.id: "
                   + meta.brokerId()
@@ -211,7 +216,7 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /** Returns true if any online directory has never been used. */
-  public boolean areNew() {
+  public boolean hasNewDirectory() {
     return online().stream().anyMatch(LogDirectories::isNew);
   }
 
@@ -223,11 +228,11 @@ public final class LogDirectories implements AutoCloseable {
    * Verifies that the directories belong to this broker and cluster, and writes {@code
    * meta.properties} where it is missing.
    *
-   * @param assigned the partitions assigned to this broker; used only if a directory {@link #areNew
-   *     is new}
+   * @param assigned the partitions assigned to this broker; used only if a directory {@link
+   *     #hasNewDirectory is new}
    * @throws StorageException if a directory belongs to another broker or cluster
    */
-  public void takeIdentity(
+  public void verifyAndWriteMetaProperties(
       int brokerId, String clusterId, Collection<TopicPartition> assigned, long nowMs) {
     // Check all directories before writing any. Otherwise a wrong zookeeper.connect would stamp a
     // new disk with the wrong cluster id, and the disk would be rejected once the config is fixed.
@@ -235,12 +240,12 @@ public final class LogDirectories implements AutoCloseable {
     for (LogDirectory directory : online()) {
       MetaProperties meta = directory.meta();
       if (isNew(directory) && !assigned.isEmpty()) {
-        NewDisks.mark(directory, assigned);
+        LostLogGuard.recordPossiblyLost(directory, assigned);
         // persisted, because the directory no longer looks new at the next startup
-        directory.distrust();
-        mayLackRecords = true;
+        directory.markPossibleDataLoss();
+        possibleDataLoss = true;
       }
-      mayLackRecords |= directory.mayLackRecords();
+      possibleDataLoss |= directory.mayHaveLostRecords();
       if (meta == null && !isNew(directory)) {
         log.warn(
             "Directory has logs but no meta.properties; assuming that they are this broker's"
@@ -259,7 +264,7 @@ public final class LogDirectories implements AutoCloseable {
     Path file = directory.path().resolve(MetaProperties.FILE);
     MetaProperties meta = directory.meta();
     if (meta != null && meta.clusterId() != null && !meta.clusterId().equals(clusterId)) {
-      throw StorageException.refused(
+      throw StorageException.invalidState(
           file,
           "cluster.id: "
               + meta.clusterId()
@@ -271,7 +276,7 @@ public final class LogDirectories implements AutoCloseable {
               + " back");
     }
     if (meta != null && meta.brokerId() >= 0 && meta.brokerId() != brokerId) {
-      throw StorageException.refused(
+      throw StorageException.invalidState(
           file,
           "broker.id: "
               + meta.brokerId()
@@ -287,11 +292,11 @@ public final class LogDirectories implements AutoCloseable {
 
   /**
    * Returns true if the logs may have lost records since the broker last ran, because the host
-   * crashed or a disk failed or was replaced. Valid from {@link #takeIdentity} until {@link
-   * #onIntroduced}. Thread-safe.
+   * crashed or a disk failed or was replaced. Valid from {@link #verifyAndWriteMetaProperties}
+   * until {@link #clearDataLossFlag}. Thread-safe.
    */
-  public boolean mayLackRecords() {
-    return mayLackRecords;
+  public boolean mayHaveLostRecords() {
+    return possibleDataLoss;
   }
 
   /**
@@ -300,11 +305,11 @@ public final class LogDirectories implements AutoCloseable {
    *
    * @return true if the flag was set
    */
-  public boolean onIntroduced() {
-    boolean before = mayLackRecords;
-    mayLackRecords = false;
-    online().forEach(LogDirectory::markMachineStart);
-    return before;
+  public boolean clearDataLossFlag() {
+    boolean wasSet = possibleDataLoss;
+    possibleDataLoss = false;
+    online().forEach(LogDirectory::clearDataLossFlag);
+    return wasSet;
   }
 
   /**
@@ -316,10 +321,10 @@ public final class LogDirectories implements AutoCloseable {
     for (LogDirectory directory : online()) {
       try {
         directory.markInUse();
-      } catch (StorageException failed) {
-        takeOffline(directory.path(), failed);
+      } catch (StorageException e) {
+        takeOffline(directory.path(), e);
         if (online().isEmpty()) {
-          throw failed;
+          throw e;
         }
       }
     }
@@ -356,8 +361,8 @@ public final class LogDirectories implements AutoCloseable {
   /**
    * Returns the directories that were already offline at startup, whose logs are therefore unknown.
    */
-  List<Path> unread() {
-    return unread;
+  List<Path> offlineAtStartup() {
+    return offlineAtStartup;
   }
 
   /** Returns true if the directory has failed. */
@@ -366,13 +371,13 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /** Returns the directory of every partition on disk, whether or not its log is open. */
-  public Map<TopicPartition, LogDirectory> places() {
-    return Map.copyOf(places);
+  public Map<TopicPartition, LogDirectory> locations() {
+    return Map.copyOf(locations);
   }
 
   /** Returns the directory that holds a partition, or null if there is none. */
-  @Nullable LogDirectory placeOf(TopicPartition partition) {
-    return places.get(partition);
+  @Nullable LogDirectory directoryOf(TopicPartition partition) {
+    return locations.get(partition);
   }
 
   /**
@@ -381,37 +386,37 @@ public final class LogDirectories implements AutoCloseable {
    *
    * @return the directory, or null if none is online
    */
-  @Nullable LogDirectory choose(TopicPartition partition) {
+  @Nullable LogDirectory chooseDirectory(TopicPartition partition) {
     LogDirectory best = preferred.remove(partition);
     if (best != null && !isOffline(best)) {
-      place(partition, best);
+      assign(partition, best);
       return best;
     }
     best = null;
     int fewest = Integer.MAX_VALUE;
     for (LogDirectory directory : online()) {
-      int count = counts.getOrDefault(directory, 0);
+      int count = partitionCounts.getOrDefault(directory, 0);
       if (count < fewest) {
         fewest = count;
         best = directory;
       }
     }
     if (best != null) {
-      place(partition, best);
+      assign(partition, best);
     }
     return best;
   }
 
   /** Records that a partition is now in this directory. */
-  void place(TopicPartition partition, LogDirectory directory) {
-    forget(partition);
-    places.put(partition, directory);
-    counts.merge(directory, 1, Integer::sum);
+  void assign(TopicPartition partition, LogDirectory directory) {
+    unassign(partition);
+    locations.put(partition, directory);
+    partitionCounts.merge(directory, 1, Integer::sum);
   }
 
   /** Sets the directory in which to create a partition that this broker does not host yet. */
-  void prefer(TopicPartition partition, LogDirectory directory) {
-    if (preferred.size() < MOST_PREFERRED) {
+  void setPreferredDirectory(TopicPartition partition, LogDirectory directory) {
+    if (preferred.size() < MAX_PREFERRED_ENTRIES) {
       preferred.put(partition, directory);
     }
   }
@@ -421,11 +426,11 @@ public final class LogDirectories implements AutoCloseable {
    *
    * @param path the path from a client request
    */
-  @Nullable Path configured(String path) {
+  @Nullable Path findConfiguredPath(String path) {
     try {
-      String wanted = Path.of(path).normalize().toString();
+      String normalized = Path.of(path).normalize().toString();
       return Stream.concat(opened.keySet().stream(), offline.keySet().stream())
-          .filter(known -> known.toString().equals(wanted))
+          .filter(known -> known.toString().equals(normalized))
           .findFirst()
           .orElse(null);
     } catch (InvalidPathException e) {
@@ -442,30 +447,30 @@ public final class LogDirectories implements AutoCloseable {
    * Removes and returns the future log that a previous process left for a partition, or null if
    * there is none.
    */
-  @Nullable Future takeFuture(TopicPartition partition) {
-    return futures.remove(partition);
+  @Nullable FutureLogLocation takeFutureLog(TopicPartition partition) {
+    return futureLogs.remove(partition);
   }
 
-  void forget(TopicPartition partition) {
-    LogDirectory place = places.remove(partition);
-    if (place != null) {
-      counts.merge(place, -1, Integer::sum);
+  void unassign(TopicPartition partition) {
+    LogDirectory directory = locations.remove(partition);
+    if (directory != null) {
+      partitionCounts.merge(directory, -1, Integer::sum);
     }
   }
 
   /** Takes a directory offline after a disk failure. */
-  void takeOffline(Path path, StorageException why) {
-    if (offline.putIfAbsent(path, String.valueOf(why.getMessage())) == null) {
+  void takeOffline(Path path, StorageException cause) {
+    if (offline.putIfAbsent(path, String.valueOf(cause.getMessage())) == null) {
       log.error(
           "Log directory is offline after a storage failure; fix the disk and restart the broker"
               + " directory={} reason={}",
           path,
-          why.getMessage());
-      lastFailure = why;
+          cause.getMessage());
+      lastFailure = cause;
       LogDirectory directory = opened.get(path);
       if (directory != null) {
         // before the listener, which shuts the broker down if this was the last directory
-        directory.distrust();
+        directory.markPossibleDataLoss();
       }
       onOffline.accept(path);
     }

@@ -2,11 +2,11 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.log.CheckpointOffsets;
 import io.castellan.server.kafka.log.LogDirectory;
-import io.castellan.server.kafka.log.LogPositions;
-import io.castellan.server.kafka.log.OpenFiles;
+import io.castellan.server.kafka.log.OpenSegmentCache;
 import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.kafka.log.PartitionMetadata;
+import io.castellan.server.kafka.log.PartitionMetadataFile;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
@@ -30,7 +30,7 @@ import org.slf4j.event.Level;
 /**
  * Manages the partition logs on disk: assigns each log to a storage lane, keeps the checkpoint
  * files current, handles full and failed disks, and closes all logs at shutdown. {@link
- * Partitions#open} recovers the logs and starts the lanes.
+ * ReplicaManager#open} recovers the logs and starts the lanes.
  *
  * <p>Methods that take a partition run on its storage lane; the others may be called from any
  * thread.
@@ -41,12 +41,12 @@ public final class LogManager implements AutoCloseable {
   private final LogDirectories directories;
   private final LaneGroup lanes;
   private final Clock clock;
-  private final Executor diskWork;
-  private final Checkpoints checkpoints;
+  private final Executor diskExecutor;
+  private final CheckpointWriter checkpoints;
   private final Map<Lane, StorageLane> storage = new HashMap<>();
-  private final Map<LogDirectory, DiskRoom> rooms = new ConcurrentHashMap<>();
-  private final DeletedLogs deletedLogs = new DeletedLogs();
-  private final Set<LogDirectory> notClean = ConcurrentHashMap.newKeySet();
+  private final Map<LogDirectory, DiskSpaceMonitor> diskSpaceMonitors = new ConcurrentHashMap<>();
+  private final DeletedLogTracker deletedLogs = new DeletedLogTracker();
+  private final Set<LogDirectory> uncleanDirectories = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates a log manager.
@@ -54,18 +54,18 @@ public final class LogManager implements AutoCloseable {
    * @param directories the open log directories, whose broker and cluster ids have been checked
    * @param lanes the storage lanes, not yet started; closed with this object
    * @param checkpointLane writes the checkpoint files, and may block on the disk
-   * @param diskWork runs blocking writes that may be delayed a little
+   * @param diskExecutor runs blocking writes that may be delayed a little
    */
   public LogManager(
-      LogDirectories directories, LaneGroup lanes, Lane checkpointLane, Executor diskWork) {
+      LogDirectories directories, LaneGroup lanes, Lane checkpointLane, Executor diskExecutor) {
     this.directories = directories;
     this.lanes = lanes;
     this.clock = checkpointLane.clock();
-    this.diskWork = diskWork;
-    this.checkpoints = new Checkpoints(this, checkpointLane);
-    int mostOpenSegments = OpenFiles.mostSegments() / lanes.all().size();
+    this.diskExecutor = diskExecutor;
+    this.checkpoints = new CheckpointWriter(this, checkpointLane);
+    int maxOpenSegments = OpenSegmentCache.defaultMaxOpenSegments() / lanes.all().size();
     for (Lane lane : lanes.all()) {
-      storage.put(lane, new StorageLane(lane, mostOpenSegments, checkpoints));
+      storage.put(lane, new StorageLane(lane, maxOpenSegments, checkpoints));
     }
   }
 
@@ -73,7 +73,7 @@ public final class LogManager implements AutoCloseable {
   void start(long fileDeleteDelayMs) {
     int next = 0;
     for (LogDirectory directory : directories.online()) {
-      StorageLane any = storage.get(lanes.of(next++));
+      StorageLane any = storage.get(lanes.forHash(next++));
       if (any != null) {
         directory.resumeDeletions(any.deletions(), clock.wallClockMs() + fileDeleteDelayMs);
       }
@@ -85,17 +85,17 @@ public final class LogManager implements AutoCloseable {
     return clock;
   }
 
-  Checkpoints checkpoints() {
+  CheckpointWriter checkpoints() {
     return checkpoints;
   }
 
-  DeletedLogs deletedLogs() {
+  DeletedLogTracker deletedLogs() {
     return deletedLogs;
   }
 
   /** Returns a storage lane for timers that belong to no partition. */
   Lane anyLane() {
-    return lanes.of(0);
+    return lanes.forHash(0);
   }
 
   public LogDirectories directories() {
@@ -104,7 +104,7 @@ public final class LogManager implements AutoCloseable {
 
   /** Returns the directory that holds a partition's log, or null if the partition was deleted. */
   @Nullable LogDirectory directoryOf(Partition partition) {
-    return directories.placeOf(partition.topicPartition());
+    return directories.directoryOf(partition.topicPartition());
   }
 
   Iterable<StorageLane> storageLanes() {
@@ -112,7 +112,7 @@ public final class LogManager implements AutoCloseable {
   }
 
   StorageLane owner(TopicPartition partition) {
-    StorageLane owner = storage.get(lanes.of(partition.hashCode()));
+    StorageLane owner = storage.get(lanes.forHash(partition.hashCode()));
     if (owner == null) {
       throw new IllegalStateException("No storage lane found for partition " + partition);
     }
@@ -123,23 +123,23 @@ public final class LogManager implements AutoCloseable {
    * Returns true if the log belongs to this topic id, assigning the id if the log has none. A log
    * of an earlier topic with the same name must not be reused (KIP-516).
    */
-  boolean agreeOnTopicId(StorageLane.Hosted hosted, Uuid topicId) {
+  boolean checkOrAssignTopicId(StorageLane.HostedPartition hosted, Uuid topicId) {
     if (topicId.isZero()) {
       return true;
     }
     Partition partition = hosted.partition();
-    Uuid known = partition.topicId();
-    if (known == null) {
+    Uuid logTopicId = partition.topicId();
+    if (logTopicId == null) {
       Path directory = partition.log().directory();
-      known = readTopicId(partition);
-      if (known == null) {
-        known = topicId;
-        partition.identity().write(new TopicIdFile(directory, topicId));
-        diskWork.execute(() -> writeTopicId(partition, hosted.directory()));
+      logTopicId = readTopicId(partition);
+      if (logTopicId == null) {
+        logTopicId = topicId;
+        partition.topicIdState().setPendingWrite(new PendingTopicIdWrite(directory, topicId));
+        diskExecutor.execute(() -> writeTopicId(partition, hosted.directory()));
       }
-      partition.identity().is(known);
+      partition.topicIdState().setId(logTopicId);
     }
-    return known.equals(topicId);
+    return logTopicId.equals(topicId);
   }
 
   /**
@@ -149,15 +149,15 @@ public final class LogManager implements AutoCloseable {
   private static @Nullable Uuid readTopicId(Partition partition) {
     String problem = "the file is missing";
     try {
-      Uuid known = PartitionMetadata.read(partition.log().directory());
-      if (known != null || partition.log().logEndOffset() == 0) {
-        return known;
+      Uuid logTopicId = PartitionMetadataFile.read(partition.log().directory());
+      if (logTopicId != null || partition.log().logEndOffset() == 0) {
+        return logTopicId;
       }
-    } catch (StorageException damaged) {
-      if (damaged.getCause() != null) {
-        throw damaged;
+    } catch (StorageException e) {
+      if (e.getCause() != null) {
+        throw e;
       }
-      problem = String.valueOf(damaged.getMessage());
+      problem = String.valueOf(e.getMessage());
     }
     partition
         .logger()
@@ -173,9 +173,9 @@ public final class LogManager implements AutoCloseable {
 
   private void writeTopicId(Partition partition, LogDirectory directory) {
     try {
-      partition.identity().awaitFile();
-    } catch (StorageException failed) {
-      onCheckpointFailure(directory, failed);
+      partition.topicIdState().awaitPersisted();
+    } catch (StorageException e) {
+      onCheckpointFailure(directory, e);
     }
   }
 
@@ -183,21 +183,22 @@ public final class LogManager implements AutoCloseable {
    * Deletes a future log from a previous process whose move was never resumed, so that it does not
    * outlive its topic.
    */
-  void deleteFuture(StorageLane owner, TopicPartition topicPartition) {
-    LogDirectories.Future left = directories.takeFuture(topicPartition);
-    if (left != null && !directories.isOffline(left.directory())) {
-      left.directory()
-          .deleteFuture(topicPartition, left.path(), owner.deletions(), clock.wallClockMs());
+  void deleteFutureLog(StorageLane owner, TopicPartition topicPartition) {
+    LogDirectories.FutureLogLocation pending = directories.takeFutureLog(topicPartition);
+    if (pending != null && !directories.isOffline(pending.directory())) {
+      pending
+          .directory()
+          .deleteFuture(topicPartition, pending.path(), owner.deletions(), clock.wallClockMs());
     }
   }
 
-  /** See {@link Checkpoints#renew}. Any thread. */
-  void renewCheckpoints(LogDirectory directory, Runnable done, @Nullable Runnable noRoom) {
-    checkpoints.renew(directory, done, noRoom);
+  /** See {@link CheckpointWriter#refresh}. Any thread. */
+  void refreshCheckpoints(LogDirectory directory, Runnable done, @Nullable Runnable onDiskFull) {
+    checkpoints.refresh(directory, done, onDiskFull);
   }
 
-  void renewCheckpoints(LogDirectory directory) {
-    checkpoints.renew(directory, () -> {}, null);
+  void refreshCheckpoints(LogDirectory directory) {
+    checkpoints.refresh(directory, () -> {}, null);
   }
 
   /**
@@ -209,11 +210,11 @@ public final class LogManager implements AutoCloseable {
   void replaceLog(Partition partition, PartitionLog future, LogDirectory target) {
     TopicPartition topicPartition = partition.topicPartition();
     StorageLane owner = owner(topicPartition);
-    LogDirectory source = directories.placeOf(topicPartition);
-    partition.identity().endFile(); // the pending file belongs to the old directory
+    LogDirectory source = directories.directoryOf(topicPartition);
+    partition.topicIdState().cancelPendingWrite(); // the pending file belongs to the old directory
     long nowMs = clock.wallClockMs();
-    PartitionLog adopted =
-        target.adopt(
+    PartitionLog promoted =
+        target.promoteFuture(
             future,
             partition.log().logStartOffset(),
             partition.log().highWatermark(),
@@ -221,36 +222,36 @@ public final class LogManager implements AutoCloseable {
             owner.deletions(),
             owner.lane()::assertOwner,
             nowMs);
-    PartitionLog before = partition.replaceLog(adopted, target.path(), room(target));
+    PartitionLog previous = partition.replaceLog(promoted, target.path(), diskSpace(target));
     owner.put(target, partition);
-    directories.place(topicPartition, target);
+    directories.assign(topicPartition, target);
     if (source != null) {
       try {
-        source.deleteLog(before, owner.deletions(), nowMs);
-      } catch (StorageException failed) {
-        onCheckpointFailure(
-            source, failed); // the next startup finds both logs and keeps the new one
+        source.deleteLog(previous, owner.deletions(), nowMs);
+      } catch (StorageException e) {
+        onCheckpointFailure(source, e); // the next startup finds both logs and keeps the new one
       }
-      renewCheckpoints(source);
+      refreshCheckpoints(source);
     }
-    renewCheckpoints(target); // otherwise a crash now would make recovery scan the whole new log
+    refreshCheckpoints(target); // otherwise a crash now would make recovery scan the whole new log
   }
 
   /** Returns the disk-full state of a directory. */
-  DiskRoom room(LogDirectory directory) {
-    return rooms.computeIfAbsent(directory, any -> new DiskRoom(directory.path()));
+  DiskSpaceMonitor diskSpace(LogDirectory directory) {
+    return diskSpaceMonitors.computeIfAbsent(
+        directory, any -> new DiskSpaceMonitor(directory.path()));
   }
 
   /**
    * Handles a failed checkpoint write. If the disk is only full, the old checkpoint remains valid
    * and the directory stays online.
    */
-  void onCheckpointFailure(LogDirectory directory, StorageException why) {
-    if (why.isFull()) {
-      room(directory).onFull(why, clock.monotonicMs());
-      deletedLogs.onFull(directory, why);
+  void onCheckpointFailure(LogDirectory directory, StorageException cause) {
+    if (cause.isFull()) {
+      diskSpace(directory).onDiskFull(cause, clock.monotonicMs());
+      deletedLogs.onDiskFull(directory, cause);
     } else {
-      onDiskFailure(directory, why);
+      onDiskFailure(directory, cause);
     }
   }
 
@@ -258,22 +259,22 @@ public final class LogManager implements AutoCloseable {
    * Takes a failed directory and its partitions offline. A missing file in a directory that still
    * exists is not a disk failure; its log is repaired instead.
    */
-  void onDiskFailure(LogDirectory directory, StorageException why) {
-    if (why.isMissing() && directory.isInPlace()) {
-      log.warn("File was deleted while the server was running reason={}", why.getMessage());
-      Path file = Objects.requireNonNull(why.path());
+  void onDiskFailure(LogDirectory directory, StorageException cause) {
+    if (cause.isMissing() && directory.isInPlace()) {
+      log.warn("File was deleted while the server was running reason={}", cause.getMessage());
+      Path file = Objects.requireNonNull(cause.path());
       storage.values().forEach(owner -> owner.lane().execute(() -> owner.repair(file)));
       return;
     }
-    directories.takeOffline(directory.path(), why);
+    directories.takeOffline(directory.path(), cause);
     for (StorageLane owner : storage.values()) {
       owner
           .lane()
           .execute(
               () -> {
-                for (StorageLane.Hosted one : owner.all()) {
-                  if (one.directory() == directory) {
-                    one.partition().onOffline();
+                for (StorageLane.HostedPartition entry : owner.all()) {
+                  if (entry.directory() == directory) {
+                    entry.partition().onOffline();
                   }
                 }
               });
@@ -286,9 +287,9 @@ public final class LogManager implements AutoCloseable {
    */
   @Override
   public void close() {
-    Map<LogDirectory, List<LogPositions>> closed = new ConcurrentHashMap<>();
+    Map<LogDirectory, List<CheckpointOffsets>> closed = new ConcurrentHashMap<>();
     directories.online().forEach(directory -> closed.put(directory, new ArrayList<>()));
-    CountDownLatch left = new CountDownLatch(storage.size());
+    CountDownLatch pending = new CountDownLatch(storage.size());
     for (StorageLane owner : storage.values()) {
       owner
           .lane()
@@ -304,14 +305,14 @@ public final class LogManager implements AutoCloseable {
                                 return list;
                               }),
                       this::onCloseFailure,
-                      notClean::add);
+                      uncleanDirectories::add);
                 } finally {
-                  left.countDown();
+                  pending.countDown();
                 }
               });
     }
     try {
-      if (!left.await(60, TimeUnit.SECONDS)) {
+      if (!pending.await(60, TimeUnit.SECONDS)) {
         log.error("Logs did not close within 60 s; the next startup will run log recovery");
         return;
       }
@@ -321,43 +322,45 @@ public final class LogManager implements AutoCloseable {
     } finally {
       lanes.close();
     }
-    closed.forEach(this::markClean);
+    closed.forEach(this::checkpointAndMarkClean);
   }
 
   /**
    * Returns true once all storage lanes have terminated after {@link #close}, so nothing writes to
    * the logs.
    */
-  public boolean hasEnded() {
-    return lanes.all().stream().allMatch(Lane::hasEnded);
+  public boolean isTerminated() {
+    return lanes.all().stream().allMatch(Lane::isTerminated);
   }
 
-  void onLogFailure(PartitionLog failedLog, StorageException why) {
+  void onLogFailure(PartitionLog failedLog, StorageException cause) {
     Path path = failedLog.directory().getParent();
     LogDirectory directory = path == null ? null : directories.online(path);
     if (directory != null) {
-      onDiskFailure(directory, why);
+      onDiskFailure(directory, cause);
     }
   }
 
-  private void onCloseFailure(PartitionLog failedLog, StorageException why) {
+  private void onCloseFailure(PartitionLog failedLog, StorageException cause) {
     Path path = failedLog.directory().getParent();
     LogDirectory directory = path == null ? null : directories.online(path);
     if (directory == null) {
       return;
     }
-    if (why.isFull() || why.getCause() == null || (why.isMissing() && directory.isInPlace())) {
-      notClean.add(directory);
+    if (cause.isFull()
+        || cause.getCause() == null
+        || (cause.isMissing() && directory.isInPlace())) {
+      uncleanDirectories.add(directory);
       log.error(
           "Failed to close the log; the next startup will recover it partition={} reason={}",
           failedLog.topicPartition(),
-          why.getMessage());
+          cause.getMessage());
     } else {
-      directories.takeOffline(directory.path(), why);
+      directories.takeOffline(directory.path(), cause);
     }
   }
 
-  private void markClean(LogDirectory directory, List<LogPositions> positions) {
+  private void checkpointAndMarkClean(LogDirectory directory, List<CheckpointOffsets> positions) {
     if (directories.isOffline(directory)) {
       return;
     }
@@ -365,19 +368,19 @@ public final class LogManager implements AutoCloseable {
       directory.restoreMeta(clock.wallClockMs());
       directory.writeCheckpoints(positions);
       directory.writeHighWatermarks(positions);
-      directory.writeCleaned(positions);
-      if (!notClean.contains(directory)) {
+      directory.writeCleanerCheckpoint(positions);
+      if (!uncleanDirectories.contains(directory)) {
         directory.markCleanShutdown();
       }
-    } catch (StorageException failed) {
-      if (failed.isFull()) {
+    } catch (StorageException e) {
+      if (e.isFull()) {
         log.error(
             "Cannot write checkpoints because the disk is full; the next startup will run log"
                 + " recovery directory={} reason={}",
             directory.path(),
-            failed.getMessage());
+            e.getMessage());
       } else {
-        directories.takeOffline(directory.path(), failed);
+        directories.takeOffline(directory.path(), e);
       }
     }
   }

@@ -7,7 +7,7 @@ import io.castellan.server.kafka.log.AppendResult;
 import io.castellan.server.kafka.log.LogConfig;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.kafka.log.PartitionLogger;
+import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
@@ -33,10 +33,10 @@ import org.slf4j.event.Level;
  * the followers to fetch it.
  */
 final class Partition {
-  private static final String NO_ROOM = "no space left in the log directory";
-  private static final String NO_DESCRIPTORS = "the broker is out of file descriptors";
-  private static final String MISSING = "a file of the log was deleted";
-  private static final String FAILED = "log directory failed";
+  private static final String DISK_FULL_MESSAGE = "no space left in the log directory";
+  private static final String NO_DESCRIPTORS_MESSAGE = "the broker is out of file descriptors";
+  private static final String FILE_MISSING_MESSAGE = "a file of the log was deleted";
+  private static final String DIRECTORY_FAILED_MESSAGE = "log directory failed";
 
   private static final Logger log = LoggerFactory.getLogger(Partition.class);
 
@@ -44,37 +44,37 @@ final class Partition {
   private final int brokerId;
   private final Lane lane;
   private final BiConsumer<PartitionLog, StorageException> onDiskFailure;
-  private final ReplicaTerms terms;
+  private final ReplicationContext context;
   private final StorageLane storage;
   private final StagedAppends staged = new StagedAppends();
   private volatile PartitionLog partitionLog;
   private volatile Path logDirectory;
-  private volatile DiskRoom room;
-  private final AckQueue acks;
-  private final ReplicaLosses losses;
-  private final FetchWaiters waiters = new FetchWaiters();
-  private final RecordDeletion deletion = new RecordDeletion(this);
+  private volatile DiskSpaceMonitor diskSpace;
+  private final DelayedProduceQueue delayedProduces;
+  private final DataLossHandler dataLossHandler;
+  private final DelayedFetchQueue delayedFetches = new DelayedFetchQueue();
+  private final DelayedDeleteRecords delayedDeleteRecords = new DelayedDeleteRecords(this);
   private final PartitionProxy proxy;
 
-  private volatile PartitionRole role = PartitionRole.NONE_YET;
+  private volatile PartitionRole role = PartitionRole.UNASSIGNED;
   private volatile LogConfig config;
-  private final TopicIdentity identity = new TopicIdentity();
+  private final TopicIdState topicIdState = new TopicIdState();
   private volatile long readableBytes;
   private volatile long appendedBytes;
 
   /** The highest log start offset in the ISR. Known only to a leader with followers. */
-  private volatile long commonStart = Long.MAX_VALUE;
+  private volatile long maxIsrLogStartOffset = Long.MAX_VALUE;
 
   /** Null unless this broker is the leader and there are other replicas. */
-  private @Nullable InSyncReplicas others;
+  private @Nullable IsrManager isrManager;
 
   /** Null unless another broker is the leader. */
-  private volatile @Nullable Following following;
+  private volatile @Nullable FollowerReplicator replicator;
 
   /** Whether the high watermark must be recomputed at the end of the lane's current drain. */
-  private boolean reported;
+  private boolean highWatermarkUpdatePending;
 
-  private volatile @Nullable LogMove move;
+  private volatile @Nullable LogDirMove move;
 
   /** Whether {@link #config} is the topic's config rather than the broker defaults. */
   private boolean configured;
@@ -99,11 +99,11 @@ final class Partition {
       StorageLane storage,
       PartitionLog partitionLog,
       Path logDirectory,
-      DiskRoom room,
-      ReplicaTerms terms,
+      DiskSpaceMonitor diskSpace,
+      ReplicationContext context,
       BiConsumer<PartitionLog, StorageException> onDiskFailure,
       Runnable reportToController) {
-    this.losses = new ReplicaLosses(this, storage, brokerId, reportToController);
+    this.dataLossHandler = new DataLossHandler(this, storage, brokerId, reportToController);
     this.topicPartition = partitionLog.topicPartition();
     this.brokerId = brokerId;
     this.storage = storage;
@@ -111,10 +111,10 @@ final class Partition {
     this.partitionLog = partitionLog;
     this.config = partitionLog.config();
     this.logDirectory = logDirectory;
-    this.room = room;
-    this.terms = terms;
+    this.diskSpace = diskSpace;
+    this.context = context;
     this.onDiskFailure = onDiskFailure;
-    this.acks = new AckQueue(lane);
+    this.delayedProduces = new DelayedProduceQueue(lane);
     this.proxy = new PartitionProxy(this);
   }
 
@@ -154,35 +154,35 @@ final class Partition {
    * @param targetDiskSpace the disk-full state of that directory
    * @return the previous log
    */
-  PartitionLog replaceLog(PartitionLog next, Path directory, DiskRoom directoryRoom) {
+  PartitionLog replaceLog(PartitionLog next, Path directory, DiskSpaceMonitor targetDiskSpace) {
     lane.assertOwner();
     commitAppends();
-    PartitionLog before = partitionLog;
-    if (role.leads()) {
+    PartitionLog previous = partitionLog;
+    if (role.isLeader()) {
       next.becomeLeader(role.leaderEpoch());
     }
     next.updateConfig(config);
-    next.updateHighWatermark(before.highWatermark());
-    room = directoryRoom;
+    next.updateHighWatermark(previous.highWatermark());
+    diskSpace = targetDiskSpace;
     logDirectory = directory;
     partitionLog = next;
-    before.replacedBy(next);
-    waiters.resting().onIsr(others);
-    waiters.wakeAll(); // so that delayed fetches read from the new log
-    return before;
+    previous.replacedBy(next);
+    delayedFetches.parkedFollowers().onIsrChanged(isrManager);
+    delayedFetches.wakeAll(); // so that delayed fetches read from the new log
+    return previous;
   }
 
   /**
    * Records that a move to another log directory has started, which suspends compaction. Otherwise
    * the future log could get a record but miss its tombstone, and a deleted key would reappear.
    */
-  void onMove(LogMove begun) {
+  void onMoveStarted(LogDirMove started) {
     lane.assertOwner();
-    move = begun;
+    move = started;
   }
 
   /** Records that a move has completed or been abandoned. */
-  void onMoveEnded(LogMove ended) {
+  void onMoveEnded(LogDirMove ended) {
     lane.assertOwner();
     if (move == ended) {
       move = null;
@@ -196,14 +196,14 @@ final class Partition {
 
   /** Returns the topic id, or null if it is unknown. */
   @Nullable Uuid topicId() {
-    return identity.id();
+    return topicIdState.id();
   }
 
-  ReplicaLosses losses() {
-    return losses;
+  DataLossHandler dataLossHandler() {
+    return dataLossHandler;
   }
 
-  PartitionLogger logger() {
+  RateLimitedPartitionLogger logger() {
     return storage.logger();
   }
 
@@ -221,8 +221,8 @@ final class Partition {
     return first;
   }
 
-  TopicIdentity identity() {
-    return identity;
+  TopicIdState topicIdState() {
+    return topicIdState;
   }
 
   LogView view() {
@@ -242,111 +242,113 @@ final class Partition {
    * leader. Thread-safe.
    */
   long lag() {
-    Following follower = following;
-    return follower == null ? 0 : Math.max(0, follower.leaderCommitted() - view().logEndOffset());
+    FollowerReplicator follower = replicator;
+    return follower == null
+        ? 0
+        : Math.max(0, follower.leaderHighWatermark() - view().logEndOffset());
   }
 
   /**
    * Becomes leader or follower as a LeaderAndIsr request says. Its leader epoch must be newer than
    * the current one.
    */
-  void onDecision(LeaderAndIsr decision, LogConfig config) {
+  void applyLeaderAndIsr(LeaderAndIsrState partitionState, LogConfig config) {
     commitAppends(); // staged appends complete under the role that accepted them
     onConfig(config);
-    PartitionRole next = PartitionRole.of(decision, brokerId);
-    if (next.leads()) {
-      lead(decision);
+    PartitionRole next = PartitionRole.of(partitionState, brokerId);
+    if (next.isLeader()) {
+      makeLeader(partitionState);
       role = next;
       advanceHighWatermark();
     } else {
       role = next;
-      failWaiting(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-      follow(decision);
+      failDelayedOperations(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      makeFollower(partitionState);
     }
     // Delayed fetches from the old leader epoch must see the new one.
-    waiters.wakeAll();
+    delayedFetches.wakeAll();
   }
 
-  private void lead(LeaderAndIsr decision) {
-    long epochStart = partitionLog.becomeLeader(decision.leaderEpoch());
-    followNobody();
-    commonStart = Long.MAX_VALUE;
-    if (decision.replicas().size() == 1) {
-      leadNobody();
+  private void makeLeader(LeaderAndIsrState partitionState) {
+    long epochStartOffset = partitionLog.becomeLeader(partitionState.leaderEpoch());
+    stopFollowing();
+    maxIsrLogStartOffset = Long.MAX_VALUE;
+    if (partitionState.replicas().size() == 1) {
+      stopLeading();
       return;
     }
-    if (others == null) {
-      others = new InSyncReplicas(topicPartition, brokerId, lane, terms, this::onIsr);
+    if (isrManager == null) {
+      isrManager = new IsrManager(topicPartition, brokerId, lane, context, this::onIsrUpdate);
     }
-    others.onLeadership(decision, epochStart, epochStart);
+    isrManager.becomeLeader(partitionState, epochStartOffset, epochStartOffset);
   }
 
-  private void follow(LeaderAndIsr decision) {
-    leadNobody();
-    followNobody();
-    if (decision.leader() >= 0) {
-      Following begun = new Following(this, storage, decision, terms);
-      following = begun;
-      terms.fetchers().follow(new FollowerProxy(this, begun));
-    }
-  }
-
-  private void leadNobody() {
-    if (others != null) {
-      others.end();
-      others = null;
+  private void makeFollower(LeaderAndIsrState partitionState) {
+    stopLeading();
+    stopFollowing();
+    if (partitionState.leader() >= 0) {
+      FollowerReplicator started = new FollowerReplicator(this, storage, partitionState, context);
+      replicator = started;
+      context.fetchers().addPartition(new FollowerPartitionProxy(this, started));
     }
   }
 
-  private void followNobody() {
-    Following ended = following;
+  private void stopLeading() {
+    if (isrManager != null) {
+      isrManager.resign();
+      isrManager = null;
+    }
+  }
+
+  private void stopFollowing() {
+    FollowerReplicator ended = replicator;
     if (ended != null) {
-      following = null;
-      ended.end();
+      replicator = null;
+      ended.stop();
     }
   }
 
-  private void onIsr() {
-    InSyncReplicas known = others;
-    if (known != null && role.leads()) {
-      commonStart = known.commonStart(view().logStartOffset());
-      role = role.withIsr(known.isr(), known.partitionEpoch());
-      waiters.resting().onIsr(known);
-      onReport();
+  private void onIsrUpdate() {
+    IsrManager manager = isrManager;
+    if (manager != null && role.isLeader()) {
+      maxIsrLogStartOffset = manager.maxIsrLogStartOffset(view().logStartOffset());
+      role = role.withIsr(manager.isr(), manager.partitionEpoch());
+      delayedFetches.parkedFollowers().onIsrChanged(manager);
+      scheduleHighWatermarkUpdate();
     }
   }
 
   /** Records a follower's fetch offset, unless the leader epoch has changed since the fetch. */
-  void onFollowerFetch(FollowerFetch fetch) {
+  void onFollowerFetch(FollowerFetchInfo fetch) {
     lane.assertOwner();
-    InSyncReplicas known = others;
-    if (known != null && role.leads() && role.leaderEpoch() == fetch.leaderEpoch()) {
-      known.onFetch(fetch, view().logEndOffset(), partitionLog.highWatermark());
-      commonStart = known.commonStart(view().logStartOffset());
-      onReport();
+    IsrManager manager = isrManager;
+    if (manager != null && role.isLeader() && role.leaderEpoch() == fetch.leaderEpoch()) {
+      manager.onFetch(fetch, view().logEndOffset(), partitionLog.highWatermark());
+      maxIsrLogStartOffset = manager.maxIsrLogStartOffset(view().logStartOffset());
+      scheduleHighWatermarkUpdate();
     }
   }
 
   /**
    * Returns true if a consumer can fetch this offset from every replica in the ISR. Thread-safe.
    */
-  boolean isEverywhere(long offset) {
-    return offset >= commonStart && offset <= view().highWatermark();
+  boolean isReadableOnAllIsr(long offset) {
+    return offset >= maxIsrLogStartOffset && offset <= view().highWatermark();
   }
 
   /** Schedules one high watermark update for the end of the lane's current drain. */
-  void onReport() {
-    if (!reported && staged.isEmpty()) {
+  void scheduleHighWatermarkUpdate() {
+    if (!highWatermarkUpdatePending && staged.isEmpty()) {
       storage.onStaged(this);
     }
-    reported = true;
+    highWatermarkUpdatePending = true;
   }
 
   /** Removes lagging followers from the ISR. */
-  void expireReplicas() {
+  void maybeShrinkIsr() {
     lane.assertOwner();
-    if (others != null && role.leads()) {
-      others.expire(view().logEndOffset());
+    if (isrManager != null && role.isLeader()) {
+      isrManager.maybeShrinkIsr(view().logEndOffset());
     }
   }
 
@@ -356,34 +358,35 @@ final class Partition {
    * @param follower the replicator that the step belongs to; one from an earlier leader epoch is
    *     told to stop
    */
-  FollowerTurn onFollowing(Following follower, Function<Following, FollowerTurn> step) {
+  FollowerAction runFollowerStep(
+      FollowerReplicator follower, Function<FollowerReplicator, FollowerAction> step) {
     lane.assertOwner();
-    if (following != follower || isOffline()) {
-      return new FollowerTurn.End();
+    if (replicator != follower || isOffline()) {
+      return new FollowerAction.Stop();
     }
-    if (room.isFull(lane.clock())) {
-      return new FollowerTurn.Rest();
+    if (diskSpace.isFull(lane.clock())) {
+      return new FollowerAction.BackOff();
     }
     long highWatermark = partitionLog.highWatermark();
-    FollowerTurn next;
+    FollowerAction next;
     try {
       next = step.apply(follower);
-    } catch (StorageException failed) {
-      onFailure(failed);
-      return failed.isRetriable() ? new FollowerTurn.Rest() : new FollowerTurn.End();
+    } catch (StorageException e) {
+      onFailure(e);
+      return e.isRetriable() ? new FollowerAction.BackOff() : new FollowerAction.Stop();
     }
     if (partitionLog.highWatermark() > highWatermark) {
       readableBytes = appendedBytes;
-      waiters.onProgress();
+      delayedFetches.onProgress();
     }
     return next;
   }
 
   /** Records that bytes fetched from the leader were written. */
   void onReplicated(int bytes) {
-    room.onWritten();
-    long before = appendedBytes;
-    appendedBytes = before + bytes;
+    diskSpace.onWritten();
+    long previous = appendedBytes;
+    appendedBytes = previous + bytes;
   }
 
   /**
@@ -395,49 +398,49 @@ final class Partition {
     partitionLog.updateConfig(newConfig);
     config = newConfig;
     configured = true;
-    onReport();
+    scheduleHighWatermarkUpdate();
   }
 
   /**
    * Validates and stages an append. {@link #commitAppends} writes and acknowledges it with the
    * others.
    */
-  void onAppend(Append append) {
+  void onAppend(AppendRequest append) {
     lane.assertOwner();
-    PartitionRole now = role;
-    PartitionRole.Objection objection =
-        now.objection(append, brokerId, partitionLog.config().minInsyncReplicas());
-    if (objection != null) {
-      append.whenDone().accept(refused(objection.error(), objection.message()));
+    PartitionRole current = role;
+    PartitionRole.Rejection rejection =
+        current.checkAppend(append, brokerId, partitionLog.config().minInsyncReplicas());
+    if (rejection != null) {
+      append.onComplete().accept(rejected(rejection.error(), rejection.message()));
       return;
     }
-    if (room.isFull(lane.clock())) {
-      append.whenDone().accept(refused(ErrorCode.KAFKA_STORAGE_ERROR, NO_ROOM));
+    if (diskSpace.isFull(lane.clock())) {
+      append.onComplete().accept(rejected(ErrorCode.KAFKA_STORAGE_ERROR, DISK_FULL_MESSAGE));
       return;
     }
     AppendResult result;
     try {
-      identity.awaitFile();
+      topicIdState.awaitPersisted();
       result =
           partitionLog.stage(
               append.records(),
-              now.leaderEpoch(),
+              current.leaderEpoch(),
               lane.clock().wallClockMs(),
               append.origin(),
               append.guard());
-    } catch (StorageException diskFailed) {
-      List<StagedAppends.Staged> lost =
-          diskFailed.isRetriable() ? lostForWantOfRoom() : staged.take();
-      String why = onFailure(diskFailed);
-      fail(lost, why);
-      append.whenDone().accept(refused(ErrorCode.KAFKA_STORAGE_ERROR, why));
+    } catch (StorageException e) {
+      List<StagedAppends.Entry> unwritten =
+          e.isRetriable() ? takeUnwrittenAppends() : staged.takeAll();
+      String reason = onFailure(e);
+      fail(unwritten, reason);
+      append.onComplete().accept(rejected(ErrorCode.KAFKA_STORAGE_ERROR, reason));
       return;
     }
     if (!result.isAppended()) {
-      append.whenDone().accept(result);
+      append.onComplete().accept(result);
       return;
     }
-    if (staged.isEmpty() && !reported) {
+    if (staged.isEmpty() && !highWatermarkUpdatePending) {
       storage.onStaged(this);
     }
     if (staged.add(append, result)) {
@@ -450,22 +453,22 @@ final class Partition {
    * roll writes the staged appends before it can fail to create the next segment, and rejecting
    * those would cause duplicates on retry.
    */
-  private List<StagedAppends.Staged> lostForWantOfRoom() {
-    List<StagedAppends.Staged> lost = staged.takeFrom(partitionLog.logEndOffset());
+  private List<StagedAppends.Entry> takeUnwrittenAppends() {
+    List<StagedAppends.Entry> unwritten = staged.takeFrom(partitionLog.logEndOffset());
     commitAppends();
-    return lost;
+    return unwritten;
   }
 
   /**
    * Returns true if an append will not block on an fsync or a slow disk, so the calling thread may
    * run the lane itself. Thread-safe.
    */
-  boolean appendsWithoutWaiting() {
-    LogConfig now = config;
-    return now.flushMessages() == Long.MAX_VALUE
-        && now.flushMs() == Long.MAX_VALUE
-        && identity.isOnDisk()
-        && storage.writesAtOnce();
+  boolean canAppendWithoutBlocking() {
+    LogConfig current = config;
+    return current.flushMessages() == Long.MAX_VALUE
+        && current.flushMs() == Long.MAX_VALUE
+        && topicIdState.isOnDisk()
+        && storage.isDiskFast();
   }
 
   /**
@@ -474,44 +477,44 @@ final class Partition {
   void commitAppends() {
     lane.assertOwner();
     if (staged.isEmpty()) {
-      if (reported) {
+      if (highWatermarkUpdatePending) {
         advanceHighWatermark();
       }
       return;
     }
     try {
       partitionLog.commit(lane.clock().wallClockMs());
-    } catch (StorageException diskFailed) {
-      reported = false; // the next follower fetch schedules the update again
-      fail(staged.take(), onFailure(diskFailed));
+    } catch (StorageException e) {
+      highWatermarkUpdatePending = false; // the next follower fetch schedules the update again
+      fail(staged.takeAll(), onFailure(e));
       return;
     }
-    room.onWritten();
-    List<StagedAppends.Staged> written = staged.take();
+    diskSpace.onWritten();
+    List<StagedAppends.Entry> written = staged.takeAll();
     long bytes = appendedBytes;
-    for (StagedAppends.Staged one : written) {
-      if (!one.result().duplicate()) {
-        bytes += one.append().records().readableBytes();
+    for (StagedAppends.Entry entry : written) {
+      if (!entry.result().duplicate()) {
+        bytes += entry.append().records().readableBytes();
       }
     }
     appendedBytes = bytes;
     advanceHighWatermark();
-    for (StagedAppends.Staged one : written) {
-      answer(one.append(), one.result());
+    for (StagedAppends.Entry entry : written) {
+      completeOrDelay(entry.append(), entry.result());
     }
   }
 
   /** Handles a storage failure and returns the error message for clients. */
-  String onFailure(StorageException failed) {
-    if (failed.isFull()) {
-      room.onFull(failed, lane.clock().monotonicMs());
-      return failed.isOutOfDescriptors() ? NO_DESCRIPTORS : NO_ROOM;
+  String onFailure(StorageException e) {
+    if (e.isFull()) {
+      diskSpace.onDiskFull(e, lane.clock().monotonicMs());
+      return e.isOutOfDescriptors() ? NO_DESCRIPTORS_MESSAGE : DISK_FULL_MESSAGE;
     }
-    if (failed.isMissing() && losses.allowsRepair()) {
-      repairSoon();
-      return MISSING;
+    if (e.isMissing() && dataLossHandler.allowsRepair()) {
+      scheduleRepair();
+      return FILE_MISSING_MESSAGE;
     }
-    if (failed.getCause() == null) {
+    if (e.getCause() == null) {
       // Only this log is corrupt, so the rest of the directory stays online.
       logger()
           .log(
@@ -521,80 +524,83 @@ final class Partition {
                   + " if another replica is in sync, move the partition's directory away first",
               topicPartition,
               "reason={}",
-              failed.getMessage());
-      withdraw();
-      losses.onOffline();
-      return FAILED;
+              e.getMessage());
+      markOffline();
+      dataLossHandler.onOffline();
+      return DIRECTORY_FAILED_MESSAGE;
     }
-    onDiskFailure.accept(partitionLog, failed);
-    return FAILED;
+    onDiskFailure.accept(partitionLog, e);
+    return DIRECTORY_FAILED_MESSAGE;
   }
 
   /** Schedules one check for missing and corrupt files, coalescing repeated requests. */
-  void repairSoon() {
+  void scheduleRepair() {
     lane.assertOwner();
     if (!repairQueued) {
       repairQueued = true;
-      lane.executeUnlent(
+      lane.executeOnLaneThread(
           () -> {
             // A failure here does not schedule another repair; the next read or periodic check
             // does.
-            onUpkeep(PartitionLog::repair);
+            runMaintenance(PartitionLog::repair);
             repairQueued = false;
           });
     }
   }
 
   /** Handles a failed read by probing the disk and scheduling a repair. Thread-safe. */
-  void onUnreadable() {
+  void onReadFailure() {
     lane.execute(
         () -> {
-          storage.testDiskOf(topicPartition);
-          repairSoon();
+          storage.probeDisk(topicPartition);
+          scheduleRepair();
         });
   }
 
-  private void fail(List<StagedAppends.Staged> lost, String why) {
-    AppendResult failed = refused(ErrorCode.KAFKA_STORAGE_ERROR, why);
-    lost.forEach(one -> one.append().whenDone().accept(failed));
+  private void fail(List<StagedAppends.Entry> unwritten, String reason) {
+    AppendResult e = rejected(ErrorCode.KAFKA_STORAGE_ERROR, reason);
+    unwritten.forEach(entry -> entry.append().onComplete().accept(e));
   }
 
-  private void answer(Append append, AppendResult result) {
-    if (append.acks() != Append.ACKS_ALL || partitionLog.highWatermark() > result.lastOffset()) {
-      append.whenDone().accept(result);
+  private void completeOrDelay(AppendRequest append, AppendResult result) {
+    if (append.acks() != AppendRequest.ACKS_ALL
+        || partitionLog.highWatermark() > result.lastOffset()) {
+      append.onComplete().accept(result);
       return;
     }
-    append.whenWritten().run();
-    acks.await(
+    append.onWritten().run();
+    delayedProduces.await(
         result.lastOffset() + 1,
         append.timeoutMs(),
         error ->
             append
-                .whenDone()
+                .onComplete()
                 .accept(
                     error == ErrorCode.NONE
                         ? result
-                        : result.unconfirmed(
+                        : result.withReplicationError(
                             error,
                             topicPartition
                                 + ": the acks=-1 append was not confirmed by the ISR: "
                                 + error)));
   }
 
-  private AppendResult refused(ErrorCode error, String message) {
-    return AppendResult.refused(error, topicPartition + ": " + message, view().logStartOffset());
+  private AppendResult rejected(ErrorCode error, String message) {
+    return AppendResult.rejected(error, topicPartition + ": " + message, view().logStartOffset());
   }
 
   private void advanceHighWatermark() {
-    reported = false;
-    if (!role.leads()) {
+    highWatermarkUpdatePending = false;
+    if (!role.isLeader()) {
       return;
     }
-    InSyncReplicas known = others;
+    IsrManager manager = isrManager;
     long end = partitionLog.logEndOffset();
-    int leastInSync = role.leastInSync(partitionLog.config().minInsyncReplicas());
+    int effectiveMinIsr = role.effectiveMinIsr(partitionLog.config().minInsyncReplicas());
     long next =
-        known == null ? end : known.highWatermark(partitionLog.highWatermark(), end, leastInSync);
+        manager == null
+            ? end
+            : manager.highWatermark(partitionLog.highWatermark(), end, effectiveMinIsr);
     if (next > partitionLog.highWatermark()) {
       partitionLog.updateHighWatermark(next);
       // Count all appended bytes, although only some may be readable. A fetch that is woken too
@@ -602,58 +608,58 @@ final class Partition {
       readableBytes = appendedBytes;
     }
     ErrorCode outcome =
-        role.isr().size() < leastInSync
+        role.isr().size() < effectiveMinIsr
             ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND
             : ErrorCode.NONE;
-    acks.onHighWatermark(partitionLog.highWatermark(), outcome);
-    deletion.onProgress();
-    waiters.onProgress();
-    waiters.resting().onView(view(), others);
+    delayedProduces.onHighWatermark(partitionLog.highWatermark(), outcome);
+    delayedDeleteRecords.onProgress();
+    delayedFetches.onProgress();
+    delayedFetches.parkedFollowers().onLogChanged(view(), isrManager);
   }
 
-  FetchWaiters waiters() {
-    return waiters;
+  DelayedFetchQueue delayedFetches() {
+    return delayedFetches;
   }
 
-  RecordDeletion deletion() {
-    return deletion;
+  DelayedDeleteRecords delayedDeleteRecords() {
+    return delayedDeleteRecords;
   }
 
   /** Returns the lowest log start offset among the live replicas. */
   long lowWatermark() {
     long start = partitionLog.logStartOffset();
-    return others == null ? start : others.lowWatermark(start);
+    return isrManager == null ? start : isrManager.lowWatermark(start);
   }
 
   /** Calls back once the high watermark reaches the current log end offset. */
-  void onAwaitReplicas(int timeoutMs, Consumer<ErrorCode> whenDone) {
+  void onAwaitReplicas(int timeoutMs, Consumer<ErrorCode> callback) {
     commitAppends();
     long end = partitionLog.logEndOffset();
-    if (!role.leads() || partitionLog.highWatermark() >= end) {
-      whenDone.accept(role.error());
+    if (!role.isLeader() || partitionLog.highWatermark() >= end) {
+      callback.accept(role.error());
     } else {
-      acks.awaitInSync(end, timeoutMs, whenDone);
+      delayedProduces.awaitIgnoringMinIsr(end, timeoutMs, callback);
     }
   }
 
   /** Registers a delayed fetch. */
-  void onWait(FetchWait wait, FetchWait.Watch watch) {
+  void addDelayedFetch(DelayedFetchTrigger fetch, DelayedFetchTrigger.Watch watch) {
     lane.assertOwner();
-    if (role.leads() || role.follows()) {
-      waiters.add(wait, watch);
+    if (role.isLeader() || role.isFollower()) {
+      delayedFetches.add(fetch, watch);
     } else {
-      wait.wake(); // the role was lost after the read, so nothing else would wake the fetch
+      fetch.wake(); // the role was lost after the read, so nothing else would wake the fetch
     }
   }
 
   /** Fails the delayed produce and DeleteRecords requests. */
-  private void failWaiting(ErrorCode why) {
-    acks.failAll(why);
-    deletion.failAll(why);
+  private void failDelayedOperations(ErrorCode reason) {
+    delayedProduces.failAll(reason);
+    delayedDeleteRecords.failAll(reason);
   }
 
   /** Runs a maintenance task on the log and handles any storage failure. */
-  void onUpkeep(Consumer<PartitionLog> work) {
+  void runMaintenance(Consumer<PartitionLog> work) {
     lane.assertOwner();
     if (isOffline() || partitionLog.isClosed()) {
       return;
@@ -662,9 +668,11 @@ final class Partition {
     commitAppends();
     try {
       work.accept(partitionLog);
-      waiters.resting().onView(view(), others); // the log start offset may have changed
-    } catch (StorageException diskFailed) {
-      onFailure(diskFailed);
+      delayedFetches
+          .parkedFollowers()
+          .onLogChanged(view(), isrManager); // the log start offset may have changed
+    } catch (StorageException e) {
+      onFailure(e);
     }
   }
 
@@ -678,7 +686,7 @@ final class Partition {
     lane.assertOwner();
     if (!isOffline()) {
       role = role.offline();
-      endOfflineRole();
+      cleanUpAfterOffline();
       logger()
           .log(
               log,
@@ -693,23 +701,23 @@ final class Partition {
    * Marks the partition offline at once. The cleanup is deferred, because this may be called in the
    * middle of an append.
    */
-  void withdraw() {
+  void markOffline() {
     role = role.offline();
     lane.execute(
         () -> {
           commitAppends();
           if (isOffline()) {
-            endOfflineRole();
+            cleanUpAfterOffline();
           }
         });
   }
 
-  private void endOfflineRole() {
-    leadNobody();
-    followNobody();
-    fail(staged.take(), FAILED);
-    failWaiting(ErrorCode.KAFKA_STORAGE_ERROR);
-    waiters.wakeAll();
+  private void cleanUpAfterOffline() {
+    stopLeading();
+    stopFollowing();
+    fail(staged.takeAll(), DIRECTORY_FAILED_MESSAGE);
+    failDelayedOperations(ErrorCode.KAFKA_STORAGE_ERROR);
+    delayedFetches.wakeAll();
   }
 
   /** Stops serving the partition. The log stays open. */
@@ -717,9 +725,9 @@ final class Partition {
     lane.assertOwner();
     commitAppends();
     role = role.stopped();
-    leadNobody();
-    followNobody();
-    failWaiting(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    waiters.wakeAll();
+    stopLeading();
+    stopFollowing();
+    failDelayedOperations(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    delayedFetches.wakeAll();
   }
 }

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.kafka.ReadBurst;
+import io.castellan.server.kafka.LaneTaskBatcher;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.log.ActiveProducer;
 import io.castellan.server.kafka.log.LogConfig;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Work that one thread submits for a partition runs in order.
  */
-public final class PartitionProxy implements FetchSource {
+public final class PartitionProxy implements DelayedFetchSource {
   private final Partition partition;
 
   PartitionProxy(Partition partition) {
@@ -54,8 +54,8 @@ public final class PartitionProxy implements FetchSource {
    * Returns true if a consumer can fetch this offset from every replica in the ISR. Only a leader
    * knows this.
    */
-  public boolean isEverywhere(long offset) {
-    return partition.isEverywhere(offset);
+  public boolean isReadableOnAllIsr(long offset) {
+    return partition.isReadableOnAllIsr(offset);
   }
 
   /** Returns the topic id, or null if the topic has none. */
@@ -87,8 +87,8 @@ public final class PartitionProxy implements FetchSource {
   }
 
   @Override
-  public boolean isQuick() {
-    return partition.appendsWithoutWaiting();
+  public boolean canRunInline() {
+    return partition.canAppendWithoutBlocking();
   }
 
   @Override
@@ -107,31 +107,31 @@ public final class PartitionProxy implements FetchSource {
   }
 
   @Override
-  public void onWait(FetchWait wait, FetchWait.Watch watch) {
-    partition.onWait(wait, watch);
+  public void addDelayedFetch(DelayedFetchTrigger fetch, DelayedFetchTrigger.Watch watch) {
+    partition.addDelayedFetch(fetch, watch);
   }
 
   /**
    * Reports that a log file could not be read. As in Apache Kafka, one bad block fails only that
    * request. The log directory goes offline only if a test write to it fails too.
    */
-  public void onUnreadable() {
-    partition.onUnreadable();
+  public void onReadFailure() {
+    partition.onReadFailure();
   }
 
   /** Queues an append on the partition's lane. */
-  public void append(Append append) {
-    if (mayBeLent(append)) {
+  public void append(AppendRequest append) {
+    if (canAppendInline(append)) {
       partition.lane().execute(() -> partition.onAppend(append));
     } else {
-      partition.lane().executeUnlent(() -> partition.onAppend(append));
+      partition.lane().executeOnLaneThread(() -> partition.onAppend(append));
     }
   }
 
   /** Queues an append, and runs the lane on the calling thread if the append cannot block. */
-  public void appendHere(Append append) {
-    if (mayBeLent(append)) {
-      partition.lane().executeHere(() -> partition.onAppend(append));
+  public void appendInline(AppendRequest append) {
+    if (canAppendInline(append)) {
+      partition.lane().executeInline(() -> partition.onAppend(append));
     } else {
       append(append);
     }
@@ -142,8 +142,8 @@ public final class PartitionProxy implements FetchSource {
    *
    * @param burst the requests from the same socket read, which are passed to the lane together
    */
-  public void append(Append append, ReadBurst burst) {
-    burst.execute(partition.lane(), () -> partition.onAppend(append), mayBeLent(append));
+  public void append(AppendRequest append, LaneTaskBatcher burst) {
+    burst.execute(partition.lane(), () -> partition.onAppend(append), canAppendInline(append));
   }
 
   /**
@@ -151,8 +151,8 @@ public final class PartitionProxy implements FetchSource {
    * compressed batch can expand to gigabytes. Only the first entry of a client's append is ever
    * decompressed.
    */
-  private boolean mayBeLent(Append append) {
-    return partition.appendsWithoutWaiting()
+  private boolean canAppendInline(AppendRequest append) {
+    return partition.canAppendWithoutBlocking()
         && !Records.beginsCompressed(append.records())
         && config().targetCodec(Compression.NONE) == Compression.NONE;
   }
@@ -163,23 +163,23 @@ public final class PartitionProxy implements FetchSource {
    * @param callback called on the lane with {@code NONE}, {@code REQUEST_TIMED_OUT} or the role's
    *     error
    */
-  public void awaitReplicas(int timeoutMs, Consumer<ErrorCode> whenDone) {
-    partition.lane().execute(() -> partition.onAwaitReplicas(timeoutMs, whenDone));
+  public void awaitReplicas(int timeoutMs, Consumer<ErrorCode> callback) {
+    partition.lane().execute(() -> partition.onAwaitReplicas(timeoutMs, callback));
   }
 
   /** Records a follower's fetch offset. Runs on the partition's lane. */
-  public void onFollowerFetch(FollowerFetch fetch) {
+  public void onFollowerFetch(FollowerFetchInfo fetch) {
     partition.onFollowerFetch(fetch);
   }
 
   /** Parks a caught-up follower until the partition changes. Runs on the partition's lane. */
-  public void onRest(RestingFollower follower, int leaderEpoch, LogView known) {
+  public void parkFollower(ParkedFollower follower, int leaderEpoch, LogView seenView) {
     PartitionRole role = partition.role();
-    if (role.leads()
+    if (role.isLeader()
         && role.leaderEpoch() == leaderEpoch
         && role.isr().contains(follower.brokerId())
-        && partition.view() == known) {
-      partition.waiters().resting().add(follower, known);
+        && partition.view() == seenView) {
+      partition.delayedFetches().parkedFollowers().add(follower, seenView);
     } else {
       follower.wake(true); // the partition changed after the follower's read
     }
@@ -194,10 +194,12 @@ public final class PartitionProxy implements FetchSource {
    *     error
    */
   public void deleteRecords(
-      long beforeOffset, int timeoutMs, BiConsumer<ErrorCode, Long> whenDone) {
+      long beforeOffset, int timeoutMs, BiConsumer<ErrorCode, Long> callback) {
     partition
         .lane()
-        .executeUnlent(() -> partition.deletion().run(beforeOffset, timeoutMs, whenDone));
+        .executeOnLaneThread(
+            () ->
+                partition.delayedDeleteRecords().deleteRecords(beforeOffset, timeoutMs, callback));
   }
 
   /**
@@ -206,13 +208,13 @@ public final class PartitionProxy implements FetchSource {
    * @param callback called on the lane with the error code and the producers, which are empty on an
    *     error
    */
-  public void describeProducers(BiConsumer<ErrorCode, List<ActiveProducer>> whenDone) {
-    partition.lane().execute(() -> describeProducersNow(whenDone));
+  public void describeProducers(BiConsumer<ErrorCode, List<ActiveProducer>> callback) {
+    partition.lane().execute(() -> describeProducersNow(callback));
   }
 
-  private void describeProducersNow(BiConsumer<ErrorCode, List<ActiveProducer>> whenDone) {
+  private void describeProducersNow(BiConsumer<ErrorCode, List<ActiveProducer>> callback) {
     ErrorCode error = partition.role().error();
-    whenDone.accept(error, error == ErrorCode.NONE ? partition.log().activeProducers() : List.of());
+    callback.accept(error, error == ErrorCode.NONE ? partition.log().activeProducers() : List.of());
   }
 
   /** Applies a new topic config. */

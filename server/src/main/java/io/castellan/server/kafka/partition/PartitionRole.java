@@ -25,40 +25,47 @@ public record PartitionRole(
     int partitionEpoch,
     List<Integer> isr,
     List<Integer> replicas,
-    List<Integer> adding,
-    List<Integer> removing) {
+    List<Integer> addingReplicas,
+    List<Integer> removingReplicas) {
 
   /** The role before the first LeaderAndIsr request. */
-  static final PartitionRole NONE_YET =
+  static final PartitionRole UNASSIGNED =
       new PartitionRole(
           ErrorCode.NOT_LEADER_OR_FOLLOWER, -1, -1, -1, List.of(), List.of(), List.of(), List.of());
 
-  static PartitionRole of(LeaderAndIsr decision, int brokerId) {
+  static PartitionRole of(LeaderAndIsrState partitionState, int brokerId) {
     return new PartitionRole(
-        decision.leader() == brokerId ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER,
-        decision.leader(),
-        decision.leaderEpoch(),
-        decision.partitionEpoch(),
-        decision.isr(),
-        decision.replicas(),
-        decision.adding(),
-        decision.removing());
+        partitionState.leader() == brokerId ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER,
+        partitionState.leader(),
+        partitionState.leaderEpoch(),
+        partitionState.partitionEpoch(),
+        partitionState.isr(),
+        partitionState.replicas(),
+        partitionState.addingReplicas(),
+        partitionState.removingReplicas());
   }
 
   /** Returns true if this broker is the leader and the log is online. */
-  public boolean leads() {
+  public boolean isLeader() {
     return error == ErrorCode.NONE;
   }
 
   /** Returns true if this broker follows a leader and the log is online. */
-  public boolean follows() {
+  public boolean isFollower() {
     return error == ErrorCode.NOT_LEADER_OR_FOLLOWER && leader >= 0;
   }
 
   /** Returns a copy with a new ISR and partition epoch. */
-  PartitionRole withIsr(List<Integer> changed, int changedEpoch) {
+  PartitionRole withIsr(List<Integer> newIsr, int newPartitionEpoch) {
     return new PartitionRole(
-        error, leader, leaderEpoch, changedEpoch, changed, replicas, adding, removing);
+        error,
+        leader,
+        leaderEpoch,
+        newPartitionEpoch,
+        newIsr,
+        replicas,
+        addingReplicas,
+        removingReplicas);
   }
 
   /** Returns a copy that is offline with {@code KAFKA_STORAGE_ERROR}. */
@@ -70,8 +77,8 @@ public record PartitionRole(
         partitionEpoch,
         isr,
         replicas,
-        adding,
-        removing);
+        addingReplicas,
+        removingReplicas);
   }
 
   /**
@@ -91,8 +98,8 @@ public record PartitionRole(
   }
 
   /** Returns true if a reassignment is in progress. */
-  public boolean isReassigned() {
-    return !adding.isEmpty() || !removing.isEmpty();
+  public boolean isReassigning() {
+    return !addingReplicas.isEmpty() || !removingReplicas.isEmpty();
   }
 
   /**
@@ -100,7 +107,7 @@ public record PartitionRole(
    * reassignment is adding do not count.
    */
   public boolean isUnderReplicated() {
-    return isr.size() < replicas.size() - adding.size();
+    return isr.size() < replicas.size() - addingReplicas.size();
   }
 
   /**
@@ -109,7 +116,7 @@ public record PartitionRole(
    * @param clientEpoch the epoch from the request, or -1 if it has none
    * @return {@code NONE}, {@code FENCED_LEADER_EPOCH} or {@code UNKNOWN_LEADER_EPOCH}
    */
-  public ErrorCode compareEpoch(int clientEpoch) {
+  public ErrorCode checkLeaderEpoch(int clientEpoch) {
     if (clientEpoch == -1 || clientEpoch == leaderEpoch) {
       return ErrorCode.NONE;
     }
@@ -122,12 +129,12 @@ public record PartitionRole(
    * Returns {@code min.insync.replicas} capped at the number of replicas, as in Apache Kafka since
    * 3.7.
    */
-  public int leastInSync(int minInsyncReplicas) {
+  public int effectiveMinIsr(int minInsyncReplicas) {
     return Math.min(minInsyncReplicas, replicas.size());
   }
 
   /** The error with which an append is rejected. */
-  record Objection(ErrorCode error, String message) {}
+  record Rejection(ErrorCode error, String message) {}
 
   /**
    * Checks leadership, the leader epoch and the minimum ISR for an append.
@@ -135,22 +142,23 @@ public record PartitionRole(
    * @param brokerId this broker's id
    * @return the rejection, or null if the append is allowed
    */
-  @Nullable Objection objection(Append append, int brokerId, int minInsyncReplicas) {
-    if (!leads()) {
-      return new Objection(error, "broker " + brokerId + " is not the leader of this partition");
+  @Nullable Rejection checkAppend(AppendRequest append, int brokerId, int minInsyncReplicas) {
+    if (!isLeader()) {
+      return new Rejection(error, "broker " + brokerId + " is not the leader of this partition");
     }
     if (append.leaderEpoch() >= 0 && append.leaderEpoch() != leaderEpoch) {
-      return new Objection(
+      return new Rejection(
           ErrorCode.NOT_LEADER_OR_FOLLOWER,
           "the leader epoch changed before the records could be appended");
     }
-    return append.acks() == Append.ACKS_ALL && isr.size() < leastInSync(minInsyncReplicas)
-        ? new Objection(
+    return append.acks() == AppendRequest.ACKS_ALL
+            && isr.size() < effectiveMinIsr(minInsyncReplicas)
+        ? new Rejection(
             ErrorCode.NOT_ENOUGH_REPLICAS,
             "replicas in sync: "
                 + isr.size()
                 + " (expected: >= min.insync.replicas "
-                + leastInSync(minInsyncReplicas)
+                + effectiveMinIsr(minInsyncReplicas)
                 + ")")
         : null;
   }

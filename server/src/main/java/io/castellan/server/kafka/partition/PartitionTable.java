@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The partitions that this broker serves, by topic name and topic id. Thread-safe; only {@link
- * Partitions} modifies it.
+ * ReplicaManager} modifies it.
  */
 public final class PartitionTable {
   private final ConcurrentHashMap<String, ConcurrentHashMap<Integer, PartitionProxy>> topics =
@@ -23,8 +23,8 @@ public final class PartitionTable {
    *
    * @param listener runs on the modifying thread and must not block
    */
-  public void whenChanged(Runnable told) {
-    onChange = told;
+  public void setChangeListener(Runnable listener) {
+    onChange = listener;
   }
 
   /** Returns a hosted partition, or null if this broker does not host it. */
@@ -58,9 +58,9 @@ public final class PartitionTable {
     TopicPartition key = partition.topicPartition();
     topics.compute(
         key.topic(),
-        (topic, known) -> {
+        (topic, existing) -> {
           ConcurrentHashMap<Integer, PartitionProxy> partitions =
-              known == null ? new ConcurrentHashMap<>() : known;
+              existing == null ? new ConcurrentHashMap<>() : existing;
           partitions.put(key.partition(), partition);
           if (!topicId.isZero()) {
             topicNames.put(topicId, topic);

@@ -10,7 +10,7 @@ import java.util.List;
  */
 final class StagedAppends {
   /** A staged append and the result to report once it is written. */
-  record Staged(Append append, AppendResult result) {}
+  record Entry(AppendRequest append, AppendResult result) {}
 
   /**
    * The size limit of one group write. Larger writes are no cheaper per byte and hold request
@@ -20,7 +20,7 @@ final class StagedAppends {
 
   private static final int MAX_COUNT = 256;
 
-  private final List<Staged> staged = new ArrayList<>();
+  private final List<Entry> staged = new ArrayList<>();
   private int bytes;
 
   boolean isEmpty() {
@@ -28,23 +28,23 @@ final class StagedAppends {
   }
 
   /** Adds an append. Returns true if the group is full and should be written now. */
-  boolean add(Append append, AppendResult result) {
-    staged.add(new Staged(append, result));
+  boolean add(AppendRequest append, AppendResult result) {
+    staged.add(new Entry(append, result));
     bytes += append.records().readableBytes();
     return bytes >= MAX_BYTES || staged.size() >= MAX_COUNT;
   }
 
   /** Removes and returns the appends that have records at or above an offset. */
-  List<Staged> takeFrom(long offset) {
-    List<Staged> taken = new ArrayList<>();
-    staged.removeIf(one -> one.result().lastOffset() >= offset && taken.add(one));
-    taken.forEach(one -> bytes -= one.append().records().readableBytes());
+  List<Entry> takeFrom(long offset) {
+    List<Entry> taken = new ArrayList<>();
+    staged.removeIf(entry -> entry.result().lastOffset() >= offset && taken.add(entry));
+    taken.forEach(entry -> bytes -= entry.append().records().readableBytes());
     return taken;
   }
 
   /** Removes and returns all appends. Returns a copy, because their callbacks may append again. */
-  List<Staged> take() {
-    List<Staged> taken = List.copyOf(staged);
+  List<Entry> takeAll() {
+    List<Entry> taken = List.copyOf(staged);
     staged.clear();
     bytes = 0;
     return taken;

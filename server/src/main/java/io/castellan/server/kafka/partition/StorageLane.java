@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.log.DeletionQueue;
+import io.castellan.server.kafka.log.CheckpointOffsets;
+import io.castellan.server.kafka.log.FileDeletionQueue;
 import io.castellan.server.kafka.log.LogDirectory;
-import io.castellan.server.kafka.log.LogPositions;
-import io.castellan.server.kafka.log.OpenFiles;
+import io.castellan.server.kafka.log.OpenSegmentCache;
 import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.kafka.log.PartitionLogger;
+import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
@@ -30,24 +30,24 @@ final class StorageLane {
   private static final Logger log = LoggerFactory.getLogger(StorageLane.class);
 
   /** A partition with an open log, and the log directory that holds it. */
-  record Hosted(LogDirectory directory, Partition partition) {}
+  record HostedPartition(LogDirectory directory, Partition partition) {}
 
   /** A write that takes longer than this has blocked on disk, and the next one may too. */
   private static final long SLOW_WRITE_NANOS = 20_000_000;
 
-  private static final long SLOW_SPELL_NANOS = 1_000_000_000;
+  private static final long SLOW_PERIOD_NANOS = 1_000_000_000;
 
   private final Lane lane;
-  private final DeletionQueue deletions = new DeletionQueue();
-  private final OpenFiles openFiles;
-  private final Map<TopicPartition, Hosted> hosted = new HashMap<>();
+  private final FileDeletionQueue deletions = new FileDeletionQueue();
+  private final OpenSegmentCache openFiles;
+  private final Map<TopicPartition, HostedPartition> hosted = new HashMap<>();
   private final ArrayDeque<Partition> staged = new ArrayDeque<>();
-  private final PostponedDecisions postponed;
-  private final RoleNews roleNews;
-  private final PartitionLogger logger;
-  private final Checkpoints checkpoints;
+  private final LeaderAndIsrRetryQueue retryQueue;
+  private final StateChangeLogger stateChangeLogger;
+  private final RateLimitedPartitionLogger logger;
+  private final CheckpointWriter checkpoints;
   private volatile boolean slow;
-  private long slowAtNanos;
+  private long lastSlowWriteNanos;
 
   /**
    * Creates the state of one storage lane.
@@ -55,12 +55,14 @@ final class StorageLane {
    * @param maxOpenSegments the limit on segments with open files
    * @param checkpoints supplies the service that rewrites checkpoints
    */
-  StorageLane(Lane lane, int mostOpenSegments, Checkpoints checkpoints) {
+  StorageLane(Lane lane, int maxOpenSegments, CheckpointWriter checkpoints) {
     this.lane = lane;
-    this.postponed = new PostponedDecisions(lane);
-    this.roleNews = new RoleNews(lane);
-    this.openFiles = new OpenFiles(mostOpenSegments, lane, this::repair);
-    this.logger = new PartitionLogger(task -> lane.schedule(PartitionLogger.WINDOW_MS, task));
+    this.retryQueue = new LeaderAndIsrRetryQueue(lane);
+    this.stateChangeLogger = new StateChangeLogger(lane);
+    this.openFiles = new OpenSegmentCache(maxOpenSegments, lane, this::repair);
+    this.logger =
+        new RateLimitedPartitionLogger(
+            task -> lane.schedule(RateLimitedPartitionLogger.WINDOW_MS, task));
     this.checkpoints = checkpoints;
     lane.onDrained(this::commitAppends);
   }
@@ -69,38 +71,38 @@ final class StorageLane {
     return lane;
   }
 
-  DeletionQueue deletions() {
+  FileDeletionQueue deletions() {
     return deletions;
   }
 
-  PostponedDecisions postponed() {
-    return postponed;
+  LeaderAndIsrRetryQueue retryQueue() {
+    return retryQueue;
   }
 
-  RoleNews roleNews() {
-    return roleNews;
+  StateChangeLogger stateChangeLogger() {
+    return stateChangeLogger;
   }
 
-  PartitionLogger logger() {
+  RateLimitedPartitionLogger logger() {
     return logger;
   }
 
   /** Repairs the log that a file or directory belongs to, if that log is on this lane. */
   void repair(Path file) {
-    for (Hosted one : hosted.values()) {
-      if (file.startsWith(one.partition().log().directory())) {
-        one.partition().repairSoon();
+    for (HostedPartition entry : hosted.values()) {
+      if (file.startsWith(entry.partition().log().directory())) {
+        entry.partition().scheduleRepair();
       }
     }
   }
 
   void put(LogDirectory directory, Partition partition) {
-    partition.log().countIn(openFiles);
-    partition.log().ownedBy(partition.losses().in(directory));
-    hosted.put(partition.topicPartition(), new Hosted(directory, partition));
+    partition.log().setOpenSegmentCache(openFiles);
+    partition.log().setOwner(partition.dataLossHandler().withDirectory(directory));
+    hosted.put(partition.topicPartition(), new HostedPartition(directory, partition));
   }
 
-  @Nullable Hosted get(TopicPartition topicPartition) {
+  @Nullable HostedPartition get(TopicPartition topicPartition) {
     lane.assertOwner();
     return hosted.get(topicPartition);
   }
@@ -114,7 +116,7 @@ final class StorageLane {
    * Returns a copy of the hosted partitions, so that the caller may add or remove partitions while
    * iterating.
    */
-  Collection<Hosted> all() {
+  Collection<HostedPartition> all() {
     lane.assertOwner();
     return List.copyOf(hosted.values());
   }
@@ -132,16 +134,16 @@ final class StorageLane {
     if (staged.isEmpty()) {
       return;
     }
-    long begun = lane.clock().nanoTime();
+    long startNanos = lane.clock().nanoTime();
     Partition next;
     while ((next = staged.pollFirst()) != null) {
       next.commitAppends();
     }
-    long ended = lane.clock().nanoTime();
-    if (ended - begun > SLOW_WRITE_NANOS) {
-      slowAtNanos = ended;
+    long endNanos = lane.clock().nanoTime();
+    if (endNanos - startNanos > SLOW_WRITE_NANOS) {
+      lastSlowWriteNanos = endNanos;
       slow = true;
-    } else if (slow && ended - slowAtNanos > SLOW_SPELL_NANOS) {
+    } else if (slow && endNanos - lastSlowWriteNanos > SLOW_PERIOD_NANOS) {
       slow = false;
     }
   }
@@ -150,7 +152,7 @@ final class StorageLane {
    * Returns true if no recent write has blocked. Writes block when the kernel has too many dirty
    * pages. Thread-safe.
    */
-  boolean writesAtOnce() {
+  boolean isDiskFast() {
     return !slow;
   }
 
@@ -158,22 +160,22 @@ final class StorageLane {
   void runDeletions(long nowMs) {
     lane.assertOwner();
     try {
-      deletions.run(nowMs);
-    } catch (StorageException notDeleted) {
+      deletions.deleteDue(nowMs);
+    } catch (StorageException e) {
       // The file is already unused and the next startup deletes it, so the log is unaffected.
       log.warn(
           "Failed to delete an unused log file; the next startup will retry reason={}",
-          notDeleted.getMessage());
+          e.getMessage());
     }
   }
 
   /** Returns the checkpoint offsets of this lane's logs in a directory. */
-  List<LogPositions> positions(LogDirectory directory) {
+  List<CheckpointOffsets> checkpointOffsets(LogDirectory directory) {
     lane.assertOwner();
-    List<LogPositions> positions = new ArrayList<>();
-    for (Hosted one : hosted.values()) {
-      if (one.directory() == directory) {
-        positions.add(one.partition().log().positions());
+    List<CheckpointOffsets> positions = new ArrayList<>();
+    for (HostedPartition entry : hosted.values()) {
+      if (entry.directory() == directory) {
+        positions.add(entry.partition().log().checkpointOffsets());
       }
     }
     return positions;
@@ -185,20 +187,21 @@ final class StorageLane {
    * @param done run on this lane once they are written
    * @param onDiskFull run on this lane instead if the disk is full
    */
-  void renewCheckpoints(TopicPartition topicPartition, Runnable done, Runnable noRoom) {
-    Hosted one = get(topicPartition);
-    if (one == null) {
+  void refreshCheckpoints(TopicPartition topicPartition, Runnable done, Runnable onDiskFull) {
+    HostedPartition entry = get(topicPartition);
+    if (entry == null) {
       done.run();
     } else {
-      checkpoints.renew(one.directory(), () -> lane.execute(done), () -> lane.execute(noRoom));
+      checkpoints.refresh(
+          entry.directory(), () -> lane.execute(done), () -> lane.execute(onDiskFull));
     }
   }
 
-  /** See {@link Checkpoints#test}. */
-  void testDiskOf(TopicPartition topicPartition) {
-    Hosted one = get(topicPartition);
-    if (one != null) {
-      checkpoints.test(one.directory());
+  /** See {@link CheckpointWriter#probeDisk}. */
+  void probeDisk(TopicPartition topicPartition) {
+    HostedPartition entry = get(topicPartition);
+    if (entry != null) {
+      checkpoints.probeDisk(entry.directory());
     }
   }
 
@@ -210,25 +213,25 @@ final class StorageLane {
    * @param onUnclean receives the directory of each log that needs recovery at the next startup
    */
   void closeLogs(
-      BiConsumer<LogDirectory, LogPositions> closed,
+      BiConsumer<LogDirectory, CheckpointOffsets> onClosed,
       BiConsumer<PartitionLog, StorageException> onFailure,
-      Consumer<LogDirectory> unclean) {
+      Consumer<LogDirectory> onUnclean) {
     lane.assertOwner();
-    for (Hosted one : hosted.values()) {
-      PartitionLog partitionLog = one.partition().log();
+    for (HostedPartition entry : hosted.values()) {
+      PartitionLog partitionLog = entry.partition().log();
       try {
-        boolean trusted = !one.partition().isOffline();
-        one.partition().onStop(-1);
+        boolean online = !entry.partition().isOffline();
+        entry.partition().onStop(-1);
         partitionLog.close();
-        if (!trusted || partitionLog.pendingVerification() != null) {
-          unclean.accept(one.directory());
+        if (!online || partitionLog.pendingVerification() != null) {
+          onUnclean.accept(entry.directory());
         }
-        closed.accept(one.directory(), partitionLog.positions());
-      } catch (StorageException diskFailed) {
-        onFailure.accept(partitionLog, diskFailed);
-        if (diskFailed.isRetriable() || diskFailed.getCause() == null) {
+        onClosed.accept(entry.directory(), partitionLog.checkpointOffsets());
+      } catch (StorageException e) {
+        onFailure.accept(partitionLog, e);
+        if (e.isRetriable() || e.getCause() == null) {
           // the known offsets are still valid
-          closed.accept(one.directory(), partitionLog.positions());
+          onClosed.accept(entry.directory(), partitionLog.checkpointOffsets());
         }
       }
     }

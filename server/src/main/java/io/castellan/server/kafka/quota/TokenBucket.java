@@ -10,15 +10,15 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 final class TokenBucket {
   /** The token count, negative if overdrawn, and the time of the last refill. */
-  private record Level(double tokens, long sinceMs) {
-    Level at(double perSecond, double burst, long nowMs) {
-      double gained = Math.max(0, nowMs - sinceMs) * perSecond / 1000;
-      return new Level(Math.min(burst, tokens + gained), Math.max(nowMs, sinceMs));
+  private record State(double tokens, long lastRefillMs) {
+    State refilled(double perSecond, double burst, long nowMs) {
+      double gained = Math.max(0, nowMs - lastRefillMs) * perSecond / 1000;
+      return new State(Math.min(burst, tokens + gained), Math.max(nowMs, lastRefillMs));
     }
   }
 
   private final double burstSeconds;
-  private final AtomicReference<Level> level;
+  private final AtomicReference<State> state;
 
   /**
    * Creates a full bucket.
@@ -27,30 +27,31 @@ final class TokenBucket {
    */
   TokenBucket(double burstSeconds, double perSecond, long nowMs) {
     this.burstSeconds = burstSeconds;
-    this.level = new AtomicReference<>(new Level(burstSeconds * perSecond, nowMs));
+    this.state = new AtomicReference<>(new State(burstSeconds * perSecond, nowMs));
   }
 
   /** Takes tokens, even if that overdraws the bucket. */
   void take(double tokens, double perSecond, long nowMs) {
-    level.updateAndGet(
+    state.updateAndGet(
         before -> {
-          Level now = before.at(perSecond, burstSeconds * perSecond, nowMs);
-          return new Level(now.tokens - tokens, now.sinceMs);
+          State current = before.refilled(perSecond, burstSeconds * perSecond, nowMs);
+          return new State(current.tokens - tokens, current.lastRefillMs);
         });
   }
 
   /** Returns the token count, which is negative if the bucket is overdrawn. */
   double tokens(double perSecond, long nowMs) {
-    return Objects.requireNonNull(level.get())
-        .at(perSecond, burstSeconds * perSecond, nowMs)
+    return Objects.requireNonNull(state.get())
+        .refilled(perSecond, burstSeconds * perSecond, nowMs)
         .tokens;
   }
 
   /** Returns the time until the bucket is no longer overdrawn. */
-  long msUntilPaid(double perSecond, long nowMs) {
-    Level now = Objects.requireNonNull(level.get()).at(perSecond, burstSeconds * perSecond, nowMs);
-    return now.tokens >= 0
+  long msUntilNonNegative(double perSecond, long nowMs) {
+    State current =
+        Objects.requireNonNull(state.get()).refilled(perSecond, burstSeconds * perSecond, nowMs);
+    return current.tokens >= 0
         ? 0
-        : (long) Math.min(-now.tokens * 1000 / perSecond, WindowedRate.MAX_MS);
+        : (long) Math.min(-current.tokens * 1000 / perSecond, WindowedRate.MAX_MS);
   }
 }

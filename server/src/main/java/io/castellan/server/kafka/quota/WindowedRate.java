@@ -16,23 +16,23 @@ public final class WindowedRate {
   static final double MAX_MS = 1e12;
 
   /** The amounts per window. The last window started at {@code windowStartMs}. */
-  private record Measured(long begunMs, double[] windows) {
-    Measured at(long nowMs, long windowMs) {
-      long passed = (nowMs - begunMs) / windowMs;
-      if (passed <= 0) {
+  private record Samples(long windowStartMs, double[] windows) {
+    Samples advancedTo(long nowMs, long windowMs) {
+      long elapsedWindows = (nowMs - windowStartMs) / windowMs;
+      if (elapsedWindows <= 0) {
         return this;
       }
-      double[] moved = new double[windows.length];
-      for (int i = 0; i + passed < windows.length; i++) {
-        moved[i] = windows[(int) (i + passed)];
+      double[] shifted = new double[windows.length];
+      for (int i = 0; i + elapsedWindows < windows.length; i++) {
+        shifted[i] = windows[(int) (i + elapsedWindows)];
       }
-      return new Measured(begunMs + passed * windowMs, moved);
+      return new Samples(windowStartMs + elapsedWindows * windowMs, shifted);
     }
 
-    Measured plus(double amount) {
-      double[] more = windows.clone();
-      more[more.length - 1] += amount;
-      return new Measured(begunMs, more);
+    Samples plus(double amount) {
+      double[] updated = windows.clone();
+      updated[updated.length - 1] += amount;
+      return new Samples(windowStartMs, updated);
     }
 
     double sum() {
@@ -45,7 +45,7 @@ public final class WindowedRate {
   }
 
   private final long windowMs;
-  private final AtomicReference<Measured> measured;
+  private final AtomicReference<Samples> samples;
 
   /**
    * Creates an empty rate.
@@ -55,29 +55,30 @@ public final class WindowedRate {
    */
   public WindowedRate(int windows, long windowMs, long nowMs) {
     this.windowMs = windowMs;
-    this.measured = new AtomicReference<>(new Measured(nowMs, new double[windows]));
+    this.samples = new AtomicReference<>(new Samples(nowMs, new double[windows]));
   }
 
   /** Records an amount. A negative amount reverts an earlier one. */
   public void add(double amount, long nowMs) {
-    measured.updateAndGet(before -> before.at(nowMs, windowMs).plus(amount));
+    samples.updateAndGet(before -> before.advancedTo(nowMs, windowMs).plus(amount));
   }
 
   /** Returns the current rate. */
   public double perSecond(long nowMs) {
-    Measured now = Objects.requireNonNull(measured.get()).at(nowMs, windowMs);
-    return now.sum() * 1000.0 / over(now, nowMs);
+    Samples current = Objects.requireNonNull(samples.get()).advancedTo(nowMs, windowMs);
+    return current.sum() * 1000.0 / elapsedMs(current, nowMs);
   }
 
   /** Returns the idle time needed for the rate to fall to the given value. */
-  public long msUntil(double perSecond, long nowMs) {
-    Measured now = Objects.requireNonNull(measured.get()).at(nowMs, windowMs);
-    double overMs = over(now, nowMs);
-    double rate = now.sum() * 1000.0 / overMs;
-    return rate <= perSecond ? 0 : (long) Math.min((rate / perSecond - 1) * overMs, MAX_MS);
+  public long msUntilBelow(double perSecond, long nowMs) {
+    Samples current = Objects.requireNonNull(samples.get()).advancedTo(nowMs, windowMs);
+    double spanMs = elapsedMs(current, nowMs);
+    double rate = current.sum() * 1000.0 / spanMs;
+    return rate <= perSecond ? 0 : (long) Math.min((rate / perSecond - 1) * spanMs, MAX_MS);
   }
 
-  private double over(Measured now, long nowMs) {
-    return (now.windows.length - 1) * (double) windowMs + Math.max(0, nowMs - now.begunMs);
+  private double elapsedMs(Samples current, long nowMs) {
+    return (current.windows.length - 1) * (double) windowMs
+        + Math.max(0, nowMs - current.windowStartMs);
   }
 }

@@ -15,40 +15,41 @@ import java.util.function.Supplier;
  * coordinator; until then the record can be neither acquired nor acknowledged.
  */
 public final class SharePartition {
-  private final Supplier<ShareSettings> settings;
-  private final DeliveryWindow window;
-  private final StateChanges changes;
-  private final DyingRecords dying;
-  private long lockEndMs = Long.MAX_VALUE;
+  private final Supplier<SharePartitionConfig> config;
+  private final InFlightWindow window;
+  private final ShareStateWriteQueue stateWriteQueue;
+  private final ArchivingRecordTracker archiving;
+  private long nextLockExpiryMs = Long.MAX_VALUE;
   private boolean fenced;
 
   /**
    * Restores a share partition from its persisted state.
    *
-   * @param settings supplies the group's current config
+   * @param config supplies the group's current config
    * @param leaderEpoch this broker's leader epoch
    * @param state the state read from the share coordinator, with a start offset
    * @param writer sends state changes to the share coordinator
    */
   public SharePartition(
-      ShareKey key,
-      Supplier<ShareSettings> settings,
+      SharePartitionKey key,
+      Supplier<SharePartitionConfig> config,
       int leaderEpoch,
-      StoredState state,
-      StateWriter writer) {
-    this.settings = settings;
-    this.window = new DeliveryWindow(state.startOffset(), state.batches());
-    this.changes = new StateChanges(key, state.stateEpoch(), leaderEpoch, window, writer);
-    this.dying = new DyingRecords(window);
+      PersistedShareState state,
+      ShareStateWriter writer) {
+    this.config = config;
+    this.window = new InFlightWindow(state.startOffset(), state.batches());
+    this.stateWriteQueue =
+        new ShareStateWriteQueue(key, state.stateEpoch(), leaderEpoch, window, writer);
+    this.archiving = new ArchivingRecordTracker(window);
   }
 
   /**
    * Persists a start offset that this leader has just chosen. Otherwise the next leader would
    * choose another one and skip the records in between.
    */
-  public void keepStart(long nowMs) {
-    changes.keepStart();
-    changes.send(nowMs);
+  public void persistStartOffset(long nowMs) {
+    stateWriteQueue.enqueueStartOffset();
+    stateWriteQueue.send(nowMs);
   }
 
   /** Returns the share-partition start offset: the first record whose delivery is not complete. */
@@ -65,19 +66,19 @@ public final class SharePartition {
    * Returns whether a member could acquire records: some are available, or the window is below the
    * lock limit.
    */
-  public boolean hasRoom() {
-    return window.firstAvailable() < window.end() || window.size() < settings.get().maxLocks();
+  public boolean canAcquire() {
+    return window.firstAvailable() < window.end() || window.size() < config.get().maxLocks();
   }
 
   /** Returns how many records could be acquired now, given the log end offset. */
-  public long available(long logEndOffset) {
-    boolean isFull = window.size() >= settings.get().maxLocks();
+  public long availableRecords(long logEndOffset) {
+    boolean isFull = window.size() >= config.get().maxLocks();
     return window.availableCount() + (isFull ? 0 : Math.max(0, logEndOffset - window.end()));
   }
 
   /** Advances the window if the log start offset has moved past it. */
-  public void onLogStart(long logStartOffset) {
-    window.startAt(logStartOffset);
+  public void onLogStartOffset(long logStartOffset) {
+    window.onLogStartOffset(logStartOffset);
   }
 
   /**
@@ -89,12 +90,12 @@ public final class SharePartition {
    *     batches
    */
   public List<AcquiredRecords> acquire(
-      AcquireWish wish, long fetchOffset, List<FetchedBatch> batches, long nowMs) {
-    ShareSettings now = settings.get();
+      AcquireRequest request, long fetchOffset, List<FetchedBatch> batches, long nowMs) {
+    SharePartitionConfig currentConfig = config.get();
     List<AcquiredRecords> acquired =
-        new Acquisition(window, wish, now, nowMs).run(fetchOffset, batches);
+        new RecordAcquirer(window, request, currentConfig, nowMs).acquire(fetchOffset, batches);
     if (!acquired.isEmpty()) {
-      lockEndMs = Math.min(lockEndMs, nowMs + now.lockMs());
+      nextLockExpiryMs = Math.min(nextLockExpiryMs, nowMs + currentConfig.lockDurationMs());
     }
     return acquired;
   }
@@ -103,147 +104,162 @@ public final class SharePartition {
    * Applies a member's acknowledgements atomically. None is applied unless the member holds all the
    * records.
    *
-   * @param all {@linkplain Acknowledgement#areSound valid} batches, in order
-   * @param answer receives {@code NONE} once the change is persisted, {@code INVALID_RECORD_STATE},
-   *     or the write error
+   * @param batches {@linkplain AcknowledgementBatch#areValid valid} batches, in order
+   * @param callback receives {@code NONE} once the change is persisted, {@code
+   *     INVALID_RECORD_STATE}, or the write error
    */
   public void acknowledge(
-      String memberId, List<Acknowledgement> all, Consumer<ErrorCode> answer, long nowMs) {
-    ShareSettings now = settings.get();
-    for (Acknowledgement one : all) {
-      if (!has(memberId, one)) {
-        answer.accept(ErrorCode.INVALID_RECORD_STATE);
+      String memberId,
+      List<AcknowledgementBatch> batches,
+      Consumer<ErrorCode> callback,
+      long nowMs) {
+    SharePartitionConfig currentConfig = config.get();
+    for (AcknowledgementBatch batch : batches) {
+      if (!isAcquiredBy(memberId, batch)) {
+        callback.accept(ErrorCode.INVALID_RECORD_STATE);
         return;
       }
-      if (!now.renews() && one.types().contains(Acknowledgement.RENEW)) {
-        answer.accept(ErrorCode.INVALID_REQUEST);
+      if (!currentConfig.renewEnabled() && batch.types().contains(AcknowledgementBatch.RENEW)) {
+        callback.accept(ErrorCode.INVALID_REQUEST);
         return;
       }
     }
-    List<StateBatch> asked = new ArrayList<>();
-    for (Acknowledgement one : all) {
-      long next = Math.max(one.firstOffset(), window.start());
-      while (next <= one.lastOffset()) {
-        long last = one.lastAlike(next);
-        apply(one.typeAt(next), next, last, now, nowMs, asked);
+    List<ShareStateBatch> stateBatches = new ArrayList<>();
+    for (AcknowledgementBatch batch : batches) {
+      long next = Math.max(batch.firstOffset(), window.start());
+      while (next <= batch.lastOffset()) {
+        long last = batch.lastOffsetWithSameType(next);
+        apply(batch.typeAt(next), next, last, currentConfig, nowMs, stateBatches);
         next = last + 1;
       }
     }
-    if (asked.isEmpty()) {
-      answer.accept(ErrorCode.NONE);
+    if (stateBatches.isEmpty()) {
+      callback.accept(ErrorCode.NONE);
       return;
     }
-    changes.ask(asked, answer);
-    changes.send(nowMs);
+    stateWriteQueue.enqueueAcknowledged(stateBatches, callback);
+    stateWriteQueue.send(nowMs);
   }
 
   /**
    * Returns whether the member holds the acknowledged records. Offsets before the window are
    * complete, and acknowledging them again is harmless.
    */
-  private boolean has(String memberId, Acknowledgement one) {
-    if (one.lastOffset() >= window.end()) {
+  private boolean isAcquiredBy(String memberId, AcknowledgementBatch batch) {
+    if (batch.lastOffset() >= window.end()) {
       return false;
     }
-    return window.between(Math.max(one.firstOffset(), window.start()), one.lastOffset()).stream()
-        .allMatch(run -> run.value().isHeldBy(memberId));
+    return window
+        .between(Math.max(batch.firstOffset(), window.start()), batch.lastOffset())
+        .stream()
+        .allMatch(run -> run.value().isAcquiredBy(memberId));
   }
 
   private void apply(
-      byte type, long first, long last, ShareSettings now, long nowMs, List<StateBatch> asked) {
-    if (type == Acknowledgement.RENEW) {
-      window.update(first, last, before -> before.lockedUntil(nowMs + now.lockMs()));
+      byte type,
+      long first,
+      long last,
+      SharePartitionConfig currentConfig,
+      long nowMs,
+      List<ShareStateBatch> stateBatches) {
+    if (type == AcknowledgementBatch.RENEW) {
+      window.update(
+          first, last, before -> before.lockedUntil(nowMs + currentConfig.lockDurationMs()));
       return;
     }
-    if (now.deadLetters()) {
-      dying.onJudged(first, last, type == Acknowledgement.REJECT);
+    if (currentConfig.deadLettersEnabled()) {
+      archiving.onAcknowledged(first, last, type == AcknowledgementBatch.REJECT);
     }
-    for (OffsetRuns.Run<Delivery> run : window.between(first, last)) {
+    for (OffsetRangeMap.Range<InFlightState> run : window.between(first, last)) {
       RecordState next =
           switch (type) {
-            case Acknowledgement.ACCEPT -> RecordState.ACKNOWLEDGED;
-            case Acknowledgement.RELEASE -> returned(run.value(), now);
+            case AcknowledgementBatch.ACCEPT -> RecordState.ACKNOWLEDGED;
+            case AcknowledgementBatch.RELEASE -> stateAfterRelease(run.value(), currentConfig);
             // there is no record to dead-letter
-            case Acknowledgement.GAP -> RecordState.ARCHIVED;
-            default -> givenUp(now);
+            case AcknowledgementBatch.GAP -> RecordState.ARCHIVED;
+            default -> archiveState(currentConfig);
           };
-      asked.add(becomes(run, next));
+      stateBatches.add(startTransition(run, next));
     }
   }
 
   /**
    * Returns the state of a released record: available, unless it has reached the delivery limit.
    */
-  private static RecordState returned(Delivery delivery, ShareSettings now) {
-    return delivery.count() >= now.deliveryLimit() ? givenUp(now) : RecordState.AVAILABLE;
+  private static RecordState stateAfterRelease(
+      InFlightState delivery, SharePartitionConfig currentConfig) {
+    return delivery.deliveryCount() >= currentConfig.deliveryLimit()
+        ? archiveState(currentConfig)
+        : RecordState.AVAILABLE;
   }
 
-  private static RecordState givenUp(ShareSettings now) {
-    return now.deadLetters() ? RecordState.ARCHIVING : RecordState.ARCHIVED;
+  private static RecordState archiveState(SharePartitionConfig currentConfig) {
+    return currentConfig.deadLettersEnabled() ? RecordState.ARCHIVING : RecordState.ARCHIVED;
   }
 
   /**
    * Returns the records to write to the dead-letter topic, each only once. Call it after the state
    * is read and after each state write.
    */
-  public List<GivenUp> takeGivenUp() {
-    return dying.take();
+  public List<DeadLetterRange> pollDeadLetters() {
+    return archiving.pollNew();
   }
 
   /** Archives records whose dead-letter write has succeeded or has been abandoned. */
-  public void onKept(GivenUp records, long nowMs) {
-    dying.onEnd(records);
-    List<StateBatch> done = new ArrayList<>();
-    for (OffsetRuns.Run<Delivery> run :
+  public void onDeadLettersWritten(DeadLetterRange records, long nowMs) {
+    archiving.onFinished(records);
+    List<ShareStateBatch> done = new ArrayList<>();
+    for (OffsetRangeMap.Range<InFlightState> run :
         window.between(records.firstOffset(), records.lastOffset())) {
-      if (run.value().isDying()) {
-        done.add(becomes(run, RecordState.ARCHIVED));
+      if (run.value().isArchiving()) {
+        done.add(startTransition(run, RecordState.ARCHIVED));
       }
     }
-    changes.force(done);
-    changes.send(nowMs);
+    stateWriteQueue.enqueueUnconditional(done);
+    stateWriteQueue.send(nowMs);
   }
 
-  private StateBatch becomes(OffsetRuns.Run<Delivery> run, RecordState next) {
-    window.update(run.first(), run.last(), before -> before.becoming(next));
-    return new StateBatch(run.first(), run.last(), next, run.value().count());
+  private ShareStateBatch startTransition(
+      OffsetRangeMap.Range<InFlightState> run, RecordState next) {
+    window.update(run.first(), run.last(), before -> before.withPendingState(next));
+    return new ShareStateBatch(run.first(), run.last(), next, run.value().deliveryCount());
   }
 
   /** Releases all records acquired by a member that has left. */
   public void release(String memberId, long nowMs) {
-    takeBack(delivery -> delivery.isHeldBy(memberId), nowMs);
+    releaseMatching(delivery -> delivery.isAcquiredBy(memberId), nowMs);
   }
 
-  private void takeBack(java.util.function.Predicate<Delivery> which, long nowMs) {
-    ShareSettings now = settings.get();
-    List<StateBatch> returned = new ArrayList<>();
-    for (OffsetRuns.Run<Delivery> run : List.copyOf(window.all())) {
-      if (which.test(run.value())) {
-        returned.add(becomes(run, returned(run.value(), now)));
+  private void releaseMatching(java.util.function.Predicate<InFlightState> filter, long nowMs) {
+    SharePartitionConfig currentConfig = config.get();
+    List<ShareStateBatch> released = new ArrayList<>();
+    for (OffsetRangeMap.Range<InFlightState> run : List.copyOf(window.all())) {
+      if (filter.test(run.value())) {
+        released.add(startTransition(run, stateAfterRelease(run.value(), currentConfig)));
       }
     }
-    changes.force(returned);
-    changes.send(nowMs);
+    stateWriteQueue.enqueueUnconditional(released);
+    stateWriteQueue.send(nowMs);
   }
 
   /**
-   * Handles the result of a {@linkplain StateWriter state write}.
+   * Handles the result of a {@linkplain ShareStateWriter state write}.
    *
    * @return true if the write is complete, false if it will be retried
    */
   public boolean onWritten(ErrorCode error, long nowMs) {
-    boolean decided = changes.onWritten(error, nowMs);
-    if (decided) {
+    boolean completed = stateWriteQueue.onWritten(error, nowMs);
+    if (completed) {
       fenced |=
           error == ErrorCode.FENCED_LEADER_EPOCH
               || error == ErrorCode.FENCED_STATE_EPOCH
               || error == ErrorCode.INVALID_REQUEST
               || error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       // a failed write returns the records to their member
-      lockEndMs = window.firstLockEndMs();
-      changes.send(nowMs);
+      nextLockExpiryMs = window.earliestLockExpiryMs();
+      stateWriteQueue.send(nowMs);
     }
-    return decided;
+    return completed;
   }
 
   /**
@@ -256,12 +272,14 @@ public final class SharePartition {
 
   /** Returns whether no record is acquired and no state write or dead-letter write is pending. */
   public boolean isIdle() {
-    return changes.isIdle() && dying.isIdle() && window.firstLockEndMs() == Long.MAX_VALUE;
+    return stateWriteQueue.isIdle()
+        && archiving.isIdle()
+        && window.earliestLockExpiryMs() == Long.MAX_VALUE;
   }
 
   /** Fails all waiting acknowledgements, because this instance is being discarded. */
-  public void abandon(ErrorCode error) {
-    changes.abandon(error);
+  public void close(ErrorCode error) {
+    stateWriteQueue.close(error);
   }
 
   /**
@@ -269,15 +287,16 @@ public final class SharePartition {
    * never.
    */
   public long wakeAtMs() {
-    return Math.min(lockEndMs, changes.wakeAtMs());
+    return Math.min(nextLockExpiryMs, stateWriteQueue.wakeAtMs());
   }
 
   /** Expires acquisition locks and retries failed state writes. */
   public void onTime(long nowMs) {
-    changes.onTime(nowMs);
-    if (lockEndMs <= nowMs) {
-      takeBack(delivery -> delivery.isHeld() && delivery.lockedUntilMs() <= nowMs, nowMs);
-      lockEndMs = window.firstLockEndMs();
+    stateWriteQueue.onTime(nowMs);
+    if (nextLockExpiryMs <= nowMs) {
+      releaseMatching(
+          delivery -> delivery.isAcquired() && delivery.lockedUntilMs() <= nowMs, nowMs);
+      nextLockExpiryMs = window.earliestLockExpiryMs();
     }
   }
 }

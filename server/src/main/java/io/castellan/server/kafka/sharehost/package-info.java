@@ -2,10 +2,11 @@
  * Hosts share partitions on the partition leader: runs them on lanes, reads the log for share
  * fetches, and calls the local or remote share coordinators.
  *
- * <p>{@link io.castellan.server.kafka.sharehost.ShareLeaders} has a {@link
- * io.castellan.server.kafka.sharehost.ShareSeat} for each share partition on this broker. The
- * delivery logic is in {@code SharePartition}. A lane runs one task at a time, including log reads,
- * so two members never fetch the same records; Apache Kafka uses a lock for that.
+ * <p>{@link io.castellan.server.kafka.sharehost.SharePartitionManager} has a {@link
+ * io.castellan.server.kafka.sharehost.SharePartitionHolder} for each share partition on this
+ * broker. The delivery logic is in {@code SharePartition}. A lane runs one task at a time,
+ * including log reads, so two members never fetch the same records; Apache Kafka uses a lock for
+ * that.
  */
 @NullMarked
 package io.castellan.server.kafka.sharehost;

@@ -7,7 +7,8 @@ import java.util.Set;
  * The commit or abort markers to write to a transaction's partitions.
  *
  * @param epoch the producer epoch; partitions reject lower epochs afterwards
- * @param raising whether the epoch is higher than that of all records in the transaction (KIP-890)
+ * @param bumpsEpoch whether the epoch is higher than that of all records in the transaction
+ *     (KIP-890)
  * @param coordinatorEpoch lets partitions fence an old coordinator
  * @param partitions the partitions not yet known to have the marker
  */
@@ -16,7 +17,7 @@ public record TxnMarkers(
     long producerId,
     short epoch,
     boolean committed,
-    boolean raising,
+    boolean bumpsEpoch,
     int coordinatorEpoch,
     Set<TopicPartition> partitions) {
 
@@ -24,7 +25,7 @@ public record TxnMarkers(
    * The first transaction version that bumps the epoch on every commit or abort, as stored in the
    * log and sent to other brokers.
    */
-  public static final byte RAISING_VERSION = 2;
+  public static final byte TRANSACTION_V2 = 2;
 
   /** Makes an immutable copy of the set. */
   public TxnMarkers {

@@ -68,12 +68,12 @@ public enum TxnState {
   }
 
   /** Returns whether the outcome is decided and the markers are being written. */
-  public boolean isEnding() {
+  public boolean isPrepared() {
     return this == PREPARE_COMMIT || this == PREPARE_ABORT;
   }
 
   /** Returns whether the transaction is complete and all markers are written. */
-  boolean hasEnded() {
+  boolean isComplete() {
     return this == COMPLETE_COMMIT || this == COMPLETE_ABORT;
   }
 

@@ -2,12 +2,12 @@
  * Communication between transaction coordinators and partition leaders.
  *
  * <p>From the coordinator: COMMIT and ABORT markers (KIP-98). {@link
- * io.castellan.server.kafka.txnlink.MarkerSender} appends them directly to partitions led by this
- * broker and sends the others to their leaders. Nothing is retried here; the coordinator schedules
- * retries.
+ * io.castellan.server.kafka.txnlink.TxnMarkerSender} appends them directly to partitions led by
+ * this broker and sends the others to their leaders. Nothing is retried here; the coordinator
+ * schedules retries.
  *
  * <p>To the coordinator: requests to verify or add a partition before a transaction's first write
- * to it (KIP-890), through {@link io.castellan.server.kafka.txnlink.CoordinatorQuestions}.
+ * to it (KIP-890), through {@link io.castellan.server.kafka.txnlink.AddPartitionsToTxnManager}.
  */
 @NullMarked
 package io.castellan.server.kafka.txnlink;

@@ -12,7 +12,7 @@ public record BrokerEndpoint(String listener, String securityProtocol, String ho
 
   /** Returns {@code LISTENER://host:port}, with an IPv6 address in brackets. */
   String uri() {
-    String shown = host.indexOf(':') >= 0 ? "[" + host + "]" : host;
-    return listener + "://" + shown + ":" + port;
+    String formattedHost = host.indexOf(':') >= 0 ? "[" + host + "]" : host;
+    return listener + "://" + formattedHost + ":" + port;
   }
 }

@@ -24,17 +24,17 @@ public record BrokerZnode(
     @Nullable String rack,
     int jmxPort,
     long timestampMs,
-    Map<String, Levels> features,
-    boolean mayLackRecords,
-    int leastInSync) {
+    Map<String, FeatureRange> features,
+    boolean possibleDataLoss,
+    int minIsr) {
   public static final String PARENT = "/brokers/ids";
 
   private static final String PLAINTEXT = "PLAINTEXT";
-  private static final String MAY_LACK_RECORDS = "may_lack_records";
-  private static final String LEAST_IN_SYNC = "min_insync_replicas";
+  private static final String POSSIBLE_DATA_LOSS_KEY = "may_lack_records";
+  private static final String MIN_ISR_KEY = "min_insync_replicas";
 
   /** The inclusive range of levels that a broker supports for a feature. */
-  public record Levels(int min, int max) {}
+  public record FeatureRange(int min, int max) {}
 
   public BrokerZnode {
     endpoints = List.copyOf(endpoints);
@@ -46,7 +46,7 @@ public record BrokerZnode(
   }
 
   /** Parses the broker ID from the name of a registration znode. */
-  public static int id(String name) {
+  public static int parseId(String name) {
     try {
       return Integer.parseInt(name);
     } catch (NumberFormatException e) {
@@ -55,17 +55,17 @@ public record BrokerZnode(
   }
 
   /** Encodes the registration in the version that the format specifies. */
-  public byte[] write(ZnodeFormat format) {
+  public byte[] encode(ZnodeFormat format) {
     BrokerEndpoint plaintext =
         endpoints.stream()
             .filter(endpoint -> endpoint.securityProtocol().equals(PLAINTEXT))
             .findFirst()
             .orElse(null);
-    return JsonText.object(
+    return ZnodeJsonWriter.writeObject(
         json -> {
           if (format.brokerVersion() >= 5) {
             json.writeObjectFieldStart("features");
-            for (Map.Entry<String, Levels> feature : features.entrySet()) {
+            for (Map.Entry<String, FeatureRange> feature : features.entrySet()) {
               json.writeObjectFieldStart(feature.getKey());
               json.writeNumberField("min_version", feature.getValue().min());
               json.writeNumberField("max_version", feature.getValue().max());
@@ -91,19 +91,19 @@ public record BrokerZnode(
           json.writeStringField("host", plaintext == null ? null : plaintext.host());
           json.writeNumberField("version", format.brokerVersion());
           json.writeStringField("timestamp", Long.toString(timestampMs));
-          if (mayLackRecords) {
-            json.writeNumberField(MAY_LACK_RECORDS, 1);
+          if (possibleDataLoss) {
+            json.writeNumberField(POSSIBLE_DATA_LOSS_KEY, 1);
           }
-          if (leastInSync > 1) {
-            json.writeNumberField(LEAST_IN_SYNC, leastInSync);
+          if (minIsr > 1) {
+            json.writeNumberField(MIN_ISR_KEY, minIsr);
           }
         });
   }
 
   /** Parses a registration of version 1 or later. */
-  public static BrokerZnode read(int brokerId, byte @Nullable [] data) {
+  public static BrokerZnode decode(int brokerId, byte @Nullable [] data) {
     String path = path(brokerId);
-    JsonObject json = JsonObject.parse(path, data);
+    ZnodeJsonObject json = ZnodeJsonObject.parse(path, data);
     int version = json.intValue("version");
     if (version < 1) {
       throw new ZnodeFormatException(path, "version: " + version + "; expected: >= 1");
@@ -113,17 +113,18 @@ public record BrokerZnode(
       endpoints.add(
           new BrokerEndpoint(PLAINTEXT, PLAINTEXT, json.text("host"), json.intValue("port")));
     } else {
-      JsonObject protocols = json.objectOrEmpty("listener_security_protocol_map");
+      ZnodeJsonObject protocols = json.objectOrEmpty("listener_security_protocol_map");
       for (String uri : json.texts("endpoints")) {
         endpoints.add(endpoint(path, uri, protocols));
       }
     }
-    Map<String, Levels> features = new LinkedHashMap<>();
-    JsonObject supported = json.objectOrEmpty("features");
+    Map<String, FeatureRange> features = new LinkedHashMap<>();
+    ZnodeJsonObject supported = json.objectOrEmpty("features");
     for (String feature : supported.keys()) {
-      JsonObject levels = supported.object(feature);
+      ZnodeJsonObject levels = supported.object(feature);
       features.put(
-          feature, new Levels(levels.intOr("min_version", 0), levels.intOr("max_version", 0)));
+          feature,
+          new FeatureRange(levels.intOr("min_version", 0), levels.intOr("max_version", 0)));
     }
     return new BrokerZnode(
         endpoints,
@@ -131,11 +132,11 @@ public record BrokerZnode(
         json.intOr("jmx_port", -1),
         json.has("timestamp") ? json.longValue("timestamp") : -1,
         features,
-        json.intOr(MAY_LACK_RECORDS, 0) == 1,
-        json.intOr(LEAST_IN_SYNC, 1));
+        json.intOr(POSSIBLE_DATA_LOSS_KEY, 0) == 1,
+        json.intOr(MIN_ISR_KEY, 1));
   }
 
-  private static BrokerEndpoint endpoint(String path, String uri, JsonObject protocols) {
+  private static BrokerEndpoint endpoint(String path, String uri, ZnodeJsonObject protocols) {
     int scheme = uri.indexOf("://");
     int colon = uri.lastIndexOf(':');
     if (scheme < 1 || colon <= scheme + 2) {

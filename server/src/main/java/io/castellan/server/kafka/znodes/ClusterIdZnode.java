@@ -14,8 +14,8 @@ public final class ClusterIdZnode {
   private ClusterIdZnode() {}
 
   /** Encodes the cluster ID. Unlike in other znodes, the version is a string. */
-  public static byte[] write(String clusterId) {
-    return JsonText.object(
+  public static byte[] encode(String clusterId) {
+    return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeStringField("version", "1");
           json.writeStringField("id", clusterId);
@@ -23,7 +23,7 @@ public final class ClusterIdZnode {
   }
 
   /** Parses the cluster ID. */
-  public static String read(byte @Nullable [] data) {
-    return JsonObject.parse(PATH, data).text("id");
+  public static String decode(byte @Nullable [] data) {
+    return ZnodeJsonObject.parse(PATH, data).text("id");
   }
 }

@@ -13,7 +13,7 @@ public final class ConfigZnode {
    * The entity types that Apache Kafka supports only in KRaft mode, and so never stores in
    * ZooKeeper.
    */
-  public static final Set<String> OWN_TYPES = Set.of("groups", "client-metrics");
+  public static final Set<String> KRAFT_ONLY_TYPES = Set.of("groups", "client-metrics");
 
   public static final String TOPICS = "/config/topics";
 
@@ -39,8 +39,8 @@ public final class ConfigZnode {
     return BROKERS + "/" + (brokerId.isEmpty() ? DEFAULT_ENTITY : brokerId);
   }
 
-  public static byte[] write(Map<String, String> config) {
-    return JsonText.object(
+  public static byte[] encode(Map<String, String> config) {
+    return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeNumberField("version", 1);
           json.writeObjectFieldStart("config");
@@ -56,12 +56,12 @@ public final class ConfigZnode {
    *
    * @param path used in error messages
    */
-  public static Map<String, String> read(String path, byte @Nullable [] data) {
+  public static Map<String, String> decode(String path, byte @Nullable [] data) {
     Map<String, String> config = new TreeMap<>();
     if (data == null || data.length == 0) {
       return config;
     }
-    JsonObject values = JsonObject.parse(path, data).object("config");
+    ZnodeJsonObject values = ZnodeJsonObject.parse(path, data).object("config");
     for (String key : values.keys()) {
       config.put(key, values.text(key));
     }

@@ -30,11 +30,11 @@ public final class ConsumerOffsetZnode {
 
   /** Returns the paths of the parent znodes, parents before children. */
   public static List<String> parents(String group, String topic) {
-    String own = CONSUMERS + "/" + group;
-    return List.of(CONSUMERS, own, own + "/offsets", own + "/offsets/" + topic);
+    String groupPath = CONSUMERS + "/" + group;
+    return List.of(CONSUMERS, groupPath, groupPath + "/offsets", groupPath + "/offsets/" + topic);
   }
 
-  public static byte[] write(long offset) {
+  public static byte[] encode(long offset) {
     return Long.toString(offset).getBytes(StandardCharsets.UTF_8);
   }
 
@@ -44,7 +44,7 @@ public final class ConsumerOffsetZnode {
    * @param path used in error messages
    * @throws ZnodeFormatException if the data is not a number
    */
-  public static long read(String path, byte @Nullable [] data) {
+  public static long decode(String path, byte @Nullable [] data) {
     String text = data == null ? "nothing" : new String(data, StandardCharsets.UTF_8).strip();
     try {
       return Long.parseLong(text);

@@ -15,11 +15,11 @@ public final class ControllerEpochZnode {
 
   private ControllerEpochZnode() {}
 
-  public static byte[] write(int epoch) {
+  public static byte[] encode(int epoch) {
     return Integer.toString(epoch).getBytes(StandardCharsets.UTF_8);
   }
 
-  public static int read(byte @Nullable [] data) {
+  public static int decode(byte @Nullable [] data) {
     String text = data == null ? "" : new String(data, StandardCharsets.UTF_8);
     try {
       return Integer.parseInt(text);

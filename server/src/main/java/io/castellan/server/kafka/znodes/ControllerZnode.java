@@ -13,8 +13,8 @@ public record ControllerZnode(int brokerId, long timestampMs, int kraftControlle
   public static final String PATH = "/controller";
 
   /** Encodes the znode in format version 2. */
-  public byte[] write() {
-    return JsonText.object(
+  public byte[] encode() {
+    return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeNumberField("version", 2);
           json.writeNumberField("brokerid", brokerId);
@@ -24,8 +24,8 @@ public record ControllerZnode(int brokerId, long timestampMs, int kraftControlle
   }
 
   /** Parses any format version. */
-  public static ControllerZnode read(byte @Nullable [] data) {
-    JsonObject json = JsonObject.parse(PATH, data);
+  public static ControllerZnode decode(byte @Nullable [] data) {
+    ZnodeJsonObject json = ZnodeJsonObject.parse(PATH, data);
     return new ControllerZnode(
         json.intValue("brokerid"),
         json.has("timestamp") ? json.longValue("timestamp") : -1,

@@ -20,9 +20,9 @@ public record FeatureZnode(boolean enabled, Map<String, Integer> maxLevels) {
   }
 
   /** Encodes the znode in format version 1 or 2. */
-  public byte[] write(ZnodeFormat format) {
+  public byte[] encode(ZnodeFormat format) {
     int version = Math.max(1, format.featureVersion());
-    return JsonText.object(
+    return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeObjectFieldStart("features");
           for (var feature : new TreeMap<>(maxLevels).entrySet()) {
@@ -42,14 +42,14 @@ public record FeatureZnode(boolean enabled, Map<String, Integer> maxLevels) {
   /**
    * Returns whether the data has format version 1, the only one that brokers before 3.3 can read.
    */
-  public static boolean isOfOldBrokers(byte @Nullable [] data) {
-    return JsonObject.parse(PATH, data).intOr("version", 1) == 1;
+  public static boolean isVersion1(byte @Nullable [] data) {
+    return ZnodeJsonObject.parse(PATH, data).intOr("version", 1) == 1;
   }
 
   /** Parses any format version. */
-  public static FeatureZnode read(byte @Nullable [] data) {
-    JsonObject json = JsonObject.parse(PATH, data);
-    JsonObject features = json.objectOrEmpty("features");
+  public static FeatureZnode decode(byte @Nullable [] data) {
+    ZnodeJsonObject json = ZnodeJsonObject.parse(PATH, data);
+    ZnodeJsonObject features = json.objectOrEmpty("features");
     Map<String, Integer> maxLevels = new TreeMap<>();
     for (String feature : features.keys()) {
       maxLevels.put(feature, features.object(feature).intValue("max_version_level"));

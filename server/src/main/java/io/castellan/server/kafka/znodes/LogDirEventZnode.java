@@ -16,8 +16,8 @@ public final class LogDirEventZnode {
 
   private LogDirEventZnode() {}
 
-  public static byte[] write(int brokerId) {
-    return JsonText.object(
+  public static byte[] encode(int brokerId) {
+    return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeNumberField("version", 1);
           json.writeNumberField("broker", brokerId);
@@ -26,7 +26,7 @@ public final class LogDirEventZnode {
   }
 
   /** Parses the ID of the reporting broker. */
-  public static int read(String path, byte @Nullable [] data) {
-    return JsonObject.parse(path, data).intValue("broker");
+  public static int decode(String path, byte @Nullable [] data) {
+    return ZnodeJsonObject.parse(path, data).intValue("broker");
   }
 }

@@ -17,8 +17,8 @@ public final class PartitionListZnode {
 
   private PartitionListZnode() {}
 
-  public static byte[] write(List<TopicPartition> partitions) {
-    return JsonText.object(
+  public static byte[] encode(List<TopicPartition> partitions) {
+    return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeNumberField("version", 1);
           json.writeArrayFieldStart("partitions");
@@ -37,9 +37,9 @@ public final class PartitionListZnode {
    *
    * @param path used in error messages
    */
-  public static List<TopicPartition> read(String path, byte @Nullable [] data) {
+  public static List<TopicPartition> decode(String path, byte @Nullable [] data) {
     List<TopicPartition> partitions = new ArrayList<>();
-    for (JsonObject partition : JsonObject.parse(path, data).objects("partitions")) {
+    for (ZnodeJsonObject partition : ZnodeJsonObject.parse(path, data).objects("partitions")) {
       partitions.add(new TopicPartition(partition.text("topic"), partition.intValue("partition")));
     }
     return partitions;

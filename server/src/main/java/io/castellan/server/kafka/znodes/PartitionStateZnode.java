@@ -23,7 +23,7 @@ public record PartitionStateZnode(
     List<Integer> isr,
     boolean recovering,
     List<Integer> eligible) {
-  private static final String ELIGIBLE = "eligible_leader_replicas";
+  private static final String ELR_KEY = "eligible_leader_replicas";
 
   public PartitionStateZnode {
     isr = List.copyOf(isr);
@@ -36,14 +36,15 @@ public record PartitionStateZnode(
     this(controllerEpoch, leader, leaderEpoch, isr, recovering, List.of());
   }
 
-  public PartitionStateZnode withIsr(List<Integer> members) {
+  public PartitionStateZnode withIsr(List<Integer> newIsr) {
     return new PartitionStateZnode(
-        controllerEpoch, leader, leaderEpoch, members, recovering, eligible);
+        controllerEpoch, leader, leaderEpoch, newIsr, recovering, eligible);
   }
 
   /** Returns a copy with different eligible leader replicas. */
-  public PartitionStateZnode withEligible(List<Integer> others) {
-    return new PartitionStateZnode(controllerEpoch, leader, leaderEpoch, isr, recovering, others);
+  public PartitionStateZnode withEligible(List<Integer> newEligible) {
+    return new PartitionStateZnode(
+        controllerEpoch, leader, leaderEpoch, isr, recovering, newEligible);
   }
 
   /** Returns the path of a topic's {@code partitions} znode. */
@@ -61,31 +62,31 @@ public record PartitionStateZnode(
     return TopicZnode.PARENT + "/" + topic + "/partitions/" + partition + "/state";
   }
 
-  public byte[] write(ZnodeFormat format) {
-    return JsonText.object(
+  public byte[] encode(ZnodeFormat format) {
+    return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeNumberField("controller_epoch", controllerEpoch);
           json.writeNumberField("leader", leader);
           json.writeNumberField("version", 1);
           json.writeNumberField("leader_epoch", leaderEpoch);
-          JsonText.ints(json, "isr", isr);
+          ZnodeJsonWriter.writeInts(json, "isr", isr);
           if (recovering && format.recoveryState()) {
             json.writeNumberField("leader_recovery_state", 1);
           }
           if (!eligible.isEmpty()) {
-            JsonText.ints(json, ELIGIBLE, eligible);
+            ZnodeJsonWriter.writeInts(json, ELR_KEY, eligible);
           }
         });
   }
 
-  public static PartitionStateZnode read(String topic, int partition, byte @Nullable [] data) {
-    JsonObject json = JsonObject.parse(path(topic, partition), data);
+  public static PartitionStateZnode decode(String topic, int partition, byte @Nullable [] data) {
+    ZnodeJsonObject json = ZnodeJsonObject.parse(path(topic, partition), data);
     return new PartitionStateZnode(
         json.intValue("controller_epoch"),
         json.intValue("leader"),
         json.intValue("leader_epoch"),
         json.ints("isr"),
         json.intOr("leader_recovery_state", 0) == 1,
-        json.has(ELIGIBLE) ? json.ints(ELIGIBLE) : List.of());
+        json.has(ELR_KEY) ? json.ints(ELR_KEY) : List.of());
   }
 }

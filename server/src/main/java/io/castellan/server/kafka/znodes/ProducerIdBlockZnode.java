@@ -27,8 +27,8 @@ public record ProducerIdBlockZnode(int brokerId, long first, long last) {
     return new ProducerIdBlockZnode(brokerId, first, Math.addExact(first, BLOCK_SIZE - 1));
   }
 
-  public byte[] write() {
-    return JsonText.object(
+  public byte[] encode() {
+    return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeNumberField("version", 1);
           json.writeNumberField("broker", brokerId);
@@ -38,11 +38,11 @@ public record ProducerIdBlockZnode(int brokerId, long first, long last) {
   }
 
   /** Parses the block, or returns null if none has been allocated. */
-  public static @Nullable ProducerIdBlockZnode read(byte @Nullable [] data) {
+  public static @Nullable ProducerIdBlockZnode decode(byte @Nullable [] data) {
     if (data == null || data.length == 0) {
       return null;
     }
-    JsonObject json = JsonObject.parse(PATH, data);
+    ZnodeJsonObject json = ZnodeJsonObject.parse(PATH, data);
     return new ProducerIdBlockZnode(
         json.intValue("broker"), json.longValue("block_start"), json.longValue("block_end"));
   }

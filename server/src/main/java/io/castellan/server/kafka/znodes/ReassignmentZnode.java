@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 public record ReassignmentZnode(Map<TopicPartition, List<Integer>> targets) {
   public static final String PATH = "/admin/reassign_partitions";
 
-  public byte[] write() {
-    return JsonText.object(
+  public byte[] encode() {
+    return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeNumberField("version", 1);
           json.writeArrayFieldStart("partitions");
@@ -24,16 +24,16 @@ public record ReassignmentZnode(Map<TopicPartition, List<Integer>> targets) {
             json.writeStartObject();
             json.writeStringField("topic", target.getKey().topic());
             json.writeNumberField("partition", target.getKey().partition());
-            JsonText.ints(json, "replicas", target.getValue());
+            ZnodeJsonWriter.writeInts(json, "replicas", target.getValue());
             json.writeEndObject();
           }
           json.writeEndArray();
         });
   }
 
-  public static ReassignmentZnode read(byte @Nullable [] data) {
+  public static ReassignmentZnode decode(byte @Nullable [] data) {
     Map<TopicPartition, List<Integer>> targets = new LinkedHashMap<>();
-    for (JsonObject partition : JsonObject.parse(PATH, data).objects("partitions")) {
+    for (ZnodeJsonObject partition : ZnodeJsonObject.parse(PATH, data).objects("partitions")) {
       targets.put(
           new TopicPartition(partition.text("topic"), partition.intValue("partition")),
           partition.ints("replicas"));

@@ -49,12 +49,13 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
   }
 
   /** Encodes the znode in format version 3, with the topic ID if there is one. */
-  public byte[] write() {
-    return JsonText.object(
+  public byte[] encode() {
+    return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeObjectFieldStart("partitions");
           for (var partition : partitions.entrySet()) {
-            JsonText.ints(json, partition.getKey().toString(), partition.getValue().replicas());
+            ZnodeJsonWriter.writeInts(
+                json, partition.getKey().toString(), partition.getValue().replicas());
           }
           json.writeEndObject();
           if (topicId != null) {
@@ -77,20 +78,20 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
   private static void writeUnlessEmpty(JsonGenerator json, int partition, List<Integer> replicas)
       throws IOException {
     if (!replicas.isEmpty()) {
-      JsonText.ints(json, Integer.toString(partition), replicas);
+      ZnodeJsonWriter.writeInts(json, Integer.toString(partition), replicas);
     }
   }
 
   /** Parses any format version. */
-  public static TopicZnode read(String topic, byte @Nullable [] data) {
+  public static TopicZnode decode(String topic, byte @Nullable [] data) {
     String path = path(topic);
-    JsonObject json = JsonObject.parse(path, data);
-    JsonObject assigned = json.object("partitions");
-    JsonObject adding = json.objectOrEmpty("adding_replicas");
-    JsonObject removing = json.objectOrEmpty("removing_replicas");
+    ZnodeJsonObject json = ZnodeJsonObject.parse(path, data);
+    ZnodeJsonObject assigned = json.object("partitions");
+    ZnodeJsonObject adding = json.objectOrEmpty("adding_replicas");
+    ZnodeJsonObject removing = json.objectOrEmpty("removing_replicas");
     SortedMap<Integer, Assignment> partitions = new TreeMap<>();
     // Thousands of partitions share a few distinct assignments, so reuse the instances.
-    Map<List<Integer>, Assignment> known = new HashMap<>();
+    Map<List<Integer>, Assignment> sharedAssignments = new HashMap<>();
     for (String partition : assigned.keys()) {
       List<Integer> replicas = assigned.ints(partition);
       if (replicas.isEmpty()) {
@@ -98,13 +99,13 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
             path, "partition " + partition + " has an empty replica list");
       }
       partitions.put(
-          number(path, partition),
+          parsePartition(path, partition),
           adding.has(partition) || removing.has(partition)
               ? new Assignment(
                   replicas,
                   adding.has(partition) ? adding.ints(partition) : List.of(),
                   removing.has(partition) ? removing.ints(partition) : List.of())
-              : known.computeIfAbsent(replicas, Assignment::of));
+              : sharedAssignments.computeIfAbsent(replicas, Assignment::of));
     }
     String id = json.textOrNull("topic_id");
     try {
@@ -114,7 +115,7 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
     }
   }
 
-  private static int number(String path, String partition) {
+  private static int parsePartition(String path, String partition) {
     try {
       return Integer.parseInt(partition);
     } catch (NumberFormatException e) {

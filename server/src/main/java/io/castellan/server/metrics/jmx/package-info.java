@@ -3,8 +3,9 @@
  * server.
  *
  * <p>Creating the MBean server costs startup time and memory, and most servers are never queried.
- * It is therefore never created here; {@link io.castellan.server.metrics.jmx.BeanRegistry#isWanted}
- * reports whether something else has created it.
+ * It is therefore never created here; {@link
+ * io.castellan.server.metrics.jmx.MBeanRegistry#isJmxActive} reports whether something else has
+ * created it.
  */
 @NullMarked
 package io.castellan.server.metrics.jmx;

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * @param privileged whether the caller needs all permissions on the root znode
  * @param large whether the response grows with the number of clients, in which case its concurrency
  *     is limited
- * @param needsServing whether the command fails on a server that has no quorum
+ * @param requiresServing whether the command fails on a server that has no quorum
  * @param action computes the response
  */
 record AdminCommand(
@@ -20,7 +20,7 @@ record AdminCommand(
     String method,
     boolean privileged,
     boolean large,
-    boolean needsServing,
+    boolean requiresServing,
     Action action) {
   /** Computes the response of a command. */
   @FunctionalInterface
@@ -29,9 +29,9 @@ record AdminCommand(
      * Runs the command.
      *
      * @param call supplies the parameters and the body; the action must not respond to it directly
-     * @param answer receives the response, on whichever thread produced it
+     * @param response receives the response, on whichever thread produced it
      */
-    void run(HttpCall call, Consumer<CommandAnswer> answer);
+    void run(HttpCall call, Consumer<CommandResponse> response);
   }
 
   static AdminCommand get(List<String> names, Action action) {
@@ -39,7 +39,7 @@ record AdminCommand(
   }
 
   /** Creates a command that also runs on a server without a quorum. */
-  static AdminCommand always(List<String> names, Action action) {
+  static AdminCommand alwaysAvailable(List<String> names, Action action) {
     return new AdminCommand(names, "GET", false, false, false, action);
   }
 

@@ -3,10 +3,10 @@ package io.castellan.server.zk.admin;
 import static io.castellan.server.zk.admin.AdminCommand.get;
 import static io.castellan.server.zk.admin.AdminCommand.large;
 
-import io.castellan.server.zk.request.Client;
 import io.castellan.server.zk.request.ConnectionStats;
-import io.castellan.server.zk.session.Session;
-import io.castellan.server.zk.tree.Watcher;
+import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.session.TrackedSession;
+import io.castellan.server.zk.tree.ServerWatcher;
 import io.castellan.zk.protocol.jute.NullString;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The AdminServer commands that report connections, sessions, watches and ephemeral znodes. */
 final class ConnectionCommands {
-  private final AdminRooms rooms;
+  private final AdminContext context;
 
-  ConnectionCommands(AdminRooms rooms) {
-    this.rooms = rooms;
+  ConnectionCommands(AdminContext context) {
+    this.context = context;
   }
 
   List<AdminCommand> all() {
@@ -34,119 +34,122 @@ final class ConnectionCommands {
         large(List.of("watches_by_path", "wchp"), onLane(this::watchesByPath)));
   }
 
-  private AdminCommand.Action onLane(Supplier<Map<String, @Nullable Object>> keys) {
-    return (call, answer) -> rooms.look(() -> CommandAnswer.lookedUp(keys), answer);
+  private AdminCommand.Action onLane(Supplier<Map<String, @Nullable Object>> fields) {
+    return (call, response) ->
+        context.readOnLane(() -> CommandResponse.fromQuery(fields), response);
   }
 
   private Map<String, @Nullable Object> reset() {
-    rooms.resetConnections();
+    context.resetConnectionStats();
     return new LinkedHashMap<>();
   }
 
   private Map<String, @Nullable Object> connections() {
     List<Object> plain = new ArrayList<>();
     List<Object> secure = new ArrayList<>();
-    for (Client client : rooms.clients().all()) {
-      Map<String, Object> keys = brief(client);
-      Session session = client.session();
+    for (ZkClientState client : context.clients().all()) {
+      Map<String, Object> fields = briefFields(client);
+      TrackedSession session = client.session();
       if (session != null) {
-        addSession(keys, client.stats(), session);
+        addSession(fields, client.stats(), session);
       }
-      (client.isSecure() ? secure : plain).add(keys);
+      (client.isSecure() ? secure : plain).add(fields);
     }
-    Map<String, @Nullable Object> keys = new LinkedHashMap<>();
-    keys.put("connections", plain);
-    keys.put("secure_connections", secure);
-    return keys;
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    fields.put("connections", plain);
+    fields.put("secure_connections", secure);
+    return fields;
   }
 
   /** Returns the fields that the {@code stats} command reports for a connection. */
-  static Map<String, Object> brief(Client client) {
+  static Map<String, Object> briefFields(ZkClientState client) {
     ConnectionStats stats = client.stats();
-    Map<String, Object> keys = new LinkedHashMap<>();
-    keys.put("remote_socket_address", client.peer().substring(1));
-    keys.put("interest_ops", client.hasAskedAWord() ? 0 : 1);
-    keys.put("outstanding_requests", client.outstanding());
-    keys.put("packets_received", stats.received());
-    keys.put("packets_sent", stats.sent());
-    return keys;
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("remote_socket_address", client.remoteAddress().substring(1));
+    fields.put("interest_ops", client.sentFourLetterWord() ? 0 : 1);
+    fields.put("outstanding_requests", client.outstanding());
+    fields.put("packets_received", stats.received());
+    fields.put("packets_sent", stats.sent());
+    return fields;
   }
 
-  private static void addSession(Map<String, Object> keys, ConnectionStats stats, Session session) {
-    keys.put("session_id", session.id());
-    keys.put("last_operation", stats.lastOperation());
-    keys.put("established", stats.establishedMs());
-    keys.put("session_timeout", session.timeoutMs());
-    keys.put("last_cxid", stats.lastXid());
-    keys.put("last_zxid", stats.lastZxid());
-    keys.put("last_response_time", stats.lastResponseMs());
-    keys.put("last_latency", stats.lastLatencyMs());
-    keys.put("min_latency", stats.latency().minMs());
-    keys.put("avg_latency", (long) stats.latency().averageMs());
-    keys.put("max_latency", stats.latency().maxMs());
+  private static void addSession(
+      Map<String, Object> fields, ConnectionStats stats, TrackedSession session) {
+    fields.put("session_id", session.id());
+    fields.put("last_operation", stats.lastOperation());
+    fields.put("established", stats.establishedMs());
+    fields.put("session_timeout", session.timeoutMs());
+    fields.put("last_cxid", stats.lastXid());
+    fields.put("last_zxid", stats.lastZxid());
+    fields.put("last_response_time", stats.lastResponseMs());
+    fields.put("last_latency", stats.lastLatencyMs());
+    fields.put("min_latency", stats.latency().minMs());
+    fields.put("avg_latency", (long) stats.latency().averageMs());
+    fields.put("max_latency", stats.latency().maxMs());
   }
 
   private Map<String, @Nullable Object> dump() {
     Map<Long, List<Long>> sessionsByExpiry = new TreeMap<>();
-    rooms
+    context
         .ensemble()
         .sessions()
         .byDeadline()
         .forEach(
-            (deadlineMs, together) ->
-                sessionsByExpiry.put(deadlineMs, together.stream().map(Session::id).toList()));
+            (deadlineMs, sessions) ->
+                sessionsByExpiry.put(
+                    deadlineMs, sessions.stream().map(TrackedSession::id).toList()));
     Map<Long, List<String>> ephemerals = new TreeMap<>();
-    rooms
+    context
         .ensemble()
         .tree()
         .ephemerals()
         .bySession()
         .forEach((session, paths) -> ephemerals.put(session, List.copyOf(paths)));
-    Map<String, @Nullable Object> keys = new LinkedHashMap<>();
-    keys.put("expiry_time_to_session_ids", sessionsByExpiry);
-    keys.put("session_id_to_ephemeral_paths", ephemerals);
-    return keys;
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    fields.put("expiry_time_to_session_ids", sessionsByExpiry);
+    fields.put("session_id_to_ephemeral_paths", ephemerals);
+    return fields;
   }
 
   private Map<String, @Nullable Object> watchSummary() {
-    Map<String, @Nullable Object> keys = new LinkedHashMap<>();
-    keys.put("num_connections", WatchText.watchingCount(rooms.clients()));
-    keys.put("num_paths", rooms.ensemble().watches().dataPathCount());
-    keys.put("num_total_watches", rooms.ensemble().watches().dataWatchCount());
-    return keys;
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    fields.put("num_connections", WatchCommandFormatter.watchingConnectionCount(context.clients()));
+    fields.put("num_paths", context.ensemble().watches().dataPathCount());
+    fields.put("num_total_watches", context.ensemble().watches().dataWatchCount());
+    return fields;
   }
 
   private Map<String, @Nullable Object> watches() {
     Map<Long, List<String>> bySession = new TreeMap<>();
-    for (Client client : rooms.clients().all()) {
+    for (ZkClientState client : context.clients().all()) {
       if (!client.watched().dataPaths().isEmpty()) {
         bySession.put(
-            idOf(client),
+            sessionIdOf(client),
             client.watched().dataPaths().stream().map(NullString::printable).toList());
       }
     }
-    Map<String, @Nullable Object> keys = new LinkedHashMap<>();
-    keys.put("session_id_to_watched_paths", bySession);
-    return keys;
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    fields.put("session_id_to_watched_paths", bySession);
+    return fields;
   }
 
   private Map<String, @Nullable Object> watchesByPath() {
     Map<String, List<Long>> byPath = new TreeMap<>();
-    rooms
+    context
         .ensemble()
         .watches()
         .forEachDataPath(
             (path, watchers) ->
                 byPath.put(
                     NullString.printable(path),
-                    watchers.stream().map(ConnectionCommands::idOf).toList()));
-    Map<String, @Nullable Object> keys = new LinkedHashMap<>();
-    keys.put("path_to_session_ids", byPath);
-    return keys;
+                    watchers.stream().map(ConnectionCommands::sessionIdOf).toList()));
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    fields.put("path_to_session_ids", byPath);
+    return fields;
   }
 
-  private static Long idOf(Watcher watcher) {
-    Session session = ((Client) watcher).session();
+  private static Long sessionIdOf(ServerWatcher watcher) {
+    TrackedSession session = ((ZkClientState) watcher).session();
     return session == null ? 0L : session.id();
   }
 }

@@ -6,8 +6,8 @@ import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.zk.ensemble.LearnerTable;
 import io.castellan.server.zk.ensemble.Zxid;
-import io.castellan.server.zk.peer.LearnerTraffic;
-import io.castellan.server.zk.peer.Peers;
+import io.castellan.server.zk.peer.LearnerConnectionStats;
+import io.castellan.server.zk.peer.QuorumPeerView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class EnsembleCommands {
   /** The error that the {@code leader} command returns on a standalone or read-only server. */
-  static final String NO_PEER = "server is not initialized";
+  static final String NOT_INITIALIZED = "server is not initialized";
 
-  private final AdminRooms rooms;
-  private final Peers peers;
+  private final AdminContext context;
+  private final QuorumPeerView peers;
 
-  EnsembleCommands(AdminRooms rooms, Peers peers) {
-    this.rooms = rooms;
+  EnsembleCommands(AdminContext context, QuorumPeerView peers) {
+    this.context = context;
     this.peers = peers;
   }
 
@@ -36,34 +36,35 @@ final class EnsembleCommands {
     return List.of(
         get(
             List.of("leader", "lead"),
-            (call, answer) ->
-                rooms.look(
+            (call, response) ->
+                context.readOnLane(
                     () ->
-                        rooms.ensemble().isReadOnly()
-                            ? CommandAnswer.error(NO_PEER)
-                            : CommandAnswer.lookedUp(this::leader),
-                    answer)),
+                        context.ensemble().isReadOnly()
+                            ? CommandResponse.error(NOT_INITIALIZED)
+                            : CommandResponse.fromQuery(this::leader),
+                    response)),
         get(List.of("observers", "obsr"), onLane(this::observers)),
         get(List.of("observer_connection_stat_reset", "orst"), onLane(LinkedHashMap::new)),
         get(List.of("voting_view"), onLane(this::votingView)),
-        AdminCommand.always(List.of("zabstate"), onLane(this::zabState)));
+        AdminCommand.alwaysAvailable(List.of("zabstate"), onLane(this::zabState)));
   }
 
-  private AdminCommand.Action onLane(Supplier<Map<String, @Nullable Object>> keys) {
-    return (call, answer) -> rooms.look(() -> CommandAnswer.lookedUp(keys), answer);
+  private AdminCommand.Action onLane(Supplier<Map<String, @Nullable Object>> fields) {
+    return (call, response) ->
+        context.readOnLane(() -> CommandResponse.fromQuery(fields), response);
   }
 
   private Map<String, @Nullable Object> leader() {
-    Map<String, @Nullable Object> keys = new LinkedHashMap<>();
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     ServerLine line = peers.membership().find(peers.leader());
-    keys.put("is_leader", peers.leader() == peers.serverId());
-    keys.put("leader_id", peers.leader());
-    keys.put("leader_ip", line == null ? "" : line.addresses().get(0).host());
-    return keys;
+    fields.put("is_leader", peers.leader() == peers.serverId());
+    fields.put("leader_id", peers.leader());
+    fields.put("leader_ip", line == null ? "" : line.addresses().get(0).host());
+    return fields;
   }
 
   private Map<String, @Nullable Object> observers() {
-    LearnerTable learners = rooms.ensemble().role().learners();
+    LearnerTable learners = context.ensemble().role().learners();
     List<Object> observers = new ArrayList<>();
     if (learners != null) {
       learners.forEachSyncedObserver(
@@ -71,7 +72,7 @@ final class EnsembleCommands {
             Map<String, Object> observer = new LinkedHashMap<>();
             observer.put("remote_socket_address", peers.addressOf(connection));
             observer.put("sid", serverId);
-            LearnerTraffic traffic = peers.trafficWith(connection);
+            LearnerConnectionStats traffic = peers.learnerStats(connection);
             if (traffic != null) {
               observer.put("established", traffic.establishedMs());
               observer.put("queued_packets", traffic.queuedPackets());
@@ -84,17 +85,17 @@ final class EnsembleCommands {
             observers.add(observer);
           });
     }
-    Map<String, @Nullable Object> keys = new LinkedHashMap<>();
-    keys.put("synced_observers", observers.size());
-    keys.put("observers", observers);
-    return keys;
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    fields.put("synced_observers", observers.size());
+    fields.put("observers", observers);
+    return fields;
   }
 
   private Map<String, @Nullable Object> votingView() {
     Map<String, Object> voters = new TreeMap<>();
     Membership membership = peers.membership();
     for (ServerLine server : membership.servers()) {
-      if (!server.observer() && !rooms.ensemble().isReadOnly()) {
+      if (!server.observer() && !context.ensemble().isReadOnly()) {
         Map<String, Object> voter = new LinkedHashMap<>();
         voter.put("server_addresses", quorumAddresses(server));
         voter.put("election_addresses", electionAddresses(server));
@@ -103,9 +104,9 @@ final class EnsembleCommands {
         voters.put(Long.toString(server.id()), voter);
       }
     }
-    Map<String, @Nullable Object> keys = new LinkedHashMap<>();
-    keys.put("current_config", voters);
-    return keys;
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    fields.put("current_config", voters);
+    return fields;
   }
 
   private static List<String> quorumAddresses(ServerLine server) {
@@ -122,25 +123,25 @@ final class EnsembleCommands {
   }
 
   private Map<String, @Nullable Object> zabState() {
-    Map<String, @Nullable Object> keys = new LinkedHashMap<>();
-    ServerLine own = peers.membership().find(peers.serverId());
-    if (!rooms.ensemble().isServing() || own == null) {
-      keys.put("voting", false);
-      keys.put("zabstate", "");
-      return keys;
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    ServerLine self = peers.membership().find(peers.serverId());
+    if (!context.ensemble().isServing() || self == null) {
+      fields.put("voting", false);
+      fields.put("zabstate", "");
+      return fields;
     }
-    long zxid = rooms.ensemble().tree().lastZxid();
-    keys.put("myid", peers.serverId());
-    keys.put("is_leader", peers.leader() == peers.serverId());
-    keys.put("quorum_address", spread(own, quorumAddresses(own)));
-    keys.put("election_address", spread(own, electionAddresses(own)));
-    keys.put("client_address", clientAddress());
-    keys.put("voting", !own.observer());
-    keys.put("last_zxid", Zxid.hex(zxid));
-    keys.put("zab_epoch", Zxid.epoch(zxid));
-    keys.put("zab_counter", Zxid.counter(zxid));
-    keys.put("zabstate", rooms.ensemble().role().phase().text());
-    return keys;
+    long zxid = context.ensemble().tree().lastZxid();
+    fields.put("myid", peers.serverId());
+    fields.put("is_leader", peers.leader() == peers.serverId());
+    fields.put("quorum_address", multipleAddressesFields(self, quorumAddresses(self)));
+    fields.put("election_address", multipleAddressesFields(self, electionAddresses(self)));
+    fields.put("client_address", clientAddress());
+    fields.put("voting", !self.observer());
+    fields.put("last_zxid", Zxid.hex(zxid));
+    fields.put("zab_epoch", Zxid.epoch(zxid));
+    fields.put("zab_counter", Zxid.counter(zxid));
+    fields.put("zabstate", context.ensemble().role().phase().text());
+    return fields;
   }
 
   /**
@@ -156,12 +157,13 @@ final class EnsembleCommands {
   }
 
   private String clientAddress() {
-    EnsembleSummary summary = rooms.config().ensemble();
-    return address(summary == null ? "" : summary.clientHost(), rooms.config().clientPort());
+    EnsembleConfigSummary summary = context.config().ensemble();
+    return address(summary == null ? "" : summary.clientHost(), context.config().clientPort());
   }
 
   /** Returns the fields that Apache ZooKeeper serializes for a {@code MultipleAddresses} object. */
-  private static Map<String, Object> spread(ServerLine server, List<String> addresses) {
+  private static Map<String, Object> multipleAddressesFields(
+      ServerLine server, List<String> addresses) {
     List<Integer> ports =
         addresses.stream()
             .map(text -> Integer.parseInt(text.substring(text.lastIndexOf(':') + 1)))

@@ -2,15 +2,15 @@ package io.castellan.server.zk.admin;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.castellan.server.metrics.MetricRegistry;
-import io.castellan.server.zk.ensemble.Leading;
+import io.castellan.server.zk.ensemble.LeaderRole;
 import io.castellan.server.zk.ensemble.LearnerTable;
-import io.castellan.server.zk.ensemble.Observing;
-import io.castellan.server.zk.metrics.NamespaceBytes;
-import io.castellan.server.zk.metrics.ProposalSizes;
-import io.castellan.server.zk.peer.Ensemble;
-import io.castellan.server.zk.peer.Peers;
-import io.castellan.server.zk.request.Clients;
-import io.castellan.server.zk.tree.QuotaTotals;
+import io.castellan.server.zk.ensemble.ObserverRole;
+import io.castellan.server.zk.metrics.PerNamespaceByteMetrics;
+import io.castellan.server.zk.metrics.ProposalSizeStats;
+import io.castellan.server.zk.peer.EnsembleDriver;
+import io.castellan.server.zk.peer.QuorumPeerView;
+import io.castellan.server.zk.request.ZkClientRegistry;
+import io.castellan.server.zk.tree.NamespaceQuotaTotals;
 import java.lang.management.ManagementFactory;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -27,8 +27,8 @@ public final class ServerGauges {
    * @param startedMs the server's start time on the lane's monotonic clock
    */
   public static void register(
-      MetricRegistry registry, Clients clients, Ensemble ensemble, long startedMs) {
-    registry.gauge("avg_latency", () -> StatText.averageMs(clients.stats().latency()));
+      MetricRegistry registry, ZkClientRegistry clients, EnsembleDriver ensemble, long startedMs) {
+    registry.gauge("avg_latency", () -> StatCommandFormatter.averageMs(clients.stats().latency()));
     registry.gauge("min_latency", () -> clients.stats().latency().minMs());
     registry.gauge("max_latency", () -> clients.stats().latency().maxMs());
     registry.gauge("packets_received", () -> clients.stats().received());
@@ -36,36 +36,39 @@ public final class ServerGauges {
     registry.gauge("num_alive_connections", () -> clients.all().size());
     registry.gauge("outstanding_requests", () -> clients.outstanding().count());
     registry.gauge("uptime", () -> ensemble.lane().clock().monotonicMs() - startedMs);
-    registry.gauge("znode_count", () -> StatText.nodeCount(ensemble));
+    registry.gauge("znode_count", () -> StatCommandFormatter.nodeCount(ensemble));
     registry.gauge("watch_count", () -> ensemble.watches().watchCount());
     registry.gauge("ephemerals_count", () -> ensemble.tree().ephemerals().count());
     registry.gauge("approximate_data_size", () -> approximateDataBytes(ensemble));
     registry.gauge("global_sessions", () -> ensemble.tree().sessions().size());
     registry.gauge("local_sessions", () -> ensemble.sessions().localCount());
     registry.gauge(
-        "connection_drop_probability", () -> clients.connectionThrottle().refusedShare());
-    Supplier<QuotaTotals> quotas =
-        () -> QuotaTotals.of(ensemble.tree().image(), NamespaceBytes.MAX_NAMES);
+        "connection_drop_probability", () -> clients.connectionThrottle().dropProbability());
+    Supplier<NamespaceQuotaTotals> quotas =
+        () ->
+            NamespaceQuotaTotals.of(
+                ensemble.tree().image(), PerNamespaceByteMetrics.MAX_NAMESPACES);
     registry.gaugeSet("quota_count_limit_per_namespace", () -> quotas.get().countLimits());
     registry.gaugeSet("quota_bytes_limit_per_namespace", () -> quotas.get().bytesLimits());
     registry.gaugeSet("quota_count_usage_per_namespace", () -> quotas.get().countUsed());
     registry.gaugeSet("quota_bytes_usage_per_namespace", () -> quotas.get().bytesUsed());
     registry.counter("digest_mismatches_count", () -> ensemble.tree().digestMismatchCount());
-    if (!ensemble.isAlone()) {
-      registry.gauge("learners", () -> learners(ensemble, LearnerTable::count));
-      registry.gauge("synced_followers", () -> learners(ensemble, LearnerTable::syncedFollowers));
-      registry.gauge("synced_observers", () -> observers(ensemble));
-      ofQuorum(registry, ensemble);
+    if (!ensemble.isStandalone()) {
+      registry.gauge("learners", () -> learnerCount(ensemble, LearnerTable::count));
+      registry.gauge(
+          "synced_followers", () -> learnerCount(ensemble, LearnerTable::syncedFollowers));
+      registry.gauge("synced_observers", () -> syncedObserverCount(ensemble));
+      registerQuorumGauges(registry, ensemble);
     }
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
-      registry.lateGauge("open_file_descriptor_count", unix::getOpenFileDescriptorCount);
-      registry.lateGauge("max_file_descriptor_count", unix::getMaxFileDescriptorCount);
+      registry.slowGauge("open_file_descriptor_count", unix::getOpenFileDescriptorCount);
+      registry.slowGauge("max_file_descriptor_count", unix::getMaxFileDescriptorCount);
     }
   }
 
-  private static void ofQuorum(MetricRegistry registry, Ensemble ensemble) {
-    Peers peers = Objects.requireNonNull(ensemble.peers(), "quorum peers");
-    ProposalSizes sizes = peers.metrics().proposalSizes();
+  private static void registerQuorumGauges(MetricRegistry registry, EnsembleDriver ensemble) {
+    QuorumPeerView peers = Objects.requireNonNull(ensemble.peerView(), "quorum peers");
+    ProposalSizeStats sizes = peers.metrics().proposalSizes();
     registry.gauge("observer_master_id", peers::learnerMasterId);
     registry.gauge("quorum_size", () -> peers.membership().voters().size());
     registry.gauge("last_proposal_size", sizes::last);
@@ -74,19 +77,19 @@ public final class ServerGauges {
     registry.gauge(
         "leader_uptime",
         () ->
-            ensemble.role() instanceof Leading leading
+            ensemble.role() instanceof LeaderRole leading
                 ? leading.uptimeMs(ensemble.lane().clock().monotonicMs())
                 : 0);
     registry.gauge(
         "pending_syncs",
-        () -> ensemble.role() instanceof Leading leading ? leading.pendingSyncs() : 0);
+        () -> ensemble.role() instanceof LeaderRole leading ? leading.pendingSyncs() : 0);
     registry.gauge(
         "synced_non_voting_followers",
-        () -> ensemble.role() instanceof Leading leading ? leading.nonVotingFollowers() : 0);
+        () -> ensemble.role() instanceof LeaderRole leading ? leading.nonVotingFollowers() : 0);
   }
 
   /** Returns whether Apache ZooKeeper reports this gauge in the server's current role. */
-  static boolean appliesToRole(String gauge, Ensemble ensemble) {
+  static boolean appliesToRole(String gauge, EnsembleDriver ensemble) {
     return switch (gauge) {
       case "learners",
           "synced_followers",
@@ -96,23 +99,23 @@ public final class ServerGauges {
           "last_proposal_size",
           "min_proposal_size",
           "max_proposal_size" ->
-          ensemble.role() instanceof Leading;
+          ensemble.role() instanceof LeaderRole;
       case "synced_observers" -> ensemble.role().learners() != null;
-      case "observer_master_id" -> ensemble.role() instanceof Observing;
+      case "observer_master_id" -> ensemble.role() instanceof ObserverRole;
       case "quorum_size" -> !ensemble.isReadOnly();
       default -> true;
     };
   }
 
   /** Returns a count from the leader's learner table, or 0 if this server is not the leader. */
-  private static int learners(Ensemble ensemble, ToIntFunction<LearnerTable> count) {
-    return ensemble.role() instanceof Leading leading ? count.applyAsInt(leading.learners()) : 0;
+  private static int learnerCount(EnsembleDriver ensemble, ToIntFunction<LearnerTable> count) {
+    return ensemble.role() instanceof LeaderRole leading ? count.applyAsInt(leading.learners()) : 0;
   }
 
   /**
    * Returns the number of observers that sync from this server, as leader or as observer master.
    */
-  private static int observers(Ensemble ensemble) {
+  private static int syncedObserverCount(EnsembleDriver ensemble) {
     LearnerTable learners = ensemble.role().learners();
     return learners == null ? 0 : learners.syncedObservers();
   }
@@ -121,7 +124,7 @@ public final class ServerGauges {
    * Returns the size of all paths and data. Apache ZooKeeper counts the root again under the name
    * "/", which adds one byte.
    */
-  static long approximateDataBytes(Ensemble ensemble) {
+  static long approximateDataBytes(EnsembleDriver ensemble) {
     return ensemble.tree().image().pathAndDataBytes() + 1;
   }
 }

@@ -2,7 +2,7 @@ package io.castellan.server.zk.admin;
 
 import io.castellan.server.config.ZooAdmin;
 import io.castellan.server.http.HttpCall;
-import io.castellan.server.zk.metrics.AdminMetrics;
+import io.castellan.server.zk.metrics.AdminServerMetrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,18 +20,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class SnapshotCommands {
   private static final Logger log = LoggerFactory.getLogger(SnapshotCommands.class);
-  private static final int UNAVAILABLE = 503;
-  private static final int TOO_MANY = 429;
-  private static final int FAILED = 500;
+  private static final int SERVICE_UNAVAILABLE = 503;
+  private static final int TOO_MANY_REQUESTS = 429;
+  private static final int INTERNAL_SERVER_ERROR = 500;
   private static final int BAD_REQUEST = 400;
 
-  private final AdminRooms rooms;
+  private final AdminContext context;
   private final ZooAdmin config;
   private final boolean zxidInSnapshots;
-  private final Restoration restoration;
-  private final AdminMetrics metrics;
-  private final RateLimit snapshotLimit;
-  private final RateLimit restoreLimit;
+  private final SnapshotRestorer restorer;
+  private final AdminServerMetrics metrics;
+  private final IntervalRateLimiter snapshotLimit;
+  private final IntervalRateLimiter restoreLimit;
 
   /**
    * Creates the commands.
@@ -40,22 +40,22 @@ public final class SnapshotCommands {
    *     zookeeper.serializeLastProcessedZxid.enabled}), which both commands require
    */
   public SnapshotCommands(
-      AdminRooms rooms, ZooAdmin config, boolean zxidInSnapshots, Restoration restoration) {
-    this.rooms = rooms;
+      AdminContext context, ZooAdmin config, boolean zxidInSnapshots, SnapshotRestorer restorer) {
+    this.context = context;
     this.config = config;
     this.zxidInSnapshots = zxidInSnapshots;
-    this.restoration = restoration;
-    this.metrics = rooms.metrics().admin();
+    this.restorer = restorer;
+    this.metrics = context.metrics().admin();
     // As in Apache ZooKeeper, the interval is in microseconds for snapshot and in milliseconds for
     // restore.
     this.snapshotLimit =
-        new RateLimit(
+        new IntervalRateLimiter(
             TimeUnit.MICROSECONDS.toNanos(config.rateLimitInterval()),
-            rooms.lane().clock()::nanoTime);
+            context.lane().clock()::nanoTime);
     this.restoreLimit =
-        new RateLimit(
+        new IntervalRateLimiter(
             TimeUnit.MILLISECONDS.toNanos(config.rateLimitInterval()),
-            rooms.lane().clock()::nanoTime);
+            context.lane().clock()::nanoTime);
   }
 
   List<AdminCommand> all() {
@@ -64,36 +64,39 @@ public final class SnapshotCommands {
         AdminCommand.privileged(List.of("restore", "rest"), "POST", this::restore));
   }
 
-  private void snapshot(HttpCall call, Consumer<CommandAnswer> answer) {
+  private void snapshot(HttpCall call, Consumer<CommandResponse> response) {
     if (!config.snapshotEnabled()) {
-      answer.accept(CommandAnswer.error(UNAVAILABLE, "admin.snapshot.enabled is false"));
-    } else if (!snapshotLimit.tryTake()) {
-      metrics.onSnapshotLimited();
-      answer.accept(CommandAnswer.error(TOO_MANY, null));
+      response.accept(
+          CommandResponse.error(SERVICE_UNAVAILABLE, "admin.snapshot.enabled is false"));
+    } else if (!snapshotLimit.tryAcquire()) {
+      metrics.onSnapshotRateLimited();
+      response.accept(CommandResponse.error(TOO_MANY_REQUESTS, null));
     } else if (!zxidInSnapshots) {
       metrics.onSnapshotFailed();
-      answer.accept(withoutZxid());
+      response.accept(lastZxidDisabledError());
     } else {
-      rooms
+      context
           .lane()
           .execute(
               () ->
-                  rooms
+                  context
                       .snapshots()
-                      .takeAndTell(
-                          rooms.ensemble().snapshotImage(),
-                          restoration.writer(),
+                      .takeAndNotify(
+                          context.ensemble().snapshotImage(),
+                          restorer.writer(),
                           (zxid, file) ->
-                              rooms
+                              context
                                   .background()
-                                  .execute(() -> answer.accept(written(call, zxid, file)))));
+                                  .execute(
+                                      () -> response.accept(snapshotResponse(call, zxid, file)))));
     }
   }
 
-  private CommandAnswer written(HttpCall call, long zxid, @Nullable Path file) {
+  private CommandResponse snapshotResponse(HttpCall call, long zxid, @Nullable Path file) {
     if (file == null) {
       metrics.onSnapshotFailed();
-      return CommandAnswer.error(FAILED, "Failed to write the snapshot; see the server log");
+      return CommandResponse.error(
+          INTERNAL_SERVER_ERROR, "Failed to write the snapshot; see the server log");
     }
     Map<String, String> headers = new LinkedHashMap<>();
     headers.put("last_zxid", "0x" + Long.toHexString(zxid));
@@ -103,36 +106,39 @@ public final class SnapshotCommands {
       log.error(
           "Snapshot command failed because the file just written cannot be read file={}", file, e);
       metrics.onSnapshotFailed();
-      return CommandAnswer.error(FAILED, "Failed to read the snapshot file; see the server log");
+      return CommandResponse.error(
+          INTERNAL_SERVER_ERROR, "Failed to read the snapshot file; see the server log");
     }
     boolean streaming = !"false".equalsIgnoreCase(call.parameter("streaming"));
-    return new CommandAnswer(
-        CommandAnswer.OK, new LinkedHashMap<>(), null, headers, streaming ? file : null);
+    return new CommandResponse(
+        CommandResponse.OK, new LinkedHashMap<>(), null, headers, streaming ? file : null);
   }
 
-  private void restore(HttpCall call, Consumer<CommandAnswer> answer) {
+  private void restore(HttpCall call, Consumer<CommandResponse> response) {
     if (!config.restoreEnabled()) {
-      answer.accept(CommandAnswer.error(UNAVAILABLE, "admin.restore.enabled is false"));
-    } else if (!restoreLimit.tryTake()) {
-      metrics.onRestoreLimited();
-      answer.accept(CommandAnswer.error(TOO_MANY, null));
+      response.accept(CommandResponse.error(SERVICE_UNAVAILABLE, "admin.restore.enabled is false"));
+    } else if (!restoreLimit.tryAcquire()) {
+      metrics.onRestoreRateLimited();
+      response.accept(CommandResponse.error(TOO_MANY_REQUESTS, null));
     } else if (!zxidInSnapshots) {
       metrics.onRestoreFailed();
-      answer.accept(withoutZxid());
+      response.accept(lastZxidDisabledError());
     } else {
-      restoration.receive(call, outcome -> answer.accept(restored(outcome)));
+      restorer.receive(call, outcome -> response.accept(restoreResponse(outcome)));
     }
   }
 
-  private CommandAnswer restored(Restoration.Outcome outcome) {
+  private CommandResponse restoreResponse(SnapshotRestorer.RestoreResult outcome) {
     if (outcome.error() == null) {
-      return CommandAnswer.of("last_zxid", outcome.zxid());
+      return CommandResponse.of("last_zxid", outcome.zxid());
     }
     metrics.onRestoreFailed();
-    return CommandAnswer.error(outcome.empty() ? BAD_REQUEST : FAILED, outcome.error());
+    return CommandResponse.error(
+        outcome.emptyBody() ? BAD_REQUEST : INTERNAL_SERVER_ERROR, outcome.error());
   }
 
-  private static CommandAnswer withoutZxid() {
-    return CommandAnswer.error(FAILED, "serializeLastProcessedZxid.enabled is false");
+  private static CommandResponse lastZxidDisabledError() {
+    return CommandResponse.error(
+        INTERNAL_SERVER_ERROR, "serializeLastProcessedZxid.enabled is false");
   }
 }

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.audit;
 
 import io.castellan.server.lane.Lane;
-import io.castellan.server.zk.tree.Change;
+import io.castellan.server.zk.tree.ZnodeChange;
 import io.castellan.server.zk.txn.PlannedTxn;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.OpCode;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * method says otherwise.
  */
 public final class AuditLog {
-  private static final Logger lines =
+  private static final Logger auditLogger =
       LoggerFactory.getLogger("org.apache.zookeeper.audit.Slf4jAuditLogger");
 
   private static final int MAX_QUEUED = 16 * 1024;
@@ -41,7 +41,7 @@ public final class AuditLog {
    *
    * @param identities the connection's authenticated ids, including its IP address
    */
-  public record Asker(long sessionId, String ip, List<Id> identities) {}
+  public record Requester(long sessionId, String ip, List<Id> identities) {}
 
   /**
    * Creates the audit log.
@@ -56,16 +56,16 @@ public final class AuditLog {
 
   /** Logs a successful or failed server start. May be called from any thread. */
   public void onStart(boolean success) {
-    write(ofSystem().operation("serverStart").result(success ? SUCCESS : FAILURE));
+    write(systemLine().operation("serverStart").result(success ? SUCCESS : FAILURE));
   }
 
   /** Logs that server shutdown was invoked. May be called from any thread. */
   public void onStop() {
-    write(ofSystem().operation("serverStop").result("invoked"));
+    write(systemLine().operation("serverStop").result("invoked"));
   }
 
-  private AuditLine ofSystem() {
-    return new AuditLine().user(systemUser);
+  private AuditLineBuilder systemLine() {
+    return new AuditLineBuilder().user(systemUser);
   }
 
   /**
@@ -74,30 +74,34 @@ public final class AuditLog {
    * @param request the decoded request body
    * @param planned the resulting transaction
    */
-  public void onWrite(Asker asker, OpCode op, Object request, PlannedTxn planned) {
+  public void onWrite(Requester requester, OpCode op, Object request, PlannedTxn planned) {
     boolean failed = planned.txn().txn() instanceof ErrorTxn;
     if (request instanceof Multi.Request multi) {
-      onMulti(asker, multi, planned);
+      onMulti(requester, multi, planned);
     } else if (request instanceof SetAcl.Request setAcl) {
-      write(of(asker, "setAcl").znode(setAcl.path()).acl(setAcl.acl()).result(result(failed)));
+      write(
+          clientLine(requester, "setAcl")
+              .znode(setAcl.path())
+              .acl(setAcl.acl())
+              .result(result(failed)));
     } else if (op == OpCode.RECONFIG) {
-      write(of(asker, "reconfig").result(result(failed)));
+      write(clientLine(requester, "reconfig").result(result(failed)));
     } else if (request instanceof MultiOp single) {
-      String made = failed ? "" : planned.done().changes().get(0).path();
-      onOne(asker, single, made, true, failed);
+      String resultPath = failed ? "" : planned.result().changes().get(0).path();
+      onOperation(requester, single, resultPath, true, failed);
     }
   }
 
-  private void onMulti(Asker asker, Multi.Request multi, PlannedTxn planned) {
-    if (!(planned.txn().txn() instanceof MultiTxn done)
-        || done.parts().stream().anyMatch(part -> part.txn() instanceof ErrorTxn)) {
-      write(of(asker, "multiOperation").result(FAILURE));
+  private void onMulti(Requester requester, Multi.Request multi, PlannedTxn planned) {
+    if (!(planned.txn().txn() instanceof MultiTxn multiTxn)
+        || multiTxn.parts().stream().anyMatch(part -> part.txn() instanceof ErrorTxn)) {
+      write(clientLine(requester, "multiOperation").result(FAILURE));
       return;
     }
-    Iterator<Change> changes = planned.done().changes().iterator();
+    Iterator<ZnodeChange> changes = planned.result().changes().iterator();
     for (Multi.Part part : multi.parts()) {
       if (part.type() != OpCode.CHECK) {
-        onOne(asker, part.op(), changes.next().path(), false, false);
+        onOperation(requester, part.op(), changes.next().path(), false, false);
       }
     }
   }
@@ -105,38 +109,44 @@ public final class AuditLog {
   /**
    * Logs a single operation.
    *
-   * @param made the resulting path, including any sequence number
-   * @param alone whether the operation is outside a multi; only then is the type of a sequential or
-   *     TTL znode logged
+   * @param resultPath the resulting path, including any sequence number
+   * @param topLevel whether the operation is outside a multi; only then is the type of a sequential
+   *     or TTL znode logged
    */
-  private void onOne(Asker asker, MultiOp op, String made, boolean alone, boolean failed) {
+  private void onOperation(
+      Requester requester, MultiOp op, String resultPath, boolean topLevel, boolean failed) {
     if (op instanceof Create.Request create) {
-      onCreate(asker, create.path(), create.flags(), made, alone, failed);
+      onCreate(requester, create.path(), create.flags(), resultPath, topLevel, failed);
     } else if (op instanceof CreateTtl.Request create) {
-      onCreate(asker, create.path(), create.flags(), made, alone, failed);
+      onCreate(requester, create.path(), create.flags(), resultPath, topLevel, failed);
     } else if (op instanceof Delete.Request delete) {
-      write(of(asker, "delete").znode(delete.path()).result(result(failed)));
+      write(clientLine(requester, "delete").znode(delete.path()).result(result(failed)));
     } else if (op instanceof SetData.Request set) {
-      write(of(asker, "setData").znode(set.path()).result(result(failed)));
+      write(clientLine(requester, "setData").znode(set.path()).result(result(failed)));
     }
   }
 
   private void onCreate(
-      Asker asker, String path, int flags, String made, boolean alone, boolean failed) {
+      Requester requester,
+      String path,
+      int flags,
+      String resultPath,
+      boolean topLevel,
+      boolean failed) {
     CreateMode mode = CreateMode.fromFlags(flags);
-    AuditLine line = of(asker, "create").znode(failed ? path : made);
-    if (mode != null && (alone || !(mode.isSequential() || mode.isTtl()))) {
+    AuditLineBuilder line = clientLine(requester, "create").znode(failed ? path : resultPath);
+    if (mode != null && (topLevel || !(mode.isSequential() || mode.isTtl()))) {
       line.znodeType(mode.name().toLowerCase(Locale.ROOT));
     }
     write(line.result(result(failed)));
   }
 
   /** Logs the ephemeral znodes that were deleted when a session was closed or expired. */
-  public void onSessionEnded(long sessionId, List<Change> changes) {
-    for (Change change : changes) {
-      if (change.kind() == Change.Kind.DELETED) {
+  public void onSessionClosed(long sessionId, List<ZnodeChange> changes) {
+    for (ZnodeChange change : changes) {
+      if (change.kind() == ZnodeChange.Kind.DELETED) {
         write(
-            new AuditLine()
+            new AuditLineBuilder()
                 .session(sessionId)
                 .user(systemUser)
                 .operation("ephemeralZNodeDeletionOnSessionCloseOrExpire")
@@ -146,11 +156,11 @@ public final class AuditLog {
     }
   }
 
-  private static AuditLine of(Asker asker, String operation) {
-    return new AuditLine()
-        .session(asker.sessionId)
-        .users(asker.identities)
-        .ip(asker.ip)
+  private static AuditLineBuilder clientLine(Requester requester, String operation) {
+    return new AuditLineBuilder()
+        .session(requester.sessionId)
+        .users(requester.identities)
+        .ip(requester.ip)
         .operation(operation);
   }
 
@@ -160,9 +170,9 @@ public final class AuditLog {
 
   private void write(String line) {
     if (writer.depth() < MAX_QUEUED) {
-      writer.execute(() -> lines.info(line));
+      writer.execute(() -> auditLogger.info(line));
     } else {
-      lines.info(line);
+      auditLogger.info(line);
     }
   }
 }

@@ -21,7 +21,7 @@ public interface AuthScheme {
    * @param ip the client's IP address
    * @return the authenticated ids, or null on failure, in which case the connection is closed
    */
-  @Nullable List<Id> prove(byte @Nullable [] credentials, String ip);
+  @Nullable List<Id> authenticate(byte @Nullable [] credentials, String ip);
 
   /** Returns whether the string is a valid id for an ACL entry of this scheme. */
   boolean isValid(String id);
@@ -32,11 +32,11 @@ public interface AuthScheme {
   }
 
   /** Returns whether a client's id matches the id of an ACL entry. */
-  boolean matches(String own, String granted);
+  boolean matches(String clientId, String aclId);
 
   /**
    * Returns whether ids of this scheme identify a user, so that they replace {@code auth} in an
    * ACL.
    */
-  boolean isPersonal();
+  boolean isAuthenticated();
 }

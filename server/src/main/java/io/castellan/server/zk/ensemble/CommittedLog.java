@@ -13,8 +13,8 @@ import java.util.List;
 public final class CommittedLog {
   private final int maxCount;
   private final Deque<LoggedTxn> txns = new ArrayDeque<>();
-  private long addedZxid;
-  private long forgottenZxid;
+  private long lastAddedZxid;
+  private long lastEvictedZxid;
 
   /**
    * Creates an empty log.
@@ -28,17 +28,17 @@ public final class CommittedLog {
   /** Appends a transaction. Transactions must be added in zxid order. */
   public void add(LoggedTxn txn) {
     txns.add(txn);
-    addedZxid = txn.zxid();
+    lastAddedZxid = txn.zxid();
     if (txns.size() > maxCount) {
-      forgottenZxid = txns.remove().zxid();
+      lastEvictedZxid = txns.remove().zxid();
     }
   }
 
   /** Discards all transactions, for use when a TRUNC or SNAP replaces the history. */
   public void clear() {
     txns.clear();
-    addedZxid = 0;
-    forgottenZxid = 0;
+    lastAddedZxid = 0;
+    lastEvictedZxid = 0;
   }
 
   /**
@@ -46,12 +46,12 @@ public final class CommittedLog {
    * transactions wait for the disk.
    */
   long committedZxid(long treeZxid) {
-    return Math.max(treeZxid, addedZxid);
+    return Math.max(treeZxid, lastAddedZxid);
   }
 
   /** Returns whether no transaction after {@code zxid} has been evicted. */
   boolean hasAllAfter(long zxid) {
-    return forgottenZxid <= zxid;
+    return lastEvictedZxid <= zxid;
   }
 
   boolean isEmpty() {

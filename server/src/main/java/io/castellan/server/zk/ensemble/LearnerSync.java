@@ -1,7 +1,7 @@
 package io.castellan.server.zk.ensemble;
 
+import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.SnapshotImage;
-import io.castellan.server.zk.tree.TreeRules;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.ArrayDeque;
@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
  * running one of these steps too early.
  */
 final class LearnerSync {
-  private final Standing standing;
+  private final PeerDiskState diskState;
   private final boolean observer;
   private final CommittedLog committedLog;
-  private final TreeRules rules;
-  private final LearnerRoster config;
+  private final DataTreeOptions rules;
+  private final LearnerReconfigHandler reconfigHandler;
 
   /** Proposals that are not yet committed, in zxid order. */
   private final Deque<LoggedTxn> proposed = new ArrayDeque<>();
@@ -36,64 +36,67 @@ final class LearnerSync {
   private final List<LoggedTxn> history = new ArrayList<>();
 
   /** Transactions committed between NEWLEADER and UPTODATE. */
-  private final Deque<LoggedTxn> early = new ArrayDeque<>();
+  private final Deque<LoggedTxn> committedAfterNewLeader = new ArrayDeque<>();
 
   /** Zxids logged after NEWLEADER, each of which needs its own ACK. */
-  private final List<Long> afterHistory = new ArrayList<>();
+  private final List<Long> loggedAfterNewLeader = new ArrayList<>();
 
-  private boolean logs = true;
-  private Stage stage = Stage.INTRODUCED;
-  private @Nullable PeerMessage base;
+  private boolean txnLogEnabled = true;
+  private Stage stage = Stage.AWAITING_LEADER_INFO;
+  private @Nullable ZabMessage syncStart;
   private long epoch;
   private long lastZxid;
 
   /** Proposals up to this zxid are already contained in the leader's snapshot. */
-  private long stateZxid;
+  private long snapshotZxid;
 
   private enum Stage {
-    INTRODUCED,
-    PROMISED,
-    TAKING_HISTORY,
-    HISTORY_TAKEN,
+    AWAITING_LEADER_INFO,
+    EPOCH_ACKED,
+    SYNCING,
+    NEW_LEADER_ACKED,
     UP_TO_DATE
   }
 
   /** The last reconfig committed during the sync, if any. */
-  private PeerMessage.@Nullable InformAndActivate reconfig;
+  private ZabMessage.@Nullable InformAndActivate reconfig;
 
   LearnerSync(
-      Standing standing,
+      PeerDiskState diskState,
       boolean observer,
       CommittedLog committedLog,
-      TreeRules rules,
-      LearnerRoster config) {
-    this.standing = standing;
-    this.config = config;
+      DataTreeOptions rules,
+      LearnerReconfigHandler reconfigHandler) {
+    this.diskState = diskState;
+    this.reconfigHandler = reconfigHandler;
     this.rules = rules;
     this.observer = observer;
     this.committedLog = committedLog;
-    this.lastZxid = standing.lastZxid();
+    this.lastZxid = diskState.lastZxid();
   }
 
-  List<Step> begin() {
+  List<ZabStep> begin() {
     return List.of(
         toLeader(
-            new PeerMessage.Introduction(
-                standing.serverId(), observer, standing.acceptedEpoch(), config.version())));
+            new ZabMessage.LearnerInfo(
+                diskState.serverId(),
+                observer,
+                diskState.acceptedEpoch(),
+                reconfigHandler.version())));
   }
 
   /**
    * Persists only snapshots. currentEpoch is not written either, because it would claim a history
    * that is not on disk.
    */
-  void logNothing() {
-    logs = false;
+  void disableTxnLog() {
+    txnLogEnabled = false;
   }
 
   ZabPhase phase() {
     return switch (stage) {
-      case INTRODUCED -> ZabPhase.DISCOVERY;
-      case PROMISED, TAKING_HISTORY, HISTORY_TAKEN -> ZabPhase.SYNCHRONIZATION;
+      case AWAITING_LEADER_INFO -> ZabPhase.DISCOVERY;
+      case EPOCH_ACKED, SYNCING, NEW_LEADER_ACKED -> ZabPhase.SYNCHRONIZATION;
       case UP_TO_DATE -> ZabPhase.BROADCAST;
     };
   }
@@ -106,8 +109,8 @@ final class LearnerSync {
    * Returns whether NEWLEADER has arrived, after which {@code syncLimit} applies instead of {@code
    * initLimit}.
    */
-  boolean hasHistory() {
-    return stage.compareTo(Stage.HISTORY_TAKEN) >= 0;
+  boolean isSynced() {
+    return stage.compareTo(Stage.NEW_LEADER_ACKED) >= 0;
   }
 
   long epoch() {
@@ -128,105 +131,105 @@ final class LearnerSync {
   }
 
   /** Returns the zxids logged after NEWLEADER, whether committed or not. */
-  List<Long> afterHistory() {
-    return afterHistory;
+  List<Long> loggedAfterNewLeader() {
+    return loggedAfterNewLeader;
   }
 
-  List<Step> onMessage(PeerMessage message) {
+  List<ZabStep> onMessage(ZabMessage message) {
     return switch (stage) {
-      case INTRODUCED -> onEpoch(message);
-      case PROMISED -> onBase(message);
-      case TAKING_HISTORY, HISTORY_TAKEN -> onHistory(message);
-      case UP_TO_DATE -> outOfTurn(message);
+      case AWAITING_LEADER_INFO -> onLeaderInfo(message);
+      case EPOCH_ACKED -> onSyncStart(message);
+      case SYNCING, NEW_LEADER_ACKED -> onHistory(message);
+      case UP_TO_DATE -> unexpectedMessage(message);
     };
   }
 
-  private List<Step> onEpoch(PeerMessage message) {
-    if (!(message instanceof PeerMessage.NewEpoch asked)) {
-      return outOfTurn(message);
+  private List<ZabStep> onLeaderInfo(ZabMessage message) {
+    if (!(message instanceof ZabMessage.LeaderInfo leaderInfo)) {
+      return unexpectedMessage(message);
     }
-    epoch = asked.epoch();
+    epoch = leaderInfo.epoch();
     if (epoch < 0) {
       return leave("the leader proposed invalid epoch " + epoch + " (expected: >= 0)");
     }
-    if (epoch < standing.currentEpoch()) {
-      return List.of(new Step.LeaveAsStranger(epoch));
+    if (epoch < diskState.currentEpoch()) {
+      return List.of(new ZabStep.LeaveOnStaleLeaderEpoch(epoch));
     }
-    if (epoch < standing.acceptedEpoch()) {
+    if (epoch < diskState.acceptedEpoch()) {
       return leave(
           "the leader proposed epoch "
               + epoch
               + ", which is lower than this server's acceptedEpoch (expected: >= "
-              + standing.acceptedEpoch()
+              + diskState.acceptedEpoch()
               + ")");
     }
-    stage = Stage.PROMISED;
-    if (epoch == standing.acceptedEpoch()) {
+    stage = Stage.EPOCH_ACKED;
+    if (epoch == diskState.acceptedEpoch()) {
       // This epoch was accepted earlier, possibly from another leader, and must not count toward
       // two quorums.
-      return List.of(promise(PeerMessage.EpochPromise.PROMISED_BEFORE));
+      return List.of(ackEpoch(ZabMessage.AckEpoch.ALREADY_ACCEPTED));
     }
-    return List.of(new Step.WriteAcceptedEpoch(epoch), promise(standing.currentEpoch()));
+    return List.of(new ZabStep.WriteAcceptedEpoch(epoch), ackEpoch(diskState.currentEpoch()));
   }
 
-  private Step promise(long currentEpoch) {
-    long claimedZxid = standing.startsAnew() ? 0 : standing.lastZxid();
-    return toLeader(new PeerMessage.EpochPromise(claimedZxid, currentEpoch));
+  private ZabStep ackEpoch(long currentEpoch) {
+    long claimedZxid = diskState.needsFullSync() ? 0 : diskState.lastZxid();
+    return toLeader(new ZabMessage.AckEpoch(claimedZxid, currentEpoch));
   }
 
-  private List<Step> onBase(PeerMessage message) {
-    if (message instanceof PeerMessage.Truncate truncate) {
-      if (!logs || truncate.zxid() < standing.oldestZxid()) {
+  private List<ZabStep> onSyncStart(ZabMessage message) {
+    if (message instanceof ZabMessage.Trunc truncate) {
+      if (!txnLogEnabled || truncate.zxid() < diskState.oldestZxid()) {
         return List.of(
-            new Step.StartAnew(),
-            new Step.Leave(
+            new ZabStep.RequireFullSync(),
+            new ZabStep.LeaveRole(
                 "a full sync is needed: the leader sent TRUNC to zxid "
                     + Zxid.hex(truncate.zxid())
                     + ", which this server cannot roll back to; its oldest snapshot is at zxid "
-                    + Zxid.hex(standing.oldestZxid())));
+                    + Zxid.hex(diskState.oldestZxid())));
       }
       lastZxid = truncate.zxid();
-    } else if (message instanceof PeerMessage.WholeState whole) {
-      stateZxid = whole.image().zxid();
-      lastZxid = stateZxid;
-    } else if (!(message instanceof PeerMessage.Diff)) {
-      return outOfTurn(message);
-    } else if (standing.startsAnew()) {
+    } else if (message instanceof ZabMessage.Snap snap) {
+      snapshotZxid = snap.image().zxid();
+      lastZxid = snapshotZxid;
+    } else if (!(message instanceof ZabMessage.Diff)) {
+      return unexpectedMessage(message);
+    } else if (diskState.needsFullSync()) {
       lastZxid = 0;
     }
-    base = message;
-    stage = Stage.TAKING_HISTORY;
+    syncStart = message;
+    stage = Stage.SYNCING;
     return List.of();
   }
 
-  private List<Step> onHistory(PeerMessage message) {
-    if (isInState(message)) {
+  private List<ZabStep> onHistory(ZabMessage message) {
+    if (isInSnapshot(message)) {
       return List.of();
     }
-    if (message instanceof PeerMessage.Proposal proposal) {
+    if (message instanceof ZabMessage.Proposal proposal) {
       if (!isNext(proposal.txn())) {
         return outOfOrder(proposal.txn().zxid());
       }
-      proposed.add(received(proposal.txn()));
-    } else if (message instanceof PeerMessage.Commit commit) {
+      proposed.add(stripDigestAfterSnap(proposal.txn()));
+    } else if (message instanceof ZabMessage.Commit commit) {
       return onCommit(commit.zxid());
-    } else if (message instanceof PeerMessage.CommitAndActivate commit) {
+    } else if (message instanceof ZabMessage.CommitAndActivate commit) {
       LoggedTxn first = proposed.peek();
       if (first != null) {
-        reconfig = new PeerMessage.InformAndActivate(first, commit.leader());
+        reconfig = new ZabMessage.InformAndActivate(first, commit.leader());
       }
       return onCommit(commit.zxid());
-    } else if (message instanceof PeerMessage.Inform inform) {
+    } else if (message instanceof ZabMessage.Inform inform) {
       return onInform(inform.txn());
-    } else if (message instanceof PeerMessage.InformAndActivate inform) {
+    } else if (message instanceof ZabMessage.InformAndActivate inform) {
       reconfig = inform;
       return onInform(inform.txn());
-    } else if (message instanceof PeerMessage.HistoryEnd end && stage == Stage.TAKING_HISTORY) {
-      return onHistoryEnd(end);
-    } else if (message instanceof PeerMessage.UpToDate && stage == Stage.HISTORY_TAKEN) {
+    } else if (message instanceof ZabMessage.NewLeader newLeader && stage == Stage.SYNCING) {
+      return onNewLeader(newLeader);
+    } else if (message instanceof ZabMessage.UpToDate && stage == Stage.NEW_LEADER_ACKED) {
       return onUpToDate();
     } else {
-      return outOfTurn(message);
+      return unexpectedMessage(message);
     }
     return List.of();
   }
@@ -235,21 +238,21 @@ final class LearnerSync {
    * An Apache ZooKeeper leader queues a learner's proposals first and keeps applying them until it
    * serializes the snapshot, so the snapshot may already contain them.
    */
-  private boolean isInState(PeerMessage message) {
-    return message instanceof PeerMessage.OfTxn one && one.zxid() <= stateZxid;
+  private boolean isInSnapshot(ZabMessage message) {
+    return message instanceof ZabMessage.TxnMessage txnMessage && txnMessage.zxid() <= snapshotZxid;
   }
 
   /**
    * Drops the digest of a transaction that follows a SNAP. Apache ZooKeeper sends a fuzzy snapshot
    * that may include later transactions, so digests cannot be checked before NEWLEADER.
    */
-  private LoggedTxn received(LoggedTxn txn) {
-    return base instanceof PeerMessage.WholeState
+  private LoggedTxn stripDigestAfterSnap(LoggedTxn txn) {
+    return syncStart instanceof ZabMessage.Snap
         ? new LoggedTxn(txn.header(), txn.txn(), null)
         : txn;
   }
 
-  private List<Step> onCommit(long zxid) {
+  private List<ZabStep> onCommit(long zxid) {
     LoggedTxn first = proposed.poll();
     if (first == null || first.zxid() != zxid) {
       return outOfOrder(zxid);
@@ -258,11 +261,11 @@ final class LearnerSync {
     return List.of();
   }
 
-  private List<Step> onInform(LoggedTxn txn) {
+  private List<ZabStep> onInform(LoggedTxn txn) {
     if (!isNext(txn)) {
       return outOfOrder(txn.zxid());
     }
-    onCommitted(received(txn));
+    onCommitted(stripDigestAfterSnap(txn));
     return List.of();
   }
 
@@ -276,44 +279,48 @@ final class LearnerSync {
   }
 
   private void onCommitted(LoggedTxn txn) {
-    if (stage == Stage.TAKING_HISTORY) {
+    if (stage == Stage.SYNCING) {
       history.add(txn);
     } else {
-      early.add(txn);
+      committedAfterNewLeader.add(txn);
     }
   }
 
-  private List<Step> onHistoryEnd(PeerMessage.HistoryEnd end) {
-    if (end.epoch() != epoch) {
+  private List<ZabStep> onNewLeader(ZabMessage.NewLeader newLeader) {
+    if (newLeader.epoch() != epoch) {
       return leave(
-          "the leader sent NEWLEADER for epoch " + end.epoch() + " (expected: " + epoch + ")");
+          "the leader sent NEWLEADER for epoch "
+              + newLeader.epoch()
+              + " (expected: "
+              + epoch
+              + ")");
     }
-    stage = Stage.HISTORY_TAKEN;
-    List<Step> steps = new ArrayList<>();
-    if (base instanceof PeerMessage.Truncate truncate) {
-      steps.add(new Step.TruncateTo(truncate.zxid()));
+    stage = Stage.NEW_LEADER_ACKED;
+    List<ZabStep> steps = new ArrayList<>();
+    if (syncStart instanceof ZabMessage.Trunc truncate) {
+      steps.add(new ZabStep.TruncateTo(truncate.zxid()));
       committedLog.clear();
-    } else if (base instanceof PeerMessage.WholeState whole) {
-      steps.add(new Step.Install(whole.image()));
+    } else if (syncStart instanceof ZabMessage.Snap snap) {
+      steps.add(new ZabStep.InstallSnapshot(snap.image()));
       committedLog.clear();
     }
-    if (base instanceof PeerMessage.Diff && standing.startsAnew()) {
-      steps.add(new Step.Install(wholeHistory()));
+    if (syncStart instanceof ZabMessage.Diff && diskState.needsFullSync()) {
+      steps.add(new ZabStep.InstallSnapshot(historyAsSnapshot()));
       committedLog.clear();
       history.clear();
     }
-    base = null;
+    syncStart = null;
     history.forEach(txn -> log(txn, steps));
-    steps.add(new Step.Force());
+    steps.add(new ZabStep.Fsync());
     history.forEach(txn -> steps.add(apply(txn)));
     history.clear();
-    if (!config.onHistoryEnd(end.config(), steps)) {
+    if (!reconfigHandler.onNewLeader(newLeader.config(), steps)) {
       return steps;
     }
-    if (logs) {
-      steps.add(new Step.WriteCurrentEpoch(epoch));
+    if (txnLogEnabled) {
+      steps.add(new ZabStep.WriteCurrentEpoch(epoch));
     }
-    steps.add(acknowledge());
+    steps.add(ackNewLeader());
     return steps;
   }
 
@@ -321,7 +328,7 @@ final class LearnerSync {
    * Builds a snapshot from a DIFF that starts at the first transaction, so that the history is
    * installed atomically.
    */
-  private SnapshotImage wholeHistory() {
+  private SnapshotImage historyAsSnapshot() {
     ZnodeTree tree = new ZnodeTree(rules);
     history.forEach(tree::apply);
     return new SnapshotImage(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image());
@@ -331,58 +338,58 @@ final class LearnerSync {
    * Logs the transactions received since NEWLEADER in zxid order, committed ones first, and starts
    * serving.
    */
-  private List<Step> onUpToDate() {
+  private List<ZabStep> onUpToDate() {
     stage = Stage.UP_TO_DATE;
-    List<Step> steps = new ArrayList<>();
-    for (Collection<LoggedTxn> txns : List.of(early, proposed)) {
+    List<ZabStep> steps = new ArrayList<>();
+    for (Collection<LoggedTxn> txns : List.of(committedAfterNewLeader, proposed)) {
       for (LoggedTxn txn : txns) {
-        config.onProposal(txn, steps);
+        reconfigHandler.onProposal(txn, steps);
         log(txn, steps);
       }
     }
-    early.forEach(txn -> afterHistory.add(txn.zxid()));
-    proposed.forEach(txn -> afterHistory.add(txn.zxid()));
-    early.forEach(txn -> steps.add(apply(txn)));
-    early.clear();
-    if (!config.onEstablished(proposed, steps)) {
+    committedAfterNewLeader.forEach(txn -> loggedAfterNewLeader.add(txn.zxid()));
+    proposed.forEach(txn -> loggedAfterNewLeader.add(txn.zxid()));
+    committedAfterNewLeader.forEach(txn -> steps.add(apply(txn)));
+    committedAfterNewLeader.clear();
+    if (!reconfigHandler.onEstablished(proposed, steps)) {
       return steps;
     }
-    steps.add(acknowledge()); // every Apache ZooKeeper release sends this second ACK
-    steps.add(new Step.Serve(epoch, Step.Serve.AS_IT_IS));
+    steps.add(ackNewLeader()); // every Apache ZooKeeper release sends this second ACK
+    steps.add(new ZabStep.StartServing(epoch, ZabStep.StartServing.KEEP_ZXID));
     if (reconfig != null) {
-      steps.addAll(config.onCommitted(reconfig.txn(), reconfig.leader(), List.of()));
+      steps.addAll(reconfigHandler.onCommitted(reconfig.txn(), reconfig.leader(), List.of()));
     }
     return steps;
   }
 
-  private void log(LoggedTxn txn, List<Step> steps) {
-    if (logs) {
-      steps.add(new Step.Log(txn));
+  private void log(LoggedTxn txn, List<ZabStep> steps) {
+    if (txnLogEnabled) {
+      steps.add(new ZabStep.Log(txn));
     }
   }
 
-  private Step apply(LoggedTxn txn) {
+  private ZabStep apply(LoggedTxn txn) {
     committedLog.add(txn);
-    return new Step.Apply(txn);
+    return new ZabStep.Apply(txn);
   }
 
-  private Step acknowledge() {
-    return toLeader(new PeerMessage.Ack(Zxid.first(epoch)));
+  private ZabStep ackNewLeader() {
+    return toLeader(new ZabMessage.Ack(Zxid.first(epoch)));
   }
 
-  private List<Step> outOfOrder(long zxid) {
+  private List<ZabStep> outOfOrder(long zxid) {
     return leave("zxid out of sequence: the leader's history has a gap before " + Zxid.hex(zxid));
   }
 
-  private List<Step> outOfTurn(PeerMessage message) {
+  private List<ZabStep> unexpectedMessage(ZabMessage message) {
     return leave("unexpected message from the leader: " + message.getClass().getSimpleName());
   }
 
-  private static List<Step> leave(String why) {
-    return List.of(new Step.Leave(why));
+  private static List<ZabStep> leave(String reason) {
+    return List.of(new ZabStep.LeaveRole(reason));
   }
 
-  static Step toLeader(PeerMessage message) {
-    return new Step.Send(List.of(Role.LEADER), message);
+  static ZabStep toLeader(ZabMessage message) {
+    return new ZabStep.Send(List.of(ZabRole.LEADER_CONNECTION), message);
   }
 }

@@ -12,26 +12,26 @@ import org.jspecify.annotations.Nullable;
 
 /** The learners connected to a leader or an observer master. */
 public final class LearnerTable {
-  private final Map<Long, Learner> byConnection = new LinkedHashMap<>();
+  private final Map<Long, ConnectedLearner> byConnection = new LinkedHashMap<>();
   private List<Long> followers = List.of();
   private List<Long> observers = List.of();
 
-  void add(Learner learner) {
+  void add(ConnectedLearner learner) {
     byConnection.put(learner.connection, learner);
   }
 
-  @Nullable Learner remove(long connection) {
-    Learner removed = byConnection.remove(connection);
+  @Nullable ConnectedLearner remove(long connection) {
+    ConnectedLearner removed = byConnection.remove(connection);
     onChanged();
     return removed;
   }
 
-  @Nullable Learner find(long connection) {
+  @Nullable ConnectedLearner find(long connection) {
     return byConnection.get(connection);
   }
 
-  @Nullable Learner findServer(long serverId) {
-    for (Learner learner : byConnection.values()) {
+  @Nullable ConnectedLearner findServer(long serverId) {
+    for (ConnectedLearner learner : byConnection.values()) {
       if (learner.serverId == serverId) {
         return learner;
       }
@@ -40,37 +40,40 @@ public final class LearnerTable {
   }
 
   /** Returns a copy, so that learners can be removed during iteration. */
-  Collection<Learner> all() {
+  Collection<ConnectedLearner> all() {
     return List.copyOf(byConnection.values());
   }
 
-  List<Learner> at(Learner.Stage stage) {
+  List<ConnectedLearner> at(ConnectedLearner.Stage stage) {
     return byConnection.values().stream().filter(learner -> learner.stage == stage).toList();
   }
 
   /**
    * Returns the number of learners that are currently syncing.
    *
-   * @param wholeState true to count SNAP syncs, false to count DIFF and TRUNC syncs
+   * @param snap true to count SNAP syncs, false to count DIFF and TRUNC syncs
    */
-  public int syncing(boolean wholeState) {
-    return (int) syncingSo(wholeState).count();
+  public int syncing(boolean snap) {
+    return (int) syncingLearners(snap).count();
   }
 
   /**
    * Returns the number of observer syncs in progress in the same category (SNAP or not) as {@code
    * kind}.
    */
-  int observersSyncing(SyncPlan.Kind kind) {
-    return (int) syncingSo(kind == SyncPlan.Kind.SNAP).filter(learner -> learner.observer).count();
+  int observersSyncing(LearnerSyncPlan.Kind kind) {
+    return (int)
+        syncingLearners(kind == LearnerSyncPlan.Kind.SNAP)
+            .filter(learner -> learner.observer)
+            .count();
   }
 
-  private Stream<Learner> syncingSo(boolean wholeState) {
-    return at(Learner.Stage.SYNCING).stream()
-        .filter(learner -> (learner.syncedBy == SyncPlan.Kind.SNAP) == wholeState);
+  private Stream<ConnectedLearner> syncingLearners(boolean snap) {
+    return at(ConnectedLearner.Stage.SYNCING).stream()
+        .filter(learner -> (learner.syncKind == LearnerSyncPlan.Kind.SNAP) == snap);
   }
 
-  List<Long> connections(Learner.Stage stage) {
+  List<Long> connections(ConnectedLearner.Stage stage) {
     return at(stage).stream().map(learner -> learner.connection).toList();
   }
 
@@ -86,14 +89,15 @@ public final class LearnerTable {
 
   /** Rebuilds the connection lists after a learner starts syncing or is removed. */
   void onChanged() {
-    followers = hearing(false);
-    observers = hearing(true);
+    followers = forwardingConnections(false);
+    observers = forwardingConnections(true);
   }
 
-  private List<Long> hearing(boolean observer) {
+  private List<Long> forwardingConnections(boolean observer) {
     List<Long> connections = new ArrayList<>();
-    for (Learner learner : byConnection.values()) {
-      if (learner.observer == observer && learner.stage.compareTo(Learner.Stage.SYNCING) >= 0) {
+    for (ConnectedLearner learner : byConnection.values()) {
+      if (learner.observer == observer
+          && learner.stage.compareTo(ConnectedLearner.Stage.SYNCING) >= 0) {
         connections.add(learner.connection);
       }
     }
@@ -103,8 +107,8 @@ public final class LearnerTable {
   /** Returns the IDs of synced learners that were heard from at or after {@code sinceMs}. */
   Set<Long> syncedIds(long sinceMs) {
     Set<Long> ids = new HashSet<>();
-    for (Learner learner : byConnection.values()) {
-      if (learner.stage == Learner.Stage.SYNCED && learner.heardMs >= sinceMs) {
+    for (ConnectedLearner learner : byConnection.values()) {
+      if (learner.stage == ConnectedLearner.Stage.SYNCED && learner.lastHeardMs >= sinceMs) {
         ids.add(learner.serverId);
       }
     }
@@ -126,7 +130,7 @@ public final class LearnerTable {
   public int syncedFollowers() {
     return (int)
         byConnection.values().stream()
-            .filter(learner -> !learner.observer && learner.stage == Learner.Stage.SYNCED)
+            .filter(learner -> !learner.observer && learner.stage == ConnectedLearner.Stage.SYNCED)
             .count();
   }
 
@@ -142,7 +146,7 @@ public final class LearnerTable {
   }
 
   public void forEachSyncedObserver(Visitor visitor) {
-    for (Learner learner : at(Learner.Stage.SYNCED)) {
+    for (ConnectedLearner learner : at(ConnectedLearner.Stage.SYNCED)) {
       if (learner.observer) {
         visitor.learner(learner.connection, learner.serverId);
       }
@@ -153,7 +157,7 @@ public final class LearnerTable {
   public int syncedObservers() {
     return (int)
         byConnection.values().stream()
-            .filter(learner -> learner.observer && learner.stage == Learner.Stage.SYNCED)
+            .filter(learner -> learner.observer && learner.stage == ConnectedLearner.Stage.SYNCED)
             .count();
   }
 }

@@ -19,23 +19,32 @@ import java.util.function.Supplier;
  */
 final class ObserverMaster {
   private final LearnerTable observers = new LearnerTable();
-  private final HistorySender histories;
-  private final EnsembleTimes times;
+  private final LearnerSyncSender syncSender;
+  private final QuorumTimeouts timeouts;
   private final Deque<Long> syncs = new ArrayDeque<>();
   private final Deque<Long> revalidations = new ArrayDeque<>();
-  private final Map<Long, Integer> heard = new HashMap<>();
+  private final Map<Long, Integer> touchedSessions = new HashMap<>();
 
   /**
    * Creates an observer master.
    *
-   * @param config supplies the config text sent with NEWLEADER
+   * @param configText supplies the config text sent with NEWLEADER
    */
   ObserverMaster(
-      EnsembleTimes times, Supplier<String> config, ZnodeTree tree, CommittedLog committedLog) {
-    this.times = times;
-    this.histories =
-        new HistorySender(
-            false, SyncLimits.STOCK, config, tree, committedLog, new Proposals(), observers);
+      QuorumTimeouts timeouts,
+      Supplier<String> configText,
+      ZnodeTree tree,
+      CommittedLog committedLog) {
+    this.timeouts = timeouts;
+    this.syncSender =
+        new LearnerSyncSender(
+            false,
+            ObserverSyncLimits.DEFAULT,
+            configText,
+            tree,
+            committedLog,
+            new OutstandingProposals(),
+            observers);
   }
 
   /** Returns the connected observers, for monitoring. */
@@ -44,33 +53,33 @@ final class ObserverMaster {
   }
 
   /** Handles a message from an observer. */
-  List<Step> onMessage(long connection, PeerMessage message, long epoch, long nowMs) {
-    List<Step> steps = new ArrayList<>(2);
-    if (message instanceof PeerMessage.Introduction introduction) {
-      onIntroduction(connection, introduction, epoch, nowMs, steps);
+  List<ZabStep> onMessage(long connection, ZabMessage message, long epoch, long nowMs) {
+    List<ZabStep> steps = new ArrayList<>(2);
+    if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
+      onObserverInfo(connection, learnerInfo, epoch, nowMs, steps);
       return steps;
     }
-    Learner observer = observers.find(connection);
+    ConnectedLearner observer = observers.find(connection);
     if (observer == null) {
       return drop(connection, "the observer did not send OBSERVERINFO first");
     }
-    observer.heardMs = nowMs;
-    if (message instanceof PeerMessage.Request) {
+    observer.lastHeardMs = nowMs;
+    if (message instanceof ZabMessage.Request) {
       steps.add(LearnerSync.toLeader(message));
-    } else if (message instanceof PeerMessage.Pong pong) {
-      heard.putAll(pong.sessions());
-    } else if (message instanceof PeerMessage.SyncRequest) {
+    } else if (message instanceof ZabMessage.PingResponse pingResponse) {
+      touchedSessions.putAll(pingResponse.sessions());
+    } else if (message instanceof ZabMessage.SyncRequest) {
       syncs.add(connection);
       steps.add(LearnerSync.toLeader(message));
-    } else if (message instanceof PeerMessage.Revalidate) {
+    } else if (message instanceof ZabMessage.Revalidate) {
       revalidations.add(connection);
       steps.add(LearnerSync.toLeader(message));
-    } else if (message instanceof PeerMessage.EpochPromise promise
-        && observer.stage == Learner.Stage.INTRODUCED) {
-      observer.stage = Learner.Stage.PROMISED;
-      observer.lastZxid = promise.lastZxid();
-      histories.begin(observer, epoch, steps);
-    } else if (message instanceof PeerMessage.Ack) {
+    } else if (message instanceof ZabMessage.AckEpoch ackEpoch
+        && observer.stage == ConnectedLearner.Stage.CONNECTED) {
+      observer.stage = ConnectedLearner.Stage.EPOCH_ACKED;
+      observer.lastZxid = ackEpoch.lastZxid();
+      syncSender.begin(observer, epoch, steps);
+    } else if (message instanceof ZabMessage.Ack) {
       onAck(observer, steps);
     } else {
       return drop(
@@ -80,13 +89,13 @@ final class ObserverMaster {
     return steps;
   }
 
-  private void onIntroduction(
+  private void onObserverInfo(
       long connection,
-      PeerMessage.Introduction introduction,
+      ZabMessage.LearnerInfo learnerInfo,
       long epoch,
       long nowMs,
-      List<Step> steps) {
-    if (!introduction.observer() || observers.find(connection) != null) {
+      List<ZabStep> steps) {
+    if (!learnerInfo.observer() || observers.find(connection) != null) {
       steps.addAll(
           drop(
               connection,
@@ -94,27 +103,27 @@ final class ObserverMaster {
                   + " OBSERVERINFO"));
       return;
     }
-    Learner before = observers.findServer(introduction.serverId());
-    if (before != null) {
-      steps.addAll(drop(before.connection, before + " reconnected"));
+    ConnectedLearner previous = observers.findServer(learnerInfo.serverId());
+    if (previous != null) {
+      steps.addAll(drop(previous.connection, previous + " reconnected"));
     }
-    observers.add(new Learner(connection, introduction.serverId(), true, nowMs));
-    send(connection, new PeerMessage.NewEpoch(epoch), steps);
+    observers.add(new ConnectedLearner(connection, learnerInfo.serverId(), true, nowMs));
+    send(connection, new ZabMessage.LeaderInfo(epoch), steps);
   }
 
-  private static void onAck(Learner observer, List<Step> steps) {
-    if (observer.stage == Learner.Stage.SYNCING) {
-      observer.stage = Learner.Stage.SYNCED;
-      send(observer.connection, new PeerMessage.UpToDate(), steps);
+  private static void onAck(ConnectedLearner observer, List<ZabStep> steps) {
+    if (observer.stage == ConnectedLearner.Stage.SYNCING) {
+      observer.stage = ConnectedLearner.Stage.SYNCED;
+      send(observer.connection, new ZabMessage.UpToDate(), steps);
     }
   }
 
   /** Handles the result of searching the transaction log for an observer's last zxid. */
-  List<Step> onLogSearched(long connection, boolean found, long epoch) {
-    List<Step> steps = new ArrayList<>();
-    Learner observer = observers.find(connection);
+  List<ZabStep> onLogSearched(long connection, boolean found, long epoch) {
+    List<ZabStep> steps = new ArrayList<>();
+    ConnectedLearner observer = observers.find(connection);
     if (observer != null) {
-      histories.onLogSearched(observer, found, epoch, steps);
+      syncSender.onLogSearched(observer, found, epoch, steps);
     }
     return steps;
   }
@@ -122,22 +131,22 @@ final class ObserverMaster {
   /**
    * Forwards a commit to all observers.
    *
-   * @param told the INFORM or INFORMANDACTIVATE message
+   * @param inform the INFORM or INFORMANDACTIVATE message
    */
-  void onCommitted(PeerMessage told, List<Step> steps) {
+  void onCommitted(ZabMessage inform, List<ZabStep> steps) {
     if (!observers.observers().isEmpty()) {
-      steps.add(new Step.Send(observers.observers(), told));
+      steps.add(new ZabStep.Send(observers.observers(), inform));
     }
   }
 
   /** Records that a local client is waiting for a SYNC response. */
-  void onOwnSync() {
-    syncs.add(Role.LEADER);
+  void onLocalSync() {
+    syncs.add(ZabRole.LEADER_CONNECTION);
   }
 
   /** Records that a local client is waiting for a REVALIDATE response. */
-  void onOwnResume() {
-    revalidations.add(Role.LEADER);
+  void onLocalRevalidate() {
+    revalidations.add(ZabRole.LEADER_CONNECTION);
   }
 
   /**
@@ -145,33 +154,35 @@ final class ObserverMaster {
    *
    * @return false if the message is for this server
    */
-  boolean passOn(PeerMessage answer, List<Step> steps) {
+  boolean forwardResponse(ZabMessage response, List<ZabStep> steps) {
     Deque<Long> waiting =
-        answer instanceof PeerMessage.Synced
+        response instanceof ZabMessage.SyncResponse
             ? syncs
-            : answer instanceof PeerMessage.Revalidated ? revalidations : new ArrayDeque<>(0);
+            : response instanceof ZabMessage.RevalidateResponse
+                ? revalidations
+                : new ArrayDeque<>(0);
     Long connection = waiting.poll();
-    if (connection == null || connection == Role.LEADER) {
+    if (connection == null || connection == ZabRole.LEADER_CONNECTION) {
       return false;
     }
     if (observers.find(connection) != null) {
-      send(connection, answer, steps);
+      send(connection, response, steps);
     }
     return true;
   }
 
   /** Returns the sessions that observers have reported as touched since the last call. */
-  Map<Long, Integer> takeHeard() {
-    Map<Long, Integer> taken = new HashMap<>(heard);
-    heard.clear();
+  Map<Long, Integer> takeTouchedSessions() {
+    Map<Long, Integer> taken = new HashMap<>(touchedSessions);
+    touchedSessions.clear();
     return taken;
   }
 
   /** Counts sync progress as a heartbeat from the observer. */
-  void onMoved(long connection, long nowMs) {
-    Learner observer = observers.find(connection);
+  void onTransferProgress(long connection, long nowMs) {
+    ConnectedLearner observer = observers.find(connection);
     if (observer != null) {
-      observer.heardMs = nowMs;
+      observer.lastHeardMs = nowMs;
     }
   }
 
@@ -180,25 +191,25 @@ final class ObserverMaster {
   }
 
   /** Pings observers and drops those that have timed out. Called twice per tick. */
-  void onTick(long lastZxid, long nowMs, List<Step> steps) {
-    for (Learner observer : observers.all()) {
-      boolean synced = observer.stage == Learner.Stage.SYNCED;
-      long patienceMs = synced ? times.syncMs() : times.initMs() + times.syncMs();
-      if (nowMs - observer.heardMs > patienceMs) {
+  void onTick(long lastZxid, long nowMs, List<ZabStep> steps) {
+    for (ConnectedLearner observer : observers.all()) {
+      boolean synced = observer.stage == ConnectedLearner.Stage.SYNCED;
+      long timeoutMs = synced ? timeouts.syncMs() : timeouts.initMs() + timeouts.syncMs();
+      if (nowMs - observer.lastHeardMs > timeoutMs) {
         steps.addAll(
-            drop(observer.connection, observer + " sent no packet for " + patienceMs + " ms"));
-      } else if (observer.stage.compareTo(Learner.Stage.SYNCING) >= 0) {
-        send(observer.connection, new PeerMessage.Ping(lastZxid), steps);
+            drop(observer.connection, observer + " sent no packet for " + timeoutMs + " ms"));
+      } else if (observer.stage.compareTo(ConnectedLearner.Stage.SYNCING) >= 0) {
+        send(observer.connection, new ZabMessage.Ping(lastZxid), steps);
       }
     }
   }
 
-  private List<Step> drop(long connection, String why) {
+  private List<ZabStep> drop(long connection, String reason) {
     onClosed(connection);
-    return List.of(new Step.Drop(connection, why));
+    return List.of(new ZabStep.DropLearner(connection, reason));
   }
 
-  private static void send(long connection, PeerMessage message, List<Step> steps) {
-    steps.add(new Step.Send(List.of(connection), message));
+  private static void send(long connection, ZabMessage message, List<ZabStep> steps) {
+    steps.add(new ZabStep.Send(List.of(connection), message));
   }
 }

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.ensemble;
 
-import io.castellan.server.zk.txn.SessionCheck;
+import io.castellan.server.zk.txn.SessionValidator;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.HashMap;
 import java.util.Map;
@@ -12,24 +12,24 @@ import java.util.Map;
  * If the first write were still in flight it could be ordered after the second, so requests from a
  * server that no longer owns the session fail with SESSION_MOVED.
  */
-final class SessionOwners implements SessionCheck {
+final class SessionOwners implements SessionValidator {
   /** The connection ID that stands for the leader's own clients. */
   static final long LOCAL = 0;
 
-  private final LiveSessions sessions;
+  private final LeaderSessionTracker sessions;
   private final Map<Long, Long> owners = new HashMap<>();
-  private long asking = LOCAL;
+  private long requestConnection = LOCAL;
 
-  SessionOwners(LiveSessions sessions) {
+  SessionOwners(LeaderSessionTracker sessions) {
     this.sessions = sessions;
   }
 
   /** Sets the connection from which the next requests to be planned have arrived. */
-  void asking(long connection) {
-    asking = connection;
+  void setRequestConnection(long connection) {
+    requestConnection = connection;
   }
 
-  void set(long sessionId, long connection) {
+  void setOwner(long sessionId, long connection) {
     owners.put(sessionId, connection);
   }
 
@@ -42,7 +42,7 @@ final class SessionOwners implements SessionCheck {
    * or may have just closed, and then the node would never be deleted.
    */
   @Override
-  public KeeperError checkOwner(long sessionId) {
+  public KeeperError checkGlobal(long sessionId) {
     return owners.containsKey(sessionId) || sessions.isGlobal(sessionId)
         ? check(sessionId)
         : KeeperError.SESSION_EXPIRED;
@@ -57,7 +57,7 @@ final class SessionOwners implements SessionCheck {
     if (alive != KeeperError.OK || !sessions.isGlobal(sessionId)) {
       return alive; // a local session cannot move
     }
-    Long owner = owners.putIfAbsent(sessionId, asking);
-    return owner == null || owner == asking ? KeeperError.OK : KeeperError.SESSION_MOVED;
+    Long owner = owners.putIfAbsent(sessionId, requestConnection);
+    return owner == null || owner == requestConnection ? KeeperError.OK : KeeperError.SESSION_MOVED;
   }
 }

@@ -1,42 +1,50 @@
 package io.castellan.server.zk.jmx;
 
-import static io.castellan.server.zk.jmx.BeanAttribute.ofInt;
-import static io.castellan.server.zk.jmx.BeanAttribute.ofLong;
-import static io.castellan.server.zk.jmx.BeanAttribute.ofText;
-import static io.castellan.server.zk.jmx.BeanOperation.doing;
+import static io.castellan.server.zk.jmx.ZkMBeanAttribute.ofInt;
+import static io.castellan.server.zk.jmx.ZkMBeanAttribute.ofLong;
+import static io.castellan.server.zk.jmx.ZkMBeanAttribute.ofString;
+import static io.castellan.server.zk.jmx.ZkMBeanOperation.voidOperation;
 
-import io.castellan.server.zk.admin.AdminRooms;
-import io.castellan.server.zk.admin.DateText;
-import io.castellan.server.zk.peer.Completion;
-import io.castellan.server.zk.request.Client;
+import io.castellan.server.zk.admin.AdminContext;
+import io.castellan.server.zk.admin.ZkDateFormat;
+import io.castellan.server.zk.peer.WriteCallback;
 import io.castellan.server.zk.request.ConnectionStats;
-import io.castellan.server.zk.session.Session;
+import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.session.TrackedSession;
 import java.util.function.Function;
 
 /** Builds the MBean of a client connection that has a session. */
 final class ConnectionBean {
   private ConnectionBean() {}
 
-  static Bean of(AdminRooms rooms, Client client, Session session, LaneView view) {
+  static ZkDynamicMBean of(
+      AdminContext context,
+      ZkClientState client,
+      TrackedSession session,
+      BlockingLaneReader laneReader) {
     ConnectionStats stats = client.stats();
-    Bean bean = new Bean("ZooKeeper client connection", view);
+    ZkDynamicMBean bean = new ZkDynamicMBean("ZooKeeper client connection", laneReader);
     bean.with(
-            ofText("SourceIP", "Client address and port", () -> client.peer().substring(1)).late())
-        .with(ofText("SessionId", "Session id", () -> hex(session.id())).late())
+            ofString(
+                    "SourceIP",
+                    "Client address and port",
+                    () -> client.remoteAddress().substring(1))
+                .offLane())
+        .with(ofString("SessionId", "Session id", () -> hex(session.id())).offLane())
         .with(ofInt("SessionTimeout", "Milliseconds", session::timeoutMs))
         .with(
-            new BeanAttribute(
+            new ZkMBeanAttribute(
                 "EphemeralNodes",
                 String[].class.getName(),
                 "Paths of the session's ephemeral znodes",
                 true,
-                () -> ephemerals(rooms, session)))
+                () -> ephemerals(context, session)))
         .with(
-            text(
+            statsAttribute(
                 "StartedTime",
                 "Time at which the connection was established",
                 stats,
-                s -> DateText.of(s.establishedMs())))
+                s -> ZkDateFormat.of(s.establishedMs())))
         .with(
             ofLong(
                 "OutstandingRequests",
@@ -49,44 +57,48 @@ final class ConnectionBean {
         .with(ofLong("MaxLatency", "Milliseconds", () -> stats.latency().maxMs()))
         .with(ofLong("LastLatency", "Milliseconds", stats::lastLatencyMs))
         .with(
-            text(
+            statsAttribute(
                 "LastOperation",
                 "Abbreviated name of the last operation",
                 stats,
                 ConnectionStats::lastOperation))
-        .with(text("LastCxid", "Client xid of the last request", stats, s -> hex(s.lastXid())))
-        .with(text("LastZxid", "Zxid of the last response", stats, s -> hex(s.lastZxid())))
         .with(
-            text(
+            statsAttribute(
+                "LastCxid", "Client xid of the last request", stats, s -> hex(s.lastXid())))
+        .with(
+            statsAttribute("LastZxid", "Zxid of the last response", stats, s -> hex(s.lastZxid())))
+        .with(
+            statsAttribute(
                 "LastResponseTime",
                 "Time of the last response",
                 stats,
-                s -> DateText.of(rooms.wallClockMs(s.lastResponseMs()))));
+                s -> ZkDateFormat.of(context.wallClockMs(s.lastResponseMs()))));
     return bean.with(
-            doing("terminateSession", "Close the session", () -> terminate(rooms, session)))
-        .with(doing("terminateConnection", "Close the connection", client::drop))
-        .with(doing("resetCounters", "Reset the connection's statistics", stats::reset));
+            voidOperation(
+                "terminateSession", "Close the session", () -> terminate(context, session)))
+        .with(voidOperation("terminateConnection", "Close the connection", client::disconnect))
+        .with(voidOperation("resetCounters", "Reset the connection's statistics", stats::reset));
   }
 
-  private static BeanAttribute text(
+  private static ZkMBeanAttribute statsAttribute(
       String name,
       String description,
       ConnectionStats stats,
       Function<ConnectionStats, Object> value) {
-    return ofText(name, description, () -> value.apply(stats));
+    return ofString(name, description, () -> value.apply(stats));
   }
 
   private static String hex(long number) {
     return "0x" + Long.toHexString(number);
   }
 
-  private static String[] ephemerals(AdminRooms rooms, Session session) {
-    return rooms.ensemble().tree().ephemerals().of(session.id()).toArray(String[]::new);
+  private static String[] ephemerals(AdminContext context, TrackedSession session) {
+    return context.ensemble().tree().ephemerals().of(session.id()).toArray(String[]::new);
   }
 
-  private static void terminate(AdminRooms rooms, Session session) {
+  private static void terminate(AdminContext context, TrackedSession session) {
     if (!session.isClosing()) {
-      rooms.ensemble().closeSession(session, 0, Completion.NOBODY);
+      context.ensemble().closeSession(session, 0, WriteCallback.NO_OP);
     }
   }
 }

@@ -3,10 +3,10 @@
  * dashboards and monitoring agents depend on.
  *
  * <p>Creating the platform MBean server costs startup time and memory, and most servers are never
- * queried over JMX, so this package never creates it. {@link io.castellan.server.zk.jmx.JmxBeans}
- * checks cheaply a few times per second whether something else has created it (the {@code
- * com.sun.management.jmxremote} agent, an attaching client or a Java agent), and then registers the
- * MBeans.
+ * queried over JMX, so this package never creates it. {@link
+ * io.castellan.server.zk.jmx.ZkMBeanRegistrar} checks cheaply a few times per second whether
+ * something else has created it (the {@code com.sun.management.jmxremote} agent, an attaching
+ * client or a Java agent), and then registers the MBeans.
  *
  * <p>Attributes that are writable in Apache ZooKeeper are deliberately read-only, because they are
  * configuration and belong in zoo.cfg. Attributes of components that Castellan does not have, such

@@ -8,8 +8,8 @@ import io.castellan.server.metrics.Summary;
 
 /** The election, sync and broadcast metrics of an ensemble member. Owned by the ensemble lane. */
 public final class QuorumMetrics {
-  private final ProposalSizes proposalSizes = new ProposalSizes();
-  private final Counter searches;
+  private final ProposalSizeStats proposalSizes = new ProposalSizeStats();
+  private final Counter lookingCount;
   private final Summary electionMs;
   private final Summary unavailableMs;
   private final Summary leaderUnavailableMs;
@@ -28,7 +28,7 @@ public final class QuorumMetrics {
 
   /** Registers the metrics, which a standalone server does not have. */
   public QuorumMetrics(MetricRegistry registry) {
-    searches = registry.counter("looking_count");
+    lookingCount = registry.counter("looking_count");
     electionMs = registry.summary("election_time", BASIC);
     unavailableMs = registry.summary("unavailable_time", BASIC);
     leaderUnavailableMs = registry.summary("leader_unavailable_time", BASIC);
@@ -47,13 +47,13 @@ public final class QuorumMetrics {
 
   /** Counts a transition to the LOOKING state. */
   public void onLooking() {
-    searches.increment();
+    lookingCount.increment();
   }
 
   /** Records the duration of a completed leader election. */
-  public void onElected(long tookMs) {
-    electionMs.add(tookMs);
-    lastElectionMs = tookMs;
+  public void onElected(long elapsedMs) {
+    electionMs.add(elapsedMs);
+    lastElectionMs = elapsedMs;
   }
 
   /** Returns the duration of the last leader election. */
@@ -61,17 +61,17 @@ public final class QuorumMetrics {
     return lastElectionMs;
   }
 
-  public ProposalSizes proposalSizes() {
+  public ProposalSizeStats proposalSizes() {
     return proposalSizes;
   }
 
   /**
    * Records how long the server was unavailable, from entering LOOKING to serving clients again.
    */
-  public void onServing(long tookMs, boolean leads) {
-    unavailableMs.add(tookMs);
-    if (leads) {
-      leaderUnavailableMs.add(tookMs);
+  public void onServing(long elapsedMs, boolean isLeader) {
+    unavailableMs.add(elapsedMs);
+    if (isLeader) {
+      leaderUnavailableMs.add(elapsedMs);
     }
   }
 
@@ -96,8 +96,8 @@ public final class QuorumMetrics {
   }
 
   /** Records how long this learner took to sync after connecting to the leader. */
-  public void onSynced(long tookMs, boolean observes) {
-    (observes ? observerSyncMs : followerSyncMs).add(tookMs);
+  public void onSynced(long elapsedMs, boolean isObserver) {
+    (isObserver ? observerSyncMs : followerSyncMs).add(elapsedMs);
   }
 
   /** Counts a proposal sent to the followers and records its size. */

@@ -5,12 +5,12 @@ import io.castellan.server.metrics.MetricRegistry;
 /** All metrics of one ZooKeeper server, grouped by the thread that updates them. */
 public final class ZooKeeperMetrics {
   private final MetricRegistry registry = new MetricRegistry();
-  private final LaneMetrics lane = new LaneMetrics(registry);
-  private final ThrottleMetrics throttles = new ThrottleMetrics(registry);
-  private final LogMetrics log = new LogMetrics(registry);
-  private final StoreMetrics store = new StoreMetrics(registry);
-  private final AdminMetrics admin = new AdminMetrics(registry);
-  private final ConnectionMetrics connections = new ConnectionMetrics(registry);
+  private final EnsembleLaneMetrics lane = new EnsembleLaneMetrics(registry);
+  private final ZkThrottleMetrics throttles = new ZkThrottleMetrics(registry);
+  private final TxnLogMetrics log = new TxnLogMetrics(registry);
+  private final SnapshotMetrics store = new SnapshotMetrics(registry);
+  private final AdminServerMetrics admin = new AdminServerMetrics(registry);
+  private final ZkConnectionMetrics connections = new ZkConnectionMetrics(registry);
 
   /** Returns the registry of all metrics, which must be read on the ensemble lane. */
   public MetricRegistry registry() {
@@ -23,27 +23,27 @@ public final class ZooKeeperMetrics {
     connections.responseSizes().reset();
   }
 
-  public LaneMetrics lane() {
+  public EnsembleLaneMetrics lane() {
     return lane;
   }
 
-  public ThrottleMetrics throttles() {
+  public ZkThrottleMetrics throttles() {
     return throttles;
   }
 
-  public LogMetrics log() {
+  public TxnLogMetrics log() {
     return log;
   }
 
-  public StoreMetrics store() {
+  public SnapshotMetrics store() {
     return store;
   }
 
-  public AdminMetrics admin() {
+  public AdminServerMetrics admin() {
     return admin;
   }
 
-  public ConnectionMetrics connections() {
+  public ZkConnectionMetrics connections() {
     return connections;
   }
 }

@@ -27,7 +27,7 @@ public final class SnapshotTrigger {
     this.snapCount = snapCount;
     this.snapSizeLimitBytes = snapSizeLimitBytes;
     this.random = random;
-    draw();
+    resetThresholds();
   }
 
   /**
@@ -39,20 +39,20 @@ public final class SnapshotTrigger {
     count++;
     bytes += appendedBytes;
     if (count > countLimit || bytes > bytesLimit) {
-      draw();
+      resetThresholds();
       return true;
     }
     return false;
   }
 
-  private void draw() {
+  private void resetThresholds() {
     count = 0;
     bytes = 0;
-    countLimit = half(snapCount);
-    bytesLimit = snapSizeLimitBytes <= 0 ? Long.MAX_VALUE : half(snapSizeLimitBytes);
+    countLimit = randomThreshold(snapCount);
+    bytesLimit = snapSizeLimitBytes <= 0 ? Long.MAX_VALUE : randomThreshold(snapSizeLimitBytes);
   }
 
-  private long half(long limit) {
+  private long randomThreshold(long limit) {
     long half = limit / 2;
     return half + (half == 0 ? 0 : random.applyAsLong(half));
   }

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.peer;
 
 import io.castellan.server.lane.Lane;
-import io.castellan.server.zk.metrics.LogMetrics;
+import io.castellan.server.zk.metrics.TxnLogMetrics;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,22 +17,23 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Transactions accumulate while the ensemble lane drains its queue and are handed off in one
  * task. One fsync then covers everything appended since the previous one. If the disk is faster
- * than the hand-off, the calling thread may borrow the txnlog lane; see {@link ForcePace}.
+ * than the hand-off, the calling thread may borrow the txnlog lane; see {@link
+ * FsyncLatencyTracker}.
  */
 final class TxnLogProxy {
   /** The number of writes that can be applied in the time it takes to wake another thread. */
-  private static final int FEW = 16;
+  private static final int MAX_INLINE_APPLY = 16;
 
   private final Lane ensemble;
   private final Lane txnlog;
   private final TxnLogWriter log;
   private final SnapshotTrigger trigger;
-  private final Company company;
-  private final LogMetrics metrics;
-  private final LongConsumer onForced;
+  private final GroupCommitPolicy groupCommitPolicy;
+  private final TxnLogMetrics metrics;
+  private final LongConsumer onFsynced;
   private final Runnable onSnapshotDue;
-  private final ForcePace pace = new ForcePace();
-  private final HeldTime held = new HeldTime();
+  private final FsyncLatencyTracker fsyncLatency = new FsyncLatencyTracker();
+  private final BlockedTimeTracker blockedTime = new BlockedTimeTracker();
   // Owned by the ensemble lane.
   private List<LoggedTxn> collected = new ArrayList<>();
   // Owned by the txnlog lane.
@@ -44,7 +45,7 @@ final class TxnLogProxy {
   /**
    * Creates the proxy.
    *
-   * @param onForced receives the last fsynced zxid on the ensemble lane
+   * @param onFsynced receives the last fsynced zxid on the ensemble lane
    * @param onSnapshotDue runs on the ensemble lane when the log has grown enough for a snapshot
    */
   TxnLogProxy(
@@ -52,19 +53,19 @@ final class TxnLogProxy {
       Lane txnlog,
       TxnLogWriter log,
       SnapshotTrigger trigger,
-      Company company,
-      LogMetrics metrics,
-      LongConsumer onForced,
+      GroupCommitPolicy groupCommitPolicy,
+      TxnLogMetrics metrics,
+      LongConsumer onFsynced,
       Runnable onSnapshotDue) {
     this.ensemble = ensemble;
     this.txnlog = txnlog;
     this.log = log;
     this.trigger = trigger;
-    this.company = company;
+    this.groupCommitPolicy = groupCommitPolicy;
     this.metrics = metrics;
-    this.onForced = onForced;
+    this.onFsynced = onFsynced;
     this.onSnapshotDue = onSnapshotDue;
-    txnlog.onDrained(this::force);
+    txnlog.onDrained(this::fsync);
   }
 
   /** Queues a transaction for the next hand-off. Called on the ensemble lane. */
@@ -76,18 +77,18 @@ final class TxnLogProxy {
    * Runs a task on the txnlog lane after everything appended so far is fsynced. Called on the
    * ensemble lane.
    *
-   * @param onDisk the task, which returns a follow-up to run on the ensemble lane
+   * @param diskTask the task, which returns a follow-up to run on the ensemble lane
    * @param next runs after the follow-up
    */
-  void afterwards(Supplier<Runnable> onDisk, Runnable next) {
-    hand();
+  void runAfterFsync(Supplier<Runnable> diskTask, Runnable next) {
+    handOff();
     txnlog.execute(
         () -> {
-          force();
-          Runnable then = onDisk.get();
+          fsync();
+          Runnable followUp = diskTask.get();
           ensemble.execute(
               () -> {
-                then.run();
+                followUp.run();
                 next.run();
               });
         });
@@ -97,8 +98,8 @@ final class TxnLogProxy {
    * Returns how many milliseconds event loops were blocked by slow fsyncs since the last call.
    * Called on the ensemble lane.
    */
-  long takeHeldMs() {
-    return TimeUnit.NANOSECONDS.toMillis(held.take(ensemble.clock().nanoTime()));
+  long takeBlockedMs() {
+    return TimeUnit.NANOSECONDS.toMillis(blockedTime.take(ensemble.clock().nanoTime()));
   }
 
   /** Starts a new log file with the next transaction. Called on the ensemble lane. */
@@ -107,28 +108,28 @@ final class TxnLogProxy {
   }
 
   /** Hands the queued transactions to the txnlog lane. Called on the ensemble lane. */
-  void hand() {
-    hand(null);
+  void handOff() {
+    handOff(null);
   }
 
   /**
    * Hands off the queued transactions, letting the calling thread fsync them if the disk is fast.
    * Called on the ensemble lane.
    */
-  void handOrLend() {
-    hand(pace.isQuick() ? ensemble.borrowerLater() : null);
+  void handOffOrRunInline() {
+    handOff(fsyncLatency.isFast() ? ensemble.inlineCallerExecutor() : null);
   }
 
-  private void hand(@Nullable Executor later) {
+  private void handOff(@Nullable Executor inlineExecutor) {
     if (!collected.isEmpty()) {
       List<LoggedTxn> batch = collected;
       collected = new ArrayList<>();
-      long handedNanos = ensemble.clock().nanoTime();
-      Runnable task = () -> onAppend(batch, handedNanos);
-      if (later == null) {
+      long handOffNanos = ensemble.clock().nanoTime();
+      Runnable task = () -> onAppend(batch, handOffNanos);
+      if (inlineExecutor == null) {
         txnlog.execute(task);
       } else {
-        forceLater(task, later);
+        fsyncInline(task, inlineExecutor);
       }
     }
   }
@@ -137,18 +138,18 @@ final class TxnLogProxy {
    * Has the calling event loop run the txnlog lane after it finishes reading, so that one fsync
    * covers all its writes and no thread is woken.
    */
-  private void forceLater(Runnable task, Executor later) {
+  private void fsyncInline(Runnable task, Executor inlineExecutor) {
     txnlog.enqueue(task);
     try {
-      later.execute(txnlog::runHere);
-    } catch (RejectedExecutionException ended) {
+      inlineExecutor.execute(txnlog::runInline);
+    } catch (RejectedExecutionException shutDown) {
       txnlog.wake();
     }
   }
 
-  private void onAppend(List<LoggedTxn> batch, long handedNanos) {
+  private void onAppend(List<LoggedTxn> batch, long handOffNanos) {
     if (!dirty) {
-      gather(batch.size());
+      lingerForBatch(batch.size());
     }
     long takenNanos = txnlog.clock().nanoTime();
     for (LoggedTxn txn : batch) {
@@ -160,11 +161,11 @@ final class TxnLogProxy {
     }
     dirty = true;
     appendedCount += batch.size();
-    company.onAppended();
+    groupCommitPolicy.onAppended();
     metrics.onAppended(
-        batch.size(), handedNanos, takenNanos, txnlog.clock().nanoTime(), txnlog.depth());
-    if (company.isFull(appendedCount)) {
-      force();
+        batch.size(), handOffNanos, takenNanos, txnlog.clock().nanoTime(), txnlog.depth());
+    if (groupCommitPolicy.isFull(appendedCount)) {
+      fsync();
     }
   }
 
@@ -172,11 +173,11 @@ final class TxnLogProxy {
    * Waits for more writes to share the fsync, as long as the policy allows and writes keep
    * arriving.
    */
-  private void gather(int taken) {
+  private void lingerForBatch(int taken) {
     int before = 0;
     int count = taken + txnlog.depth();
     while (count > before) {
-      long waitNanos = company.waitNanos(count, txnlog.clock().nanoTime());
+      long waitNanos = groupCommitPolicy.waitNanos(count, txnlog.clock().nanoTime());
       if (waitNanos <= 0) {
         return;
       }
@@ -186,38 +187,39 @@ final class TxnLogProxy {
     }
   }
 
-  private void force() {
+  private void fsync() {
     if (!dirty) {
       return;
     }
     long beforeNanos = txnlog.clock().nanoTime();
-    boolean lent = txnlog.isLent();
-    if (lent) {
-      held.begin(beforeNanos);
+    boolean borrowed = txnlog.isRunningInline();
+    if (borrowed) {
+      blockedTime.begin(beforeNanos);
     }
-    log.force();
-    long forcedNanos = txnlog.clock().nanoTime();
-    if (lent) {
-      held.end(forcedNanos);
+    log.fsync();
+    long fsyncedNanos = txnlog.clock().nanoTime();
+    if (borrowed) {
+      blockedTime.end(fsyncedNanos);
     }
-    pace.onForced(forcedNanos - beforeNanos, forcedNanos);
-    company.onForced(forcedNanos - beforeNanos, txnlog.depth(), forcedNanos);
-    metrics.onFlushed(forcedNanos);
+    fsyncLatency.onFsynced(fsyncedNanos - beforeNanos, fsyncedNanos);
+    groupCommitPolicy.onFsynced(fsyncedNanos - beforeNanos, txnlog.depth(), fsyncedNanos);
+    metrics.onFlushed(fsyncedNanos);
     dirty = false;
     long zxid = appendedZxid;
     boolean due = snapshotDue;
     snapshotDue = false;
     Runnable task =
         () -> {
-          onForced.accept(zxid);
+          onFsynced.accept(zxid);
           if (due) {
             onSnapshotDue.run();
           }
         };
-    boolean few = appendedCount <= FEW && txnlog.depth() < Company.ENOUGH;
+    boolean applyInline =
+        appendedCount <= MAX_INLINE_APPLY && txnlog.depth() < GroupCommitPolicy.FULL_BATCH;
     appendedCount = 0;
-    if (few) {
-      ensemble.executeHere(task); // cheaper than waking another thread
+    if (applyInline) {
+      ensemble.executeInline(task); // cheaper than waking another thread
     } else {
       ensemble.execute(task);
     }

@@ -15,7 +15,7 @@ public interface TxnLogWriter extends AutoCloseable {
   int append(LoggedTxn txn);
 
   /** Makes everything appended so far durable. */
-  void force();
+  void fsync();
 
   /** Starts a new file with the next transaction. */
   void roll();

@@ -10,11 +10,11 @@
  *
  * <p>Surprising decision: when an fsync is faster than a hand-off between two threads, the event
  * loop of a standalone server borrows the txnlog lane and fsyncs its own writes after it has
- * finished reading. This saves CPU time and latency. {@link io.castellan.server.zk.peer.ForcePace}
- * keeps event loops from doing so on a slow disk.
+ * finished reading. This saves CPU time and latency. {@link
+ * io.castellan.server.zk.peer.FsyncLatencyTracker} keeps event loops from doing so on a slow disk.
  *
  * <p>A leader batches concurrent proposals to reduce the cost per write on all servers; see {@link
- * io.castellan.server.zk.peer.ProposalPace}.
+ * io.castellan.server.zk.peer.ProposalBatchPolicy}.
  *
  * <p>Rejected alternatives: delaying every fsync saves as much, but adds latency for a single
  * synchronous client. A member of an ensemble also never fsyncs on a thread that reads from its

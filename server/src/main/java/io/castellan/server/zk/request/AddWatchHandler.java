@@ -20,7 +20,7 @@ final class AddWatchHandler implements ReadHandler<AddWatch.Request> {
   }
 
   @Override
-  public ResponseBody answer(AddWatch.Request request, Client client) {
+  public ResponseBody handle(AddWatch.Request request, ZkClientState client) {
     switch (request.mode()) {
       case PERSISTENT -> client.watches().addPersistent(request.path(), client);
       case PERSISTENT_RECURSIVE -> client.watches().addRecursive(request.path(), client);

@@ -20,7 +20,7 @@ final class AuthHandler implements ReadHandler<Auth.Request> {
   }
 
   @Override
-  public ResponseBody answer(Auth.Request request, Client client) {
+  public ResponseBody handle(Auth.Request request, ZkClientState client) {
     return client.authenticate(request.scheme(), request.auth())
         ? ResponseBody.EMPTY
         : ResponseBody.error(KeeperError.AUTH_FAILED);

@@ -9,7 +9,7 @@ final class CheckWatchesHandler implements ReadHandler<CheckWatches.Request> {
   @Override
   public CheckWatches.Request decode(JuteReader reader) {
     CheckWatches.Request request = CheckWatches.Request.read(reader);
-    WatchKind.ofRequest(request.type()); // an unknown watcher type is a decoding error
+    RequestedWatcherType.fromCode(request.type()); // an unknown watcher type is a decoding error
     return request;
   }
 
@@ -19,8 +19,8 @@ final class CheckWatchesHandler implements ReadHandler<CheckWatches.Request> {
   }
 
   @Override
-  public ResponseBody answer(CheckWatches.Request request, Client client) {
-    return WatchKind.ofRequest(request.type()).isHeld(request.path(), client)
+  public ResponseBody handle(CheckWatches.Request request, ZkClientState client) {
+    return RequestedWatcherType.fromCode(request.type()).isHeld(request.path(), client)
         ? ResponseBody.EMPTY
         : ResponseBody.error(KeeperError.NO_WATCHER);
   }

@@ -17,7 +17,7 @@ final class CloseSessionHandler implements WriteHandler<NoBody> {
   }
 
   @Override
-  public ResponseBody answer(NoBody request, PlannedTxn planned) {
+  public ResponseBody buildResponse(NoBody request, PlannedTxn planned) {
     return ResponseBody.EMPTY;
   }
 }

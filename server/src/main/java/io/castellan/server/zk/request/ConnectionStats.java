@@ -13,8 +13,8 @@ public final class ConnectionStats {
   private long lastZxid = -1;
   private long lastResponseMs;
   private long lastLatencyMs;
-  private int silentTicks;
-  private final Latency latency = new Latency();
+  private int idleTicks;
+  private final RequestLatencyStats latency = new RequestLatencyStats();
 
   ConnectionStats(long establishedMs) {
     this.establishedMs = establishedMs;
@@ -22,7 +22,7 @@ public final class ConnectionStats {
 
   void onReceived(int xid) {
     received++;
-    silentTicks = 0;
+    idleTicks = 0;
     if (xid >= 0) {
       lastXid = xid;
     }
@@ -30,14 +30,14 @@ public final class ConnectionStats {
 
   /** Counts a tick and returns the number of ticks since the last request. */
   int onTick() {
-    return ++silentTicks;
+    return ++idleTicks;
   }
 
-  void onPushed() {
+  void onEventSent() {
     sent++;
   }
 
-  void onReplied(String operation, long zxid, long nowMs, long latencyMs) {
+  void onResponse(String operation, long zxid, long nowMs, long latencyMs) {
     sent++;
     lastOperation = operation;
     lastZxid = zxid;
@@ -97,7 +97,7 @@ public final class ConnectionStats {
     return lastLatencyMs;
   }
 
-  public Latency latency() {
+  public RequestLatencyStats latency() {
     return latency;
   }
 }

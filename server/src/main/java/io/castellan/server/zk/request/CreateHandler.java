@@ -17,8 +17,8 @@ final class CreateHandler implements WriteHandler<Create.Request> {
   }
 
   @Override
-  public ResponseBody answer(Create.Request request, PlannedTxn planned) {
-    String path = Writes.only(planned).path();
+  public ResponseBody buildResponse(Create.Request request, PlannedTxn planned) {
+    String path = WriteHandlers.singleChange(planned).path();
     return writer -> writer.writeString(path);
   }
 }

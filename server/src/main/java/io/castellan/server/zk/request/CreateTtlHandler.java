@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request;
 
-import io.castellan.server.zk.tree.Change;
+import io.castellan.server.zk.tree.ZnodeChange;
 import io.castellan.server.zk.txn.PlannedTxn;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.CreateTtl;
@@ -20,11 +20,11 @@ final class CreateTtlHandler implements WriteHandler<CreateTtl.Request> {
   }
 
   @Override
-  public ResponseBody answer(CreateTtl.Request request, PlannedTxn planned) {
-    Change made = Writes.only(planned);
+  public ResponseBody buildResponse(CreateTtl.Request request, PlannedTxn planned) {
+    ZnodeChange created = WriteHandlers.singleChange(planned);
     return writer -> {
-      writer.writeString(made.path());
-      made.node().writeStat(writer);
+      writer.writeString(created.path());
+      created.node().writeStat(writer);
     };
   }
 }

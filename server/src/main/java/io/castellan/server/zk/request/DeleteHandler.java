@@ -17,7 +17,7 @@ final class DeleteHandler implements WriteHandler<Delete.Request> {
   }
 
   @Override
-  public ResponseBody answer(Delete.Request request, PlannedTxn planned) {
+  public ResponseBody buildResponse(Delete.Request request, PlannedTxn planned) {
     return ResponseBody.EMPTY;
   }
 }

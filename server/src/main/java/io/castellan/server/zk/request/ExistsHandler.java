@@ -22,16 +22,16 @@ final class ExistsHandler implements ReadHandler<Exists.Request> {
   }
 
   @Override
-  public ResponseBody answer(Exists.Request request, Client client) {
+  public ResponseBody handle(Exists.Request request, ZkClientState client) {
     String path = request.path();
     if (path.indexOf('\0') >= 0) {
       return ResponseBody.error(KeeperError.BAD_ARGUMENTS);
     }
     Znode node = client.image().find(path);
-    if (node != null && !client.mayRead(node)) {
+    if (node != null && !client.canRead(node)) {
       return ResponseBody.error(KeeperError.NO_AUTH);
     }
-    Reads.watchData(client, path, request.watch());
+    ReadHandlers.watchData(client, path, request.watch());
     if (node == null) {
       return ResponseBody.error(KeeperError.NO_NODE);
     }

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request;
 
-import io.castellan.server.zk.auth.DigestScheme;
+import io.castellan.server.zk.auth.DigestAuthScheme;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.Permission;
@@ -25,13 +25,13 @@ final class GetAclHandler implements ReadHandler<GetAcl.Request> {
   }
 
   @Override
-  public ResponseBody answer(GetAcl.Request request, Client client) {
+  public ResponseBody handle(GetAcl.Request request, ZkClientState client) {
     Znode node = client.image().find(request.path());
     if (node == null) {
       return ResponseBody.error(KeeperError.NO_NODE);
     }
-    boolean admin = client.may(Permission.ADMIN, node);
-    if (!admin && !client.mayRead(node)) {
+    boolean admin = client.hasPermission(Permission.ADMIN, node);
+    if (!admin && !client.canRead(node)) {
       return ResponseBody.error(KeeperError.NO_AUTH);
     }
     return writer -> {
@@ -43,7 +43,7 @@ final class GetAclHandler implements ReadHandler<GetAcl.Request> {
 
   private static Acl masked(Acl entry) {
     Id id = entry.id();
-    if (!id.scheme().equals(DigestScheme.NAME)) {
+    if (!id.scheme().equals(DigestAuthScheme.NAME)) {
       return entry;
     }
     String user = id.id().substring(0, Math.max(0, id.id().indexOf(':')));

@@ -20,13 +20,13 @@ final class GetAllChildrenNumberHandler implements ReadHandler<GetAllChildrenNum
   }
 
   @Override
-  public ResponseBody answer(GetAllChildrenNumber.Request request, Client client) {
+  public ResponseBody handle(GetAllChildrenNumber.Request request, ZkClientState client) {
     // For the path "", Apache ZooKeeper also counts the root itself, because "/" is a path below
     // "".
-    int itself = request.path().isEmpty() ? 1 : 0;
-    return Reads.answer(
+    int rootAdjustment = request.path().isEmpty() ? 1 : 0;
+    return ReadHandlers.readZnode(
         client,
         request.path(),
-        node -> writer -> writer.writeInt(TreeImage.countBelow(node) + itself));
+        node -> writer -> writer.writeInt(TreeImage.descendantCount(node) + rootAdjustment));
   }
 }

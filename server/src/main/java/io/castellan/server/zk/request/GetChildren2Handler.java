@@ -19,13 +19,13 @@ final class GetChildren2Handler implements ReadHandler<GetChildren2.Request> {
   }
 
   @Override
-  public ResponseBody answer(GetChildren2.Request request, Client client) {
-    return Reads.answer(
+  public ResponseBody handle(GetChildren2.Request request, ZkClientState client) {
+    return ReadHandlers.readZnode(
         client,
         request.path(),
         node -> {
           client.countRead(request.path(), 0);
-          Reads.watchChildren(client, request.path(), request.watch());
+          ReadHandlers.watchChildren(client, request.path(), request.watch());
           return writer -> {
             writer.writeStrings(node.children().names());
             node.writeStat(writer);

@@ -16,13 +16,13 @@ final class GetChildrenHandler implements ReadHandler<GetChildren.Request> {
   }
 
   @Override
-  public ResponseBody answer(GetChildren.Request request, Client client) {
-    return Reads.answer(
+  public ResponseBody handle(GetChildren.Request request, ZkClientState client) {
+    return ReadHandlers.readZnode(
         client,
         request.path(),
         node -> {
           client.countRead(request.path(), 0);
-          Reads.watchChildren(client, request.path(), request.watch());
+          ReadHandlers.watchChildren(client, request.path(), request.watch());
           return writer -> writer.writeStrings(node.children().names());
         });
   }

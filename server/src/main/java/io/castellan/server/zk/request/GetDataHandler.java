@@ -16,13 +16,13 @@ final class GetDataHandler implements ReadHandler<GetData.Request> {
   }
 
   @Override
-  public ResponseBody answer(GetData.Request request, Client client) {
-    return Reads.answer(
+  public ResponseBody handle(GetData.Request request, ZkClientState client) {
+    return ReadHandlers.readZnode(
         client,
         request.path(),
         node -> {
           client.countRead(request.path(), node.dataBytes());
-          Reads.watchData(client, request.path(), request.watch());
+          ReadHandlers.watchData(client, request.path(), request.watch());
           return writer -> {
             writer.writeBuffer(node.data());
             node.writeStat(writer);

@@ -20,7 +20,7 @@ final class GetEphemeralsHandler implements ReadHandler<GetEphemerals.Request> {
   }
 
   @Override
-  public ResponseBody answer(GetEphemerals.Request request, Client client) {
+  public ResponseBody handle(GetEphemerals.Request request, ZkClientState client) {
     String prefix = request.prefixPath();
     boolean all = prefix == null || prefix.isBlank() || prefix.equals("/");
     List<String> paths =

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request;
 
-import io.castellan.server.zk.tree.Change;
+import io.castellan.server.zk.tree.ZnodeChange;
 import io.castellan.server.zk.txn.PlannedTxn;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
@@ -33,11 +33,11 @@ final class MultiHandler implements WriteHandler<Multi.Request> {
   }
 
   @Override
-  public ResponseBody answer(Multi.Request request, PlannedTxn planned) {
+  public ResponseBody buildResponse(Multi.Request request, PlannedTxn planned) {
     List<MultiTxn.Part> txns = ((MultiTxn) planned.txn().txn()).parts();
     boolean failed = txns.stream().anyMatch(part -> part.txn() instanceof ErrorTxn);
     List<MultiResult> results = new ArrayList<>(txns.size());
-    Iterator<Change> changes = planned.done().changes().iterator();
+    Iterator<ZnodeChange> changes = planned.result().changes().iterator();
     for (MultiTxn.Part part : txns) {
       if (failed) {
         int err = part.txn() instanceof ErrorTxn error ? error.err() : KeeperError.OK.code();
@@ -49,11 +49,11 @@ final class MultiHandler implements WriteHandler<Multi.Request> {
     return new Multi.Response(results)::write;
   }
 
-  private static MultiResult result(MultiTxn.Part part, Iterator<Change> changes) {
+  private static MultiResult result(MultiTxn.Part part, Iterator<ZnodeChange> changes) {
     if (part.txn() instanceof CheckVersionTxn) {
       return new Check.Response();
     }
-    Change change = changes.next();
+    ZnodeChange change = changes.next();
     return switch (change.kind()) {
       case CREATED ->
           part.type() == OpCode.CREATE.code()

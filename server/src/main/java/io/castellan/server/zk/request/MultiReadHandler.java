@@ -42,7 +42,7 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
   }
 
   @Override
-  public ResponseBody answer(MultiRead.Request request, Client client) {
+  public ResponseBody handle(MultiRead.Request request, ZkClientState client) {
     List<MultiReadOp> ops = request.ops();
     if (ops.size() > client.limits().maxMultiOps()) {
       return reject(client, ZooRequestLimits.MULTI_OPS, client.limits().maxMultiOps(), ops);
@@ -67,15 +67,15 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
   }
 
   private static ResponseBody reject(
-      Client client, String property, int limit, List<MultiReadOp> ops) {
+      ZkClientState client, String property, int limit, List<MultiReadOp> ops) {
     log.warn(
         "Rejected a multiRead that exceeds a limit; split it or raise -D{} limit={} operations={}"
             + " session=0x{} client={}",
         property,
         limit,
         ops.size(),
-        client.hexId(),
-        client.peer());
+        client.sessionIdHex(),
+        client.remoteAddress());
     return ResponseBody.error(KeeperError.BAD_ARGUMENTS);
   }
 
@@ -83,12 +83,12 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
     return op instanceof GetData.Request get ? get.path() : ((GetChildren.Request) op).path();
   }
 
-  private static Lookup lookUp(MultiReadOp op, Client client) {
+  private static Lookup lookUp(MultiReadOp op, ZkClientState client) {
     Znode node = client.image().find(pathOf(op));
     if (node == null) {
       return new Lookup(op, null, KeeperError.NO_NODE);
     }
-    return client.mayRead(node)
+    return client.canRead(node)
         ? new Lookup(op, node, KeeperError.OK)
         : new Lookup(op, null, KeeperError.NO_AUTH);
   }
@@ -105,7 +105,7 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
               : childListBytes.computeIfAbsent(node, parent -> parent.children().nameListBytes()));
     }
 
-    void count(Client client) {
+    void count(ZkClientState client) {
       if (node != null) {
         client.countRead(pathOf(op), op instanceof GetData.Request ? node.dataBytes() : 0);
       }

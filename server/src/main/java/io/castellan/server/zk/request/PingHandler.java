@@ -19,7 +19,7 @@ final class PingHandler implements ReadHandler<NoBody> {
   }
 
   @Override
-  public ResponseBody answer(NoBody request, Client client) {
+  public ResponseBody handle(NoBody request, ZkClientState client) {
     return ResponseBody.EMPTY;
   }
 }

@@ -5,7 +5,7 @@ package io.castellan.server.zk.request;
  *
  * @param <R> the operation's request record
  */
-public non-sealed interface ReadHandler<R> extends RequestHandler<R> {
+public non-sealed interface ReadHandler<R> extends ZkRequestHandler<R> {
   /** Computes the response from the current data tree. Called on the ensemble lane. */
-  ResponseBody answer(R request, Client client);
+  ResponseBody handle(R request, ZkClientState client);
 }

@@ -21,8 +21,8 @@ final class ReconfigHandler implements WriteHandler<Reconfig.Request> {
   }
 
   @Override
-  public ResponseBody answer(Reconfig.Request request, PlannedTxn planned) {
-    Znode node = Writes.only(planned).node();
+  public ResponseBody buildResponse(Reconfig.Request request, PlannedTxn planned) {
+    Znode node = WriteHandlers.singleChange(planned).node();
     return writer -> {
       writer.writeBuffer(node.data());
       node.writeStat(writer);

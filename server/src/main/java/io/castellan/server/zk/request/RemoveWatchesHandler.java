@@ -9,7 +9,7 @@ final class RemoveWatchesHandler implements ReadHandler<RemoveWatches.Request> {
   @Override
   public RemoveWatches.Request decode(JuteReader reader) {
     RemoveWatches.Request request = RemoveWatches.Request.read(reader);
-    WatchKind.ofRequest(request.type()); // an unknown watcher type is a decoding error
+    RequestedWatcherType.fromCode(request.type()); // an unknown watcher type is a decoding error
     return request;
   }
 
@@ -19,8 +19,8 @@ final class RemoveWatchesHandler implements ReadHandler<RemoveWatches.Request> {
   }
 
   @Override
-  public ResponseBody answer(RemoveWatches.Request request, Client client) {
-    return WatchKind.ofRequest(request.type()).remove(request.path(), client)
+  public ResponseBody handle(RemoveWatches.Request request, ZkClientState client) {
+    return RequestedWatcherType.fromCode(request.type()).remove(request.path(), client)
         ? ResponseBody.EMPTY
         : ResponseBody.error(KeeperError.NO_WATCHER);
   }

@@ -19,6 +19,6 @@ public interface ResponseBody {
 
   /** Returns the empty body of an error response. */
   static ResponseBody error(KeeperError error) {
-    return Failure.of(error);
+    return ErrorResponseBody.of(error);
   }
 }

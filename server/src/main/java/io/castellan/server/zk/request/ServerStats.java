@@ -4,17 +4,17 @@ package io.castellan.server.zk.request;
 public final class ServerStats {
   private long received;
   private long sent;
-  private final Latency latency = new Latency();
+  private final RequestLatencyStats latency = new RequestLatencyStats();
 
   void onReceived() {
     received++;
   }
 
-  void onPushed() {
+  void onEventSent() {
     sent++;
   }
 
-  void onReplied(long latencyMs) {
+  void onResponse(long latencyMs) {
     sent++;
     latency.add(latencyMs);
   }
@@ -35,7 +35,7 @@ public final class ServerStats {
     return sent;
   }
 
-  public Latency latency() {
+  public RequestLatencyStats latency() {
     return latency;
   }
 }

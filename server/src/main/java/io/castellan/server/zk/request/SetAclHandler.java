@@ -17,7 +17,7 @@ final class SetAclHandler implements WriteHandler<SetAcl.Request> {
   }
 
   @Override
-  public ResponseBody answer(SetAcl.Request request, PlannedTxn planned) {
-    return Writes.only(planned).node()::writeStat;
+  public ResponseBody buildResponse(SetAcl.Request request, PlannedTxn planned) {
+    return WriteHandlers.singleChange(planned).node()::writeStat;
   }
 }

@@ -17,7 +17,7 @@ final class SetDataHandler implements WriteHandler<SetData.Request> {
   }
 
   @Override
-  public ResponseBody answer(SetData.Request request, PlannedTxn planned) {
-    return Writes.only(planned).node()::writeStat;
+  public ResponseBody buildResponse(SetData.Request request, PlannedTxn planned) {
+    return WriteHandlers.singleChange(planned).node()::writeStat;
   }
 }

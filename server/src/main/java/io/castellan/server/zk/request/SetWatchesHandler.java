@@ -65,8 +65,8 @@ final class SetWatchesHandler implements ReadHandler<SetWatchesHandler.Request> 
   }
 
   @Override
-  public ResponseBody answer(Request request, Client client) {
-    MissedEvents missed = new MissedEvents(client, request.relativeZxid());
+  public ResponseBody handle(Request request, ZkClientState client) {
+    WatchRestorer restorer = new WatchRestorer(client, request.relativeZxid());
     for (Watches watches : request.watches()) {
       List<String> paths = watches.paths();
       if (paths == null) {
@@ -75,9 +75,9 @@ final class SetWatchesHandler implements ReadHandler<SetWatchesHandler.Request> 
       int firstNull = paths.indexOf(NullString.MARKER);
       List<String> beforeNull = firstNull < 0 ? paths : paths.subList(0, firstNull);
       switch (watches.vector()) {
-        case DATA -> missed.watchData(beforeNull);
-        case EXIST -> missed.watchExists(beforeNull);
-        case CHILD -> missed.watchChildren(beforeNull);
+        case DATA -> restorer.watchData(beforeNull);
+        case EXIST -> restorer.watchExists(beforeNull);
+        case CHILD -> restorer.watchChildren(beforeNull);
         case PERSISTENT -> paths.forEach(path -> client.watches().addPersistent(path, client));
         case PERSISTENT_RECURSIVE ->
             paths.forEach(path -> client.watches().addRecursive(path, client));

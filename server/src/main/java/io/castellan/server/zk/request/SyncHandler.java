@@ -19,7 +19,7 @@ final class SyncHandler implements ReadHandler<Sync.Request> {
   }
 
   @Override
-  public ResponseBody answer(Sync.Request request, Client client) {
+  public ResponseBody handle(Sync.Request request, ZkClientState client) {
     return writer -> writer.writeString(request.path());
   }
 }

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request;
 
-import io.castellan.server.zk.auth.DigestScheme;
+import io.castellan.server.zk.auth.DigestAuthScheme;
 import io.castellan.server.zk.txn.WriteRequest.NoBody;
 import io.castellan.zk.protocol.data.ClientIdentity;
 import io.castellan.zk.protocol.data.Id;
@@ -21,13 +21,13 @@ final class WhoAmIHandler implements ReadHandler<NoBody> {
   }
 
   @Override
-  public ResponseBody answer(NoBody request, Client client) {
+  public ResponseBody handle(NoBody request, ZkClientState client) {
     List<ClientIdentity> identities =
         client.identities().stream().map(id -> new ClientIdentity(id.scheme(), user(id))).toList();
     return new WhoAmI.Response(identities)::write;
   }
 
   private static String user(Id id) {
-    return id.scheme().equals(DigestScheme.NAME) ? id.id().split(":", 2)[0] : id.id();
+    return id.scheme().equals(DigestAuthScheme.NAME) ? id.id().split(":", 2)[0] : id.id();
   }
 }

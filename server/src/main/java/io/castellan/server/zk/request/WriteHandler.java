@@ -7,10 +7,10 @@ import io.castellan.server.zk.txn.PlannedTxn;
  *
  * @param <R> the operation's request record
  */
-public non-sealed interface WriteHandler<R> extends RequestHandler<R> {
+public non-sealed interface WriteHandler<R> extends ZkRequestHandler<R> {
   /**
    * Builds the response after the request's transaction was applied successfully. Called on the
    * ensemble lane.
    */
-  ResponseBody answer(R request, PlannedTxn planned);
+  ResponseBody buildResponse(R request, PlannedTxn planned);
 }

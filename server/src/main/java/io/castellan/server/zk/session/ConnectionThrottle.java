@@ -13,21 +13,21 @@ import java.util.function.DoubleSupplier;
  */
 public final class ConnectionThrottle {
   /** The kind of connect request, which determines its cost in tokens. */
-  public enum Purpose {
+  public enum ConnectType {
     /** Creates a global session. */
-    OPEN,
+    NEW_GLOBAL_SESSION,
     /** Creates a local session. */
-    OPEN_LOCAL,
+    NEW_LOCAL_SESSION,
     /** Resumes an existing session. */
-    RESUME
+    RECONNECT
   }
 
   private final ZooThrottle.Connections settings;
   private final DoubleSupplier random;
   private int tokens;
-  private long filledMs;
-  private long frozenMs;
-  private double refusedShare;
+  private long lastFillMs;
+  private long freezeStartMs;
+  private double dropProbability;
 
   /**
    * Creates a throttle with a full bucket.
@@ -39,8 +39,8 @@ public final class ConnectionThrottle {
     this.settings = settings;
     this.random = random;
     this.tokens = settings.tokens();
-    this.filledMs = nowMs;
-    this.frozenMs = nowMs;
+    this.lastFillMs = nowMs;
+    this.freezeStartMs = nowMs;
   }
 
   /**
@@ -48,57 +48,57 @@ public final class ConnectionThrottle {
    *
    * @param nowMs the current monotonic time
    */
-  public boolean admits(Purpose purpose, long nowMs) {
+  public boolean tryAdmit(ConnectType connectType, long nowMs) {
     if (settings.tokens() <= 0) {
       return true;
     }
-    fill(nowMs);
-    if (settings.freezeTimeMs() != -1 && isRefusedAtRandom(nowMs)) {
+    refill(nowMs);
+    if (settings.freezeTimeMs() != -1 && shouldDropRandomly(nowMs)) {
       return false;
     }
     int cost =
-        switch (purpose) {
-          case OPEN -> settings.openCost();
-          case OPEN_LOCAL -> settings.openLocalCost();
-          case RESUME -> settings.resumeCost();
+        switch (connectType) {
+          case NEW_GLOBAL_SESSION -> settings.openCost();
+          case NEW_LOCAL_SESSION -> settings.openLocalCost();
+          case RECONNECT -> settings.resumeCost();
         };
     if (tokens < cost) {
-      frozenMs = nowMs;
+      freezeStartMs = nowMs;
       return false;
     }
     tokens -= cost;
     return true;
   }
 
-  private void fill(long nowMs) {
-    long passedMs = nowMs - filledMs;
-    if (passedMs > settings.fillTimeMs()) {
-      long added = passedMs * settings.fillCount() / Math.max(1, settings.fillTimeMs());
+  private void refill(long nowMs) {
+    long elapsedMs = nowMs - lastFillMs;
+    if (elapsedMs > settings.fillTimeMs()) {
+      long added = elapsedMs * settings.fillCount() / Math.max(1, settings.fillTimeMs());
       tokens = (int) Math.min(settings.tokens(), tokens + added);
-      filledMs = nowMs;
+      lastFillMs = nowMs;
     }
   }
 
-  private boolean isRefusedAtRandom(long nowMs) {
-    if (nowMs - frozenMs > settings.freezeTimeMs()) {
-      int used = settings.tokens() - tokens;
-      if (used == settings.tokens()) {
-        refusedShare = Math.min(1, refusedShare + settings.dropIncrease());
-      } else if (used <= Math.round(settings.tokens() * settings.decreaseRatio())) {
-        refusedShare = Math.max(0, refusedShare - settings.dropDecrease());
+  private boolean shouldDropRandomly(long nowMs) {
+    if (nowMs - freezeStartMs > settings.freezeTimeMs()) {
+      int deficit = settings.tokens() - tokens;
+      if (deficit == settings.tokens()) {
+        dropProbability = Math.min(1, dropProbability + settings.dropIncrease());
+      } else if (deficit <= Math.round(settings.tokens() * settings.decreaseRatio())) {
+        dropProbability = Math.max(0, dropProbability - settings.dropDecrease());
       }
-      frozenMs = nowMs;
+      freezeStartMs = nowMs;
     }
-    return random.getAsDouble() < refusedShare;
+    return random.getAsDouble() < dropProbability;
   }
 
   /** Returns the number of tokens missing from the bucket. */
-  public int used() {
+  public int tokenDeficit() {
     return settings.tokens() - tokens;
   }
 
   /** Returns the current probability, from 0 to 1, that a connect request is dropped at random. */
-  public double refusedShare() {
-    return refusedShare;
+  public double dropProbability() {
+    return dropProbability;
   }
 }

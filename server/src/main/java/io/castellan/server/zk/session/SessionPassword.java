@@ -36,7 +36,7 @@ public final class SessionPassword {
   }
 
   /** Returns whether the password belongs to the session. Session id 0 is never valid. */
-  public static boolean isRight(long sessionId, byte[] password) {
+  public static boolean isValid(long sessionId, byte[] password) {
     return sessionId != 0 && MessageDigest.isEqual(of(sessionId), password);
   }
 }

@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SessionTracker {
   private final int tickMs;
-  private final Map<Long, Session> sessions = new HashMap<>();
-  private final NavigableMap<Long, Set<Session>> byDeadline = new TreeMap<>();
-  private final NavigableMap<Long, Set<Session>> localByDeadline = new TreeMap<>();
-  private final List<Session> heard = new ArrayList<>();
-  private boolean collecting;
+  private final Map<Long, TrackedSession> sessions = new HashMap<>();
+  private final NavigableMap<Long, Set<TrackedSession>> byDeadline = new TreeMap<>();
+  private final NavigableMap<Long, Set<TrackedSession>> localByDeadline = new TreeMap<>();
+  private final List<TrackedSession> touched = new ArrayList<>();
+  private boolean collectingTouches;
 
   /**
    * Creates an empty tracker.
@@ -40,33 +40,33 @@ public final class SessionTracker {
    * Starts tracking a global session with its full timeout. If the session is already tracked as
    * local, it becomes global.
    */
-  public Session add(long id, int timeoutMs, long nowMs) {
-    Session known = sessions.get(id);
-    if (known != null) {
-      setGlobal(known);
-      return known;
+  public TrackedSession add(long id, int timeoutMs, long nowMs) {
+    TrackedSession existing = sessions.get(id);
+    if (existing != null) {
+      setGlobal(existing);
+      return existing;
     }
-    Session session = new Session(id, timeoutMs);
+    TrackedSession session = new TrackedSession(id, timeoutMs);
     sessions.put(id, session);
-    enter(session, deadline(session, nowMs));
+    addToBucket(session, deadline(session, nowMs));
     return session;
   }
 
   /** Starts tracking a local session with its full timeout. */
   public void addLocal(long id, int timeoutMs, long nowMs) {
-    Session session = new Session(id, timeoutMs);
+    TrackedSession session = new TrackedSession(id, timeoutMs);
     session.local = true;
     sessions.put(id, session);
-    enter(session, deadline(session, nowMs));
+    addToBucket(session, deadline(session, nowMs));
   }
 
   /** Upgrades a local session to a global one. */
-  public void setGlobal(Session session) {
+  public void setGlobal(TrackedSession session) {
     if (session.local) {
-      leave(session);
+      removeFromBucket(session);
       session.local = false;
       if (!session.closing) {
-        enter(session, session.deadlineMs);
+        addToBucket(session, session.deadlineMs);
       }
     }
   }
@@ -81,25 +81,25 @@ public final class SessionTracker {
     sessions.clear();
     byDeadline.clear();
     localByDeadline.clear();
-    heard.clear();
+    touched.clear();
     timeoutsMs.forEach((id, timeoutMs) -> add(id, timeoutMs, nowMs));
   }
 
   /** Returns the session with the given id, or null. */
-  public @Nullable Session find(long id) {
+  public @Nullable TrackedSession find(long id) {
     return sessions.get(id);
   }
 
   /** Renews the session's deadline after activity from its client. */
-  public void touch(Session session, long nowMs) {
-    if (collecting && !session.heard && !session.local) {
-      session.heard = true;
-      heard.add(session);
+  public void touch(TrackedSession session, long nowMs) {
+    if (collectingTouches && !session.touched && !session.local) {
+      session.touched = true;
+      touched.add(session);
     }
     long deadlineMs = deadline(session, nowMs);
     if (deadlineMs > session.deadlineMs && !session.closing) {
-      leave(session);
-      enter(session, deadlineMs);
+      removeFromBucket(session);
+      addToBucket(session, deadlineMs);
     }
   }
 
@@ -107,53 +107,53 @@ public final class SessionTracker {
    * Sets whether touched sessions are recorded so that they can be reported to the leader, which
    * alone expires global sessions.
    */
-  public void collect(boolean collect) {
-    takeHeard();
-    collecting = collect;
+  public void collectTouches(boolean collect) {
+    drainTouched();
+    collectingTouches = collect;
   }
 
   /** Returns the timeouts of the sessions touched since the last call, by session id. */
-  public Map<Long, Integer> takeHeard() {
-    Map<Long, Integer> taken = new HashMap<>();
-    for (Session session : heard) {
-      session.heard = false;
-      taken.put(session.id(), session.timeoutMs());
+  public Map<Long, Integer> drainTouched() {
+    Map<Long, Integer> timeoutsById = new HashMap<>();
+    for (TrackedSession session : touched) {
+      session.touched = false;
+      timeoutsById.put(session.id(), session.timeoutMs());
     }
-    heard.clear();
-    return taken;
+    touched.clear();
+    return timeoutsById;
   }
 
   /** Sets the timeout that a reconnecting client negotiated, and touches the session. */
-  public void retime(Session session, int timeoutMs, long nowMs) {
+  public void updateTimeout(TrackedSession session, int timeoutMs, long nowMs) {
     session.timeoutMs = timeoutMs;
     touch(session, nowMs);
   }
 
   /** Extends every session's deadline by the given time, rounded up to whole ticks. */
-  public void postpone(long byMs) {
-    long shiftMs = (byMs + tickMs - 1) / tickMs * tickMs;
-    List<Set<Session>> buckets = new ArrayList<>(byDeadline.values());
+  public void extendAll(long delayMs) {
+    long shiftMs = (delayMs + tickMs - 1) / tickMs * tickMs;
+    List<Set<TrackedSession>> buckets = new ArrayList<>(byDeadline.values());
     buckets.addAll(localByDeadline.values());
     byDeadline.clear();
     localByDeadline.clear();
-    for (Set<Session> bucket : buckets) {
-      for (Session session : bucket) {
-        enter(session, session.deadlineMs + shiftMs);
+    for (Set<TrackedSession> bucket : buckets) {
+      for (TrackedSession session : bucket) {
+        addToBucket(session, session.deadlineMs + shiftMs);
       }
     }
   }
 
   /** Marks the session as closing, after which it cannot expire. */
-  public void setClosing(Session session) {
+  public void setClosing(TrackedSession session) {
     if (!session.closing) {
       session.closing = true;
-      leave(session);
+      removeFromBucket(session);
     }
   }
 
   /** Stops tracking a closed session. */
   public void remove(long id) {
-    Session session = sessions.remove(id);
+    TrackedSession session = sessions.remove(id);
     if (session != null) {
       setClosing(session);
     }
@@ -162,17 +162,18 @@ public final class SessionTracker {
   /**
    * Returns the expired global sessions. They are returned again until they are marked as closing.
    */
-  public List<Session> expired(long nowMs) {
+  public List<TrackedSession> expired(long nowMs) {
     return expired(byDeadline, nowMs);
   }
 
   /** Returns the expired local sessions. They are returned again until they are removed. */
-  public List<Session> expiredLocal(long nowMs) {
+  public List<TrackedSession> expiredLocal(long nowMs) {
     return expired(localByDeadline, nowMs);
   }
 
-  private static List<Session> expired(NavigableMap<Long, Set<Session>> buckets, long nowMs) {
-    List<Session> expired = new ArrayList<>();
+  private static List<TrackedSession> expired(
+      NavigableMap<Long, Set<TrackedSession>> buckets, long nowMs) {
+    List<TrackedSession> expired = new ArrayList<>();
     buckets.headMap(nowMs, true).values().forEach(expired::addAll);
     return expired;
   }
@@ -200,27 +201,27 @@ public final class SessionTracker {
   }
 
   /** Returns the global sessions that can expire, keyed by monotonic deadline in milliseconds. */
-  public NavigableMap<Long, Set<Session>> byDeadline() {
+  public NavigableMap<Long, Set<TrackedSession>> byDeadline() {
     return Collections.unmodifiableNavigableMap(byDeadline);
   }
 
-  private long deadline(Session session, long nowMs) {
+  private long deadline(TrackedSession session, long nowMs) {
     return ((nowMs + session.timeoutMs()) / tickMs + 1) * tickMs;
   }
 
-  private void enter(Session session, long deadlineMs) {
+  private void addToBucket(TrackedSession session, long deadlineMs) {
     session.deadlineMs = deadlineMs;
     buckets(session).computeIfAbsent(deadlineMs, at -> new LinkedHashSet<>()).add(session);
   }
 
-  private void leave(Session session) {
-    Set<Session> together = buckets(session).get(session.deadlineMs);
-    if (together != null && together.remove(session) && together.isEmpty()) {
+  private void removeFromBucket(TrackedSession session) {
+    Set<TrackedSession> bucket = buckets(session).get(session.deadlineMs);
+    if (bucket != null && bucket.remove(session) && bucket.isEmpty()) {
       buckets(session).remove(session.deadlineMs);
     }
   }
 
-  private NavigableMap<Long, Set<Session>> buckets(Session session) {
+  private NavigableMap<Long, Set<TrackedSession>> buckets(TrackedSession session) {
     return session.local ? localByDeadline : byDeadline;
   }
 }

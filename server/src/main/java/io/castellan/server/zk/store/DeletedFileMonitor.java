@@ -17,7 +17,7 @@ public final class DeletedFileMonitor {
   private static final long INTERVAL_MS = 1_000;
   private static final int MAX_CHECKS_BETWEEN_SNAPSHOTS = 64;
 
-  private final DataDirectories directories;
+  private final ZkDataDirectories directories;
   private final Lane txnLogLane;
   private final Runnable requestSnapshot;
   private List<Path> reported = List.of();
@@ -29,7 +29,7 @@ public final class DeletedFileMonitor {
    * @param requestSnapshot requests a snapshot of the current tree; called on the txnlog lane
    */
   public DeletedFileMonitor(
-      DataDirectories directories, Lane txnLogLane, Runnable requestSnapshot) {
+      ZkDataDirectories directories, Lane txnLogLane, Runnable requestSnapshot) {
     this.directories = directories;
     this.txnLogLane = txnLogLane;
     this.requestSnapshot = requestSnapshot;

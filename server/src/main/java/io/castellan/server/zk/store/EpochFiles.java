@@ -1,7 +1,7 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.storage.Checkpoint;
-import io.castellan.server.storage.Directories;
+import io.castellan.server.storage.CheckpointFile;
+import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,17 +25,17 @@ public final class EpochFiles {
   private static final String UPDATING = "updatingEpoch";
 
   private final Path updating;
-  private final Checkpoint accepted;
-  private final Checkpoint current;
+  private final CheckpointFile accepted;
+  private final CheckpointFile current;
   private final Runnable ensureDirectory;
 
   /** The epoch that each file is known to hold. */
-  private final Map<Checkpoint, Long> stored = new LinkedHashMap<>();
+  private final Map<CheckpointFile, Long> stored = new LinkedHashMap<>();
 
   /**
    * Uses the epoch files in a directory, whether or not they exist yet.
    *
-   * @param snapshotDirectory the snapshot directory of the {@link StoreLayout}
+   * @param snapshotDirectory the snapshot directory of the {@link ZkDataLayout}
    */
   public EpochFiles(Path snapshotDirectory) {
     this(snapshotDirectory, () -> {});
@@ -49,8 +49,8 @@ public final class EpochFiles {
   EpochFiles(Path snapshotDirectory, Runnable ensureDirectory) {
     this.ensureDirectory = ensureDirectory;
     this.updating = snapshotDirectory.resolve(UPDATING);
-    this.accepted = new Checkpoint(snapshotDirectory.resolve("acceptedEpoch"));
-    this.current = new Checkpoint(snapshotDirectory.resolve("currentEpoch"));
+    this.accepted = new CheckpointFile(snapshotDirectory.resolve("acceptedEpoch"));
+    this.current = new CheckpointFile(snapshotDirectory.resolve("currentEpoch"));
   }
 
   /**
@@ -73,16 +73,16 @@ public final class EpochFiles {
    */
   public Epochs recover(long lastZxid) {
     long logEpoch = lastZxid < 0 ? 0 : lastZxid >> EPOCH_SHIFT;
-    OptionalLong written = currentEpoch();
-    long currentEpoch = written.orElse(logEpoch);
-    OptionalLong promised = acceptedEpoch();
+    OptionalLong storedCurrent = currentEpoch();
+    long currentEpoch = storedCurrent.orElse(logEpoch);
+    OptionalLong storedAccepted = acceptedEpoch();
 
     if (logEpoch > currentEpoch) {
-      currentEpoch = interrupted(logEpoch, currentEpoch, promised.orElse(-1));
+      currentEpoch = recoverInterruptedEpoch(logEpoch, currentEpoch, storedAccepted.orElse(-1));
     }
     long acceptedEpoch =
-        promised.isPresent()
-            ? promised.getAsLong()
+        storedAccepted.isPresent()
+            ? storedAccepted.getAsLong()
             : Math.max(currentEpoch, parse(accepted.path(), accepted.readTemporary()).orElse(0));
     if (acceptedEpoch < currentEpoch) {
       throw StorageException.corrupt(
@@ -94,22 +94,22 @@ public final class EpochFiles {
               + ". Restore the file, or move version-2 away to resync from the leader");
     }
     if (lastZxid >= 0) {
-      if (written.isEmpty() || written.getAsLong() != currentEpoch) {
+      if (storedCurrent.isEmpty() || storedCurrent.getAsLong() != currentEpoch) {
         writeCurrentEpoch(currentEpoch);
       }
-      if (promised.isEmpty()) {
+      if (storedAccepted.isEmpty()) {
         writeAcceptedEpoch(acceptedEpoch);
       }
       stored.put(accepted, acceptedEpoch);
       stored.put(current, currentEpoch);
-      if (written.isEmpty() && acceptedEpoch > 0) {
+      if (storedCurrent.isEmpty() && acceptedEpoch > 0) {
         logRebuilt(current, currentEpoch);
       }
-      if (promised.isEmpty() && acceptedEpoch > 0) {
+      if (storedAccepted.isEmpty() && acceptedEpoch > 0) {
         logRebuilt(accepted, acceptedEpoch);
       }
     }
-    Directories.delete(updating);
+    DurableFileOps.delete(updating);
     return new Epochs(acceptedEpoch, currentEpoch);
   }
 
@@ -117,7 +117,7 @@ public final class EpochFiles {
    * Returns currentEpoch when the log has a later epoch than the file. This is valid only if there
    * is evidence of an interrupted update.
    */
-  private long interrupted(long logEpoch, long currentEpoch, long acceptedEpoch) {
+  private long recoverInterruptedEpoch(long logEpoch, long currentEpoch, long acceptedEpoch) {
     if (Files.exists(updating)) {
       return logEpoch; // ZOOKEEPER-1653
     }
@@ -167,7 +167,7 @@ public final class EpochFiles {
    *
    * @param epoch this ensemble's latest epoch
    */
-  public StorageException strange(long epoch) {
+  public StorageException foreignDataError(long epoch) {
     return StorageException.corrupt(
         current.path(),
         "currentEpoch "
@@ -191,7 +191,7 @@ public final class EpochFiles {
 
   /** Rewrites any epoch file that was deleted while the server was running. */
   void restoreIfDeleted() {
-    for (Checkpoint file : List.of(accepted, current)) {
+    for (CheckpointFile file : List.of(accepted, current)) {
       Long epoch = stored.get(file);
       if (epoch != null && Files.notExists(file.path())) {
         write(file, epoch);
@@ -203,13 +203,13 @@ public final class EpochFiles {
     }
   }
 
-  private void write(Checkpoint file, long epoch) {
+  private void write(CheckpointFile file, long epoch) {
     ensureDirectory.run();
     file.write(Long.toString(epoch));
     stored.put(file, epoch);
   }
 
-  private static void logRebuilt(Checkpoint file, long epoch) {
+  private static void logRebuilt(CheckpointFile file, long epoch) {
     log.warn(
         "An epoch file was missing, empty or zeroed, and has been rebuilt from the other data files"
             + " file={} epoch={}",

@@ -36,7 +36,7 @@ public enum SnapshotCompression {
    * Parses a {@code zookeeper.snapshot.compression.method} value, where empty means none. Returns
    * null for an unknown method.
    */
-  public static @Nullable SnapshotCompression fromSetting(String value) {
+  public static @Nullable SnapshotCompression fromConfig(String value) {
     String wanted = value.trim().toLowerCase(Locale.ROOT);
     for (SnapshotCompression method : values()) {
       if (method.suffix.isEmpty() ? wanted.isEmpty() : method.suffix.substring(1).equals(wanted)) {

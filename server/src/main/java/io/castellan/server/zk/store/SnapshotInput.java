@@ -21,13 +21,13 @@ final class SnapshotInput {
    * The most that is allocated based on a length field alone. Larger buffers grow as the data
    * arrives.
    */
-  private static final int TRUSTED_BYTES = 1 << 20;
+  private static final int MAX_UPFRONT_ALLOCATION_BYTES = 1 << 20;
 
   private final InputStream in;
   private final int maxLengthBytes;
   private final Adler32 adler = new Adler32();
   private final byte[] buffer = new byte[BUFFER_BYTES];
-  private int summed;
+  private int checksummedUpTo;
   private int next;
   private int end;
   private long bufferPosition;
@@ -44,13 +44,13 @@ final class SnapshotInput {
 
   /** Returns the checksum of all bytes read so far. */
   long checksum() {
-    adler.update(buffer, summed, next - summed);
-    summed = next;
+    adler.update(buffer, checksummedUpTo, next - checksummedUpTo);
+    checksummedUpTo = next;
     return adler.getValue();
   }
 
   int readInt(String field) throws IOException {
-    need(Integer.BYTES, field);
+    require(Integer.BYTES, field);
     int value = 0;
     for (int i = 0; i < Integer.BYTES; i++) {
       value = (value << 8) | (buffer[next++] & 0xff);
@@ -69,7 +69,7 @@ final class SnapshotInput {
       throw JuteException.of(field + " length", length, ">= 0");
     }
     if (length <= BUFFER_BYTES) {
-      need(length, field);
+      require(length, field);
       String text = new String(buffer, next, length, StandardCharsets.UTF_8);
       next += length;
       return text;
@@ -98,9 +98,9 @@ final class SnapshotInput {
   }
 
   /** Returns the number of bytes left in the stream, capped at {@code max}. */
-  int remainingUpTo(int most) throws IOException {
-    fill(most);
-    return Math.min(end - next, most);
+  int remainingUpTo(int max) throws IOException {
+    fill(max);
+    return Math.min(end - next, max);
   }
 
   private int readLength(String field) throws IOException {
@@ -112,14 +112,14 @@ final class SnapshotInput {
   }
 
   private byte[] readBytes(int length, String field) throws IOException {
-    byte[] bytes = new byte[Math.min(length, TRUSTED_BYTES)];
+    byte[] bytes = new byte[Math.min(length, MAX_UPFRONT_ALLOCATION_BYTES)];
     int read = 0;
     while (read < length) {
       if (read == bytes.length) {
         bytes = Arrays.copyOf(bytes, (int) Math.min(length, 2L * bytes.length));
       }
       int part = Math.min(Math.min(bytes.length - read, BUFFER_BYTES), length - read);
-      need(part, field);
+      require(part, field);
       System.arraycopy(buffer, next, bytes, read, part);
       next += part;
       read += part;
@@ -127,7 +127,7 @@ final class SnapshotInput {
     return bytes;
   }
 
-  private void need(int bytes, String field) throws IOException {
+  private void require(int bytes, String field) throws IOException {
     if (end - next < bytes) {
       fill(bytes);
       if (end - next < bytes) {
@@ -146,7 +146,7 @@ final class SnapshotInput {
     bufferPosition += next;
     end -= next;
     next = 0;
-    summed = 0;
+    checksummedUpTo = 0;
     while (end < wanted) {
       int read = readSome();
       if (read < 0) {

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.storage.PositionedFile;
+import io.castellan.server.storage.PositionalFileReader;
 import io.castellan.server.storage.StorageException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -26,23 +26,24 @@ final class SnapshotProbe {
    * @throws StorageException if it cannot be read
    */
   static @Nullable String problem(Path path) {
-    try (PositionedFile file = PositionedFile.open(path)) {
+    try (PositionalFileReader file = PositionalFileReader.open(path)) {
       if (file.size() < SMALLEST_FILE_BYTES) {
         return "file size: " + file.size() + " (expected: >= " + SMALLEST_FILE_BYTES + ")";
       }
       return switch (SnapshotReader.compressionOf(path)) {
         case NONE ->
-            isAt(file, file.size() - END_MARK.length, END_MARK)
+            matchesAt(file, file.size() - END_MARK.length, END_MARK)
                 ? null
                 : "the file does not end with the end marker 00 00 00 01 2f";
-        case GZ -> isAt(file, 0, GZIP_HEAD) ? null : "the file does not start with a gzip header";
+        case GZ ->
+            matchesAt(file, 0, GZIP_HEAD) ? null : "the file does not start with a gzip header";
         case SNAPPY ->
-            isAt(file, 0, SNAPPY_HEAD) ? null : "the file does not start with a snappy header";
+            matchesAt(file, 0, SNAPPY_HEAD) ? null : "the file does not start with a snappy header";
       };
     }
   }
 
-  private static boolean isAt(PositionedFile file, long position, byte[] expected) {
+  private static boolean matchesAt(PositionalFileReader file, long position, byte[] expected) {
     byte[] found = new byte[expected.length];
     file.readFully(ByteBuffer.wrap(found), position);
     return Arrays.equals(found, expected);
@@ -53,14 +54,16 @@ final class SnapshotProbe {
    *
    * @throws StorageException if it cannot be read
    */
-  static SnapshotCompression compressionByHead(Path path) {
-    try (PositionedFile file = PositionedFile.open(path)) {
+  static SnapshotCompression detectCompression(Path path) {
+    try (PositionalFileReader file = PositionalFileReader.open(path)) {
       if (file.size() < SMALLEST_FILE_BYTES) {
         return SnapshotCompression.NONE;
-      } else if (isAt(file, 0, GZIP_HEAD)) {
+      } else if (matchesAt(file, 0, GZIP_HEAD)) {
         return SnapshotCompression.GZ;
       }
-      return isAt(file, 0, SNAPPY_HEAD) ? SnapshotCompression.SNAPPY : SnapshotCompression.NONE;
+      return matchesAt(file, 0, SNAPPY_HEAD)
+          ? SnapshotCompression.SNAPPY
+          : SnapshotCompression.NONE;
     }
   }
 }

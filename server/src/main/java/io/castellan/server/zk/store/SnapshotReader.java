@@ -32,7 +32,7 @@ public final class SnapshotReader {
   private static final Logger log = LoggerFactory.getLogger(SnapshotReader.class);
   private static final int FIRST_LIST_CAPACITY = 16;
   private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
-  private static final int CLOCK_EVERY = 1024;
+  private static final int CLOCK_CHECK_INTERVAL = 1024;
 
   private final SnapshotInput in;
   private final TreeSink sink;
@@ -44,7 +44,7 @@ public final class SnapshotReader {
   private long nextProgressNanos;
 
   private SnapshotReader(
-      SnapshotInput in, TreeSink sink, StoreLayout.ZxidFile file, LongSupplier nanoTime) {
+      SnapshotInput in, TreeSink sink, ZkDataLayout.ZxidFile file, LongSupplier nanoTime) {
     this.in = in;
     this.sink = sink;
     this.file = file.path();
@@ -65,7 +65,7 @@ public final class SnapshotReader {
    * @throws StorageException if the file cannot be read
    */
   public static void read(
-      StoreLayout.ZxidFile file, TreeSink sink, int maxLengthBytes, LongSupplier nanoTime) {
+      ZkDataLayout.ZxidFile file, TreeSink sink, int maxLengthBytes, LongSupplier nanoTime) {
     Path path = file.path();
     SnapshotCompression compression = compressionOf(path);
     String problem = SnapshotProbe.problem(path);
@@ -102,11 +102,11 @@ public final class SnapshotReader {
     expect("magic", in.readInt("magic"), SnapshotFormat.MAGIC);
     expect("version", in.readInt("version"), SnapshotFormat.VERSION);
     in.readLong("dbid");
-    for (int left = in.readCount("session count"); left > 0; left--) {
+    for (int remaining = in.readCount("session count"); remaining > 0; remaining--) {
       long id = in.readLong("session id");
       sink.loadSession(id, in.readInt("session timeout"));
     }
-    for (int left = in.readCount("acl count"); left > 0; left--) {
+    for (int remaining = in.readCount("acl count"); remaining > 0; remaining--) {
       long id = in.readLong("acl id");
       acls.put(id, readAcl());
     }
@@ -133,15 +133,15 @@ public final class SnapshotReader {
       rootSeen = true;
       sink.loadNode(path.isEmpty() ? "/" : path, data, acl, readStat());
       nodeCount++;
-      tellProgress();
+      logProgress();
     }
     if (!rootSeen) {
       throw new JuteException("the snapshot has no nodes, not even the root");
     }
   }
 
-  private void tellProgress() {
-    if (nodeCount % CLOCK_EVERY == 0 && nanoTime.getAsLong() - nextProgressNanos >= 0) {
+  private void logProgress() {
+    if (nodeCount % CLOCK_CHECK_INTERVAL == 0 && nanoTime.getAsLong() - nextProgressNanos >= 0) {
       nextProgressNanos = nanoTime.getAsLong() + PROGRESS_NANOS;
       log.info("Loading a snapshot nodes={} bytes={} file={}", nodeCount, in.position(), file);
     }
@@ -153,11 +153,11 @@ public final class SnapshotReader {
    */
   private void readTail() throws IOException {
     int bothBytes = SnapshotFormat.DIGEST_TAIL_BYTES + SnapshotFormat.ZXID_TAIL_BYTES;
-    int left = in.remainingUpTo(bothBytes);
-    boolean digest = left == SnapshotFormat.DIGEST_TAIL_BYTES || left == bothBytes;
-    boolean zxid = left == SnapshotFormat.ZXID_TAIL_BYTES || left == bothBytes;
-    if (left != 0 && !digest && !zxid) {
-      throw JuteException.of("bytes after the nodes", left, "0, 21, 33 or 54");
+    int remaining = in.remainingUpTo(bothBytes);
+    boolean digest = remaining == SnapshotFormat.DIGEST_TAIL_BYTES || remaining == bothBytes;
+    boolean zxid = remaining == SnapshotFormat.ZXID_TAIL_BYTES || remaining == bothBytes;
+    if (remaining != 0 && !digest && !zxid) {
+      throw JuteException.of("bytes after the nodes", remaining, "0, 21, 33 or 54");
     }
     if (digest) {
       readDigest();
@@ -219,9 +219,9 @@ public final class SnapshotReader {
     }
   }
 
-  private static void expect(String what, int value, int expected) {
+  private static void expect(String field, int value, int expected) {
     if (value != expected) {
-      throw JuteException.of(what, value, "" + expected);
+      throw JuteException.of(field, value, "" + expected);
     }
   }
 }

@@ -1,9 +1,9 @@
 package io.castellan.server.zk.store;
 
 import io.castellan.server.storage.AppendFile;
-import io.castellan.server.storage.Directories;
+import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.zk.metrics.LogMetrics;
+import io.castellan.server.zk.metrics.TxnLogMetrics;
 import io.castellan.server.zk.peer.TxnLogWriter;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.txn.LoggedTxn;
@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The transaction log writer. Appends are buffered, and {@link #force} makes them durable together.
+ * The transaction log writer. Appends are buffered, and {@link #fsync} makes them durable together.
  * Owned by the txnlog lane.
  *
  * <p>The first append after {@link #roll} creates a file named after its zxid. Files from an
@@ -34,10 +34,10 @@ public final class TxnLog implements TxnLogWriter {
   private static final Logger log = LoggerFactory.getLogger(TxnLog.class);
 
   /** The buffered size at which data is written, without an fsync. */
-  private static final int GATHER_BYTES = 1 << 18;
+  private static final int WRITE_BUFFER_BYTES = 1 << 18;
 
   /** The distance from the end of the file at which it is extended, as in Apache ZooKeeper. */
-  private static final int ROOM_MARGIN_BYTES = 4096;
+  private static final int PREALLOC_MARGIN_BYTES = 4096;
 
   /**
    * How far ahead of the write position real zeros are written when the file was not zero-filled in
@@ -46,18 +46,18 @@ public final class TxnLog implements TxnLogWriter {
   private static final int ZEROED_BYTES = 1 << 18;
 
   /** The typical size of a log with the default config and small nodes. */
-  private static final int USUAL_BYTES = 1 << 24;
+  private static final int TYPICAL_FILE_BYTES = 1 << 24;
 
-  private final StoreLayout layout;
-  private final TxnLogSettings settings;
+  private final ZkDataLayout layout;
+  private final ZkTxnLogConfig config;
   private final LongSupplier nanoTime;
-  private final LogMetrics metrics;
-  private final ByteBuf gathered = Unpooled.directBuffer(GATHER_BYTES);
-  private final JuteWriter writer = new JuteWriter(gathered);
-  private final RecoveryFiles recoveryFiles = new RecoveryFiles();
-  private final StoreVolumes volumes;
+  private final TxnLogMetrics metrics;
+  private final ByteBuf buffer = Unpooled.directBuffer(WRITE_BUFFER_BYTES);
+  private final JuteWriter writer = new JuteWriter(buffer);
+  private final RecoveryFileTracker recoveryFiles = new RecoveryFileTracker();
+  private final DataVolumeGuard volumes;
   private long lastZxid;
-  private @Nullable SpareLog spare;
+  private @Nullable PreallocatedTxnLog preallocated;
   private @Nullable AppendFile file;
   private @Nullable StorageException failure;
   private long fileSize;
@@ -82,20 +82,20 @@ public final class TxnLog implements TxnLogWriter {
    * @param nanoTime a monotonic clock for detecting slow fsyncs
    */
   public TxnLog(
-      StoreLayout layout, TxnLogSettings settings, LongSupplier nanoTime, LogMetrics metrics) {
+      ZkDataLayout layout, ZkTxnLogConfig config, LongSupplier nanoTime, TxnLogMetrics metrics) {
     this.layout = layout;
-    this.volumes = new StoreVolumes(layout);
-    this.settings = settings;
+    this.volumes = new DataVolumeGuard(layout);
+    this.config = config;
     this.nanoTime = nanoTime;
     this.metrics = metrics;
   }
 
   /** Returns the tracker of the files that a restart needs, which this log keeps up to date. */
-  RecoveryFiles recoveryFiles() {
+  RecoveryFileTracker recoveryFiles() {
     return recoveryFiles;
   }
 
-  StoreVolumes volumes() {
+  DataVolumeGuard volumes() {
     return volumes;
   }
 
@@ -116,11 +116,11 @@ public final class TxnLog implements TxnLogWriter {
   /**
    * Preallocates every file after the first. Must be called before the txnlog lane starts.
    *
-   * @param maker runs one task at a time, on a thread that may block on the disk
+   * @param executor runs one task at a time, on a thread that may block on the disk
    */
-  void makeInAdvance(Executor maker) {
-    if (settings.preallocBytes() > 0) {
-      spare = new SpareLog(layout, maker);
+  void enablePreallocation(Executor executor) {
+    if (config.preallocBytes() > 0) {
+      preallocated = new PreallocatedTxnLog(layout, executor);
     }
   }
 
@@ -136,18 +136,18 @@ public final class TxnLog implements TxnLogWriter {
 
   /** Fsyncs everything appended so far, then rolls the file if it exceeds the size limit. */
   @Override
-  public void force() {
+  public void fsync() {
     checkUsable();
     AppendFile current = file;
     if (current == null) {
       return;
     }
     try {
-      doForce(current);
+      doFsync(current);
     } catch (StorageException e) {
       throw fail(e);
     }
-    if (settings.sizeLimitBytes() > 0 && current.position() > settings.sizeLimitBytes()) {
+    if (config.sizeLimitBytes() > 0 && current.position() > config.sizeLimitBytes()) {
       roll();
     }
   }
@@ -161,18 +161,18 @@ public final class TxnLog implements TxnLogWriter {
       return;
     }
     try {
-      doForce(current);
+      doFsync(current);
       boolean damaged = wasTruncated(current);
       current.close();
       if (damaged) {
-        setAside(current.path());
+        quarantine(current.path());
       }
     } catch (StorageException e) {
       throw fail(e);
     }
     file = null;
     recoveryFiles.onLogClosed(current.path(), lastZxid);
-    wantNext(current.position());
+    requestNextFile(current.position());
   }
 
   /** Fsyncs pending appends, unless the log has failed, and closes it. */
@@ -181,7 +181,7 @@ public final class TxnLog implements TxnLogWriter {
     try {
       rollIfUsable();
     } finally {
-      gathered.release();
+      buffer.release();
       if (file != null) {
         file.close();
       }
@@ -192,18 +192,18 @@ public final class TxnLog implements TxnLogWriter {
   private int doAppend(LoggedTxn txn) {
     AppendFile current = file == null ? create(txn.zxid()) : file;
     lastZxid = txn.zxid();
-    int start = gathered.writerIndex();
-    gathered.writeLong(0);
+    int start = buffer.writerIndex();
+    buffer.writeLong(0);
     int mark = writer.beginLength();
     txn.write(writer);
-    markIfOnLaterPage(current.position() + start, current.position() + gathered.writerIndex());
+    markIfOnLaterPage(current.position() + start, current.position() + buffer.writerIndex());
     writer.endLength(mark);
-    int blobStart = start + LogFormat.PREFIX_BYTES;
-    ByteBuf blob = gathered.slice(blobStart, gathered.writerIndex() - blobStart);
-    gathered.setLong(start, LogFormat.checksum(blob));
-    gathered.writeByte(LogFormat.END);
-    int bytes = gathered.writerIndex() - start;
-    if (gathered.readableBytes() >= GATHER_BYTES) {
+    int blobStart = start + TxnLogFormat.PREFIX_BYTES;
+    ByteBuf txnBytes = buffer.slice(blobStart, buffer.writerIndex() - blobStart);
+    buffer.setLong(start, TxnLogFormat.checksum(txnBytes));
+    buffer.writeByte(TxnLogFormat.END_BYTE);
+    int bytes = buffer.writerIndex() - start;
+    if (buffer.readableBytes() >= WRITE_BUFFER_BYTES) {
       write(current);
     }
     return bytes;
@@ -211,17 +211,17 @@ public final class TxnLog implements TxnLogWriter {
 
   /**
    * Adds the batch marker to an entry that extends beyond the first page of its fsync batch,
-   * because pages can reach the disk in any order. See {@link UnforcedBatch}.
+   * because pages can reach the disk in any order. See {@link TornBatchDetector}.
    *
    * @param first the entry's start position in the file
    * @param last the position of its end byte without the marker
    */
   private void markIfOnLaterPage(long first, long last) {
     if (batchPage < 0) {
-      batchPage = first / LogFormat.PAGE_BYTES;
+      batchPage = first / TxnLogFormat.PAGE_BYTES;
     }
-    if (last / LogFormat.PAGE_BYTES > batchPage && batchCount <= LogFormat.MOST_BEFORE) {
-      gathered.writeByte(LogFormat.LATER_PAGE).writeShort(batchCount);
+    if (last / TxnLogFormat.PAGE_BYTES > batchPage && batchCount <= TxnLogFormat.MAX_BATCH_INDEX) {
+      buffer.writeByte(TxnLogFormat.LATER_PAGE_MARKER).writeShort(batchCount);
     }
     batchCount++;
   }
@@ -229,9 +229,9 @@ public final class TxnLog implements TxnLogWriter {
   private AppendFile create(long zxid) {
     volumes.ensureDirectories();
     Path path = layout.log(zxid);
-    SpareLog made = spare;
-    zeroedUntil = made == null ? 0 : made.zeroedBytes();
-    AppendFile created = made == null || zeroedUntil == 0 ? null : made.take(path);
+    PreallocatedTxnLog next = preallocated;
+    zeroedUntil = next == null ? 0 : next.zeroedBytes();
+    AppendFile created = next == null || zeroedUntil == 0 ? null : next.take(path);
     if (created == null) {
       zeroedUntil = 0;
       created = AppendFile.create(path);
@@ -240,9 +240,9 @@ public final class TxnLog implements TxnLogWriter {
     checkedPosition = 0;
     truncated = false;
     recoveryFiles.onLogOpened(path);
-    fileSize = Math.max(LogFormat.HEADER_BYTES, zeroedUntil);
+    fileSize = Math.max(TxnLogFormat.HEADER_BYTES, zeroedUntil);
     batchPage = 0;
-    gathered.writeInt(LogFormat.MAGIC).writeInt(LogFormat.VERSION).writeLong(0);
+    buffer.writeInt(TxnLogFormat.MAGIC).writeInt(TxnLogFormat.VERSION).writeLong(0);
     return created;
   }
 
@@ -264,17 +264,18 @@ public final class TxnLog implements TxnLogWriter {
     }
     ByteBuffer last = ByteBuffer.allocate(1);
     try {
-      return current.channel().read(last, position - 1) == 1 && last.get(0) == LogFormat.END;
+      return current.channel().read(last, position - 1) == 1
+          && last.get(0) == TxnLogFormat.END_BYTE;
     } catch (IOException e) {
       throw StorageException.failed("read", current.path(), e);
     }
   }
 
   /** Recovery would refuse a log with a hole. Under another name it counts as deleted. */
-  private static void setAside(Path path) {
+  private static void quarantine(Path path) {
     if (Files.exists(path)) {
       Path target = path.resolveSibling("truncated-" + path.getFileName());
-      Directories.rename(path, target);
+      DurableFileOps.rename(path, target);
       log.warn(
           "Another process truncated the open transaction log; a snapshot will replace it. Exclude"
               + " this directory from log rotation file={} renamedTo={}",
@@ -283,18 +284,18 @@ public final class TxnLog implements TxnLogWriter {
     }
   }
 
-  private void doForce(AppendFile current) {
+  private void doFsync(AppendFile current) {
     write(current);
-    if (!settings.forceSync()) {
+    if (!config.forceSync()) {
       return;
     }
     long before = nanoTime.getAsLong();
-    current.force(false);
+    current.fsync(false);
     batchPage = -1;
     batchCount = 0;
     long tookMs = TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - before);
-    boolean slow = tookMs > settings.fsyncWarnMs();
-    metrics.onForced(tookMs, slow);
+    boolean slow = tookMs > config.fsyncWarnMs();
+    metrics.onFsync(tookMs, slow);
     if (slow) {
       log.warn(
           "Slow fsync of the transaction log is delaying writes; check the disk ms={} file={}",
@@ -304,10 +305,10 @@ public final class TxnLog implements TxnLogWriter {
   }
 
   private void write(AppendFile current) {
-    if (gathered.isReadable()) {
-      makeRoom(current, gathered.readableBytes());
-      current.append(gathered);
-      gathered.clear();
+    if (buffer.isReadable()) {
+      preallocate(current, buffer.readableBytes());
+      current.append(buffer);
+      buffer.clear();
       if (checkedPosition == 0) {
         checkedPosition = current.position();
       }
@@ -318,30 +319,30 @@ public final class TxnLog implements TxnLogWriter {
    * Extends and zero-fills the file ahead of the writes, so that most fsyncs need not update its
    * size or block map.
    */
-  private void makeRoom(AppendFile current, int bytes) {
-    long step = settings.preallocBytes();
+  private void preallocate(AppendFile current, int bytes) {
+    long step = config.preallocBytes();
     if (step <= 0) {
       return;
     }
-    long needed = current.position() + bytes + ROOM_MARGIN_BYTES;
+    long needed = current.position() + bytes + PREALLOC_MARGIN_BYTES;
     if (needed >= fileSize) {
       fileSize += (needed - fileSize + step) / step * step;
-      current.extend(fileSize);
+      current.preallocate(fileSize);
     }
     long end = current.position() + bytes;
     if (end > zeroedUntil) {
       if (zeroedUntil > 0) {
         // the write rate is high enough to justify preallocating the next file
-        wantNext(USUAL_BYTES);
+        requestNextFile(TYPICAL_FILE_BYTES);
       }
       zeroedUntil = Math.min(end + ZEROED_BYTES, fileSize);
-      current.zero(end, zeroedUntil);
+      current.zeroFill(end, zeroedUntil);
     }
   }
 
-  private void wantNext(long likeBytes) {
-    if (spare != null) {
-      spare.want(likeBytes + likeBytes / 4, settings.preallocBytes());
+  private void requestNextFile(long expectedBytes) {
+    if (preallocated != null) {
+      preallocated.request(expectedBytes + expectedBytes / 4, config.preallocBytes());
     }
   }
 

@@ -14,13 +14,13 @@ import java.util.Locale;
 public final class TxnLogTool {
   private static final int EXIT_FAILED = 1;
 
-  private final TxnLogOptions options;
+  private final TxnLogToolOptions options;
   private final BufferedReader in;
   private final PrintStream out;
-  private final TxnText text = new TxnText();
+  private final TxnLogEntryFormatter formatter = new TxnLogEntryFormatter();
   private int fixedCount;
 
-  private TxnLogTool(TxnLogOptions options, BufferedReader in, PrintStream out) {
+  private TxnLogTool(TxnLogToolOptions options, BufferedReader in, PrintStream out) {
     this.options = options;
     this.in = in;
     this.out = out;
@@ -34,12 +34,12 @@ public final class TxnLogTool {
    */
   public static int run(
       List<String> arguments, BufferedReader in, PrintStream out, PrintStream err) {
-    return Work.exitCode(
+    return ToolAction.runForExitCode(
         () -> {
-          TxnLogOptions options = TxnLogOptions.parse(arguments);
+          TxnLogToolOptions options = TxnLogToolOptions.parse(arguments);
           TxnLogTool tool = new TxnLogTool(options, in, out);
           if (options.help()) {
-            out.print(TxnLogOptions.USAGE);
+            out.print(TxnLogToolOptions.USAGE);
           } else if (options.chop()) {
             tool.chop();
           } else {
@@ -50,16 +50,16 @@ public final class TxnLogTool {
         err);
   }
 
-  private void dump() throws ToolException, IOException {
-    try (RawLog log = new RawLog(options.file())) {
+  private void dump() throws ZkToolException, IOException {
+    try (RawTxnLogReader log = new RawTxnLogReader(options.file())) {
       if (!options.recover()) {
-        tellHeader(log);
+        printHeader(log);
         dumpAll(log);
         return;
       }
       Path target = options.sibling(".fixed");
-      try (LogCopy copy = new LogCopy(target, log.dbid())) {
-        tellHeader(log);
+      try (TxnLogCopyWriter copy = new TxnLogCopyWriter(target, log.dbid())) {
+        printHeader(log);
         recoverAll(log, copy);
       }
       out.printf(
@@ -67,47 +67,48 @@ public final class TxnLogTool {
     }
   }
 
-  private void dumpAll(RawLog log) throws ToolException {
+  private void dumpAll(RawTxnLogReader log) throws ZkToolException {
     int count = 0;
-    for (RawLog.Entry entry = log.next(); entry != null; entry = log.next()) {
-      String line = text.of(entry.blob());
+    for (RawTxnLogReader.Entry entry = log.next(); entry != null; entry = log.next()) {
+      String line = formatter.of(entry.txnBytes());
       if (!entry.isIntact()) {
         out.println("CRC ERROR - " + line);
       }
       out.println(line);
       count++;
     }
-    tellEnd(count);
+    printEof(count);
   }
 
-  private void recoverAll(RawLog log, LogCopy copy) throws ToolException, IOException {
+  private void recoverAll(RawTxnLogReader log, TxnLogCopyWriter copy)
+      throws ZkToolException, IOException {
     int count = 0;
     try {
-      for (RawLog.Entry entry = log.next(); entry != null; entry = log.next()) {
-        copy.append(entry.blob(), checksumFor(entry));
+      for (RawTxnLogReader.Entry entry = log.next(); entry != null; entry = log.next()) {
+        copy.append(entry.txnBytes(), checksumFor(entry));
         if (options.verbose()) {
-          out.println(text.of(entry.blob()));
+          out.println(formatter.of(entry.txnBytes()));
         }
         count++;
       }
-    } catch (ToolException | IOException e) {
+    } catch (ZkToolException | IOException e) {
       copy.delete();
       throw e;
     }
     copy.finish();
-    tellEnd(count);
+    printEof(count);
   }
 
   /** Returns the checksum to write: the correct one, unless the user declines the fix. */
-  private long checksumFor(RawLog.Entry entry) throws ToolException, IOException {
+  private long checksumFor(RawTxnLogReader.Entry entry) throws ZkToolException, IOException {
     if (entry.isIntact()) {
       return entry.checksum();
     }
     if (options.yes()) {
-      out.println("CRC FIXED - " + text.of(entry.blob()));
+      out.println("CRC FIXED - " + formatter.of(entry.txnBytes()));
     } else {
-      out.println("CRC ERROR - " + text.of(entry.blob()));
-      if (!isToBeFixed()) {
+      out.println("CRC ERROR - " + formatter.of(entry.txnBytes()));
+      if (!confirmFix()) {
         return entry.checksum();
       }
     }
@@ -115,22 +116,22 @@ public final class TxnLogTool {
     return entry.computedChecksum();
   }
 
-  private boolean isToBeFixed() throws ToolException, IOException {
+  private boolean confirmFix() throws ZkToolException, IOException {
     while (true) {
       out.print("Would you like to fix it (Yes/No/Abort) ? ");
       out.flush();
       String line = in.readLine();
       if (line == null) {
-        throw new ToolException(
+        throw new ZkToolException(
             EXIT_FAILED, "Recovery aborted: no input at the prompt. Use -y to fix all entries.");
       }
-      String answer = line.strip().toLowerCase(Locale.ROOT);
-      if (answer.startsWith("y")) {
+      String choice = line.strip().toLowerCase(Locale.ROOT);
+      if (choice.startsWith("y")) {
         return true;
-      } else if (answer.startsWith("n")) {
+      } else if (choice.startsWith("n")) {
         return false;
-      } else if (answer.startsWith("a")) {
-        throw new ToolException(0, "Recovery aborted.");
+      } else if (choice.startsWith("a")) {
+        throw new ZkToolException(0, "Recovery aborted.");
       }
     }
   }
@@ -139,17 +140,17 @@ public final class TxnLogTool {
    * Copies the transactions up to and including the zxid. Fails if the log does not contain that
    * zxid.
    */
-  private void chop() throws ToolException {
-    try (RawLog log = new RawLog(options.file())) {
-      tellHeader(log);
+  private void chop() throws ZkToolException {
+    try (RawTxnLogReader log = new RawTxnLogReader(options.file())) {
+      printHeader(log);
       Path target = options.sibling(".chopped" + options.zxid());
-      try (LogCopy copy = new LogCopy(target, log.dbid())) {
+      try (TxnLogCopyWriter copy = new TxnLogCopyWriter(target, log.dbid())) {
         int count = 0;
-        for (RawLog.Entry entry = log.next(); entry != null; entry = log.next()) {
+        for (RawTxnLogReader.Entry entry = log.next(); entry != null; entry = log.next()) {
           if (entry.zxid() > options.zxid()) {
             break;
           }
-          copy.append(entry.blob(), entry.checksum());
+          copy.append(entry.txnBytes(), entry.checksum());
           count++;
           if (entry.zxid() == options.zxid()) {
             copy.finish();
@@ -158,8 +159,8 @@ public final class TxnLogTool {
           }
         }
         copy.delete();
-        tellEnd(count);
-        throw new ToolException(
+        printEof(count);
+        throw new ZkToolException(
             EXIT_FAILED,
             "Failed to chop %s: no transaction 0x%s in it"
                 .formatted(options.file(), Long.toHexString(options.zxid())));
@@ -167,12 +168,12 @@ public final class TxnLogTool {
     }
   }
 
-  private void tellHeader(RawLog log) {
+  private void printHeader(RawTxnLogReader log) {
     out.printf(
         "ZooKeeper Transactional Log File with dbid %d txnlog format version 2%n", log.dbid());
   }
 
-  private void tellEnd(int count) {
+  private void printEof(int count) {
     out.printf("EOF reached after %d txns.%n", count);
   }
 }

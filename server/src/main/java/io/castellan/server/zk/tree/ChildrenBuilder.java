@@ -8,23 +8,23 @@ import java.util.List;
  * alternating between two pairs of arrays.
  */
 final class ChildrenBuilder {
-  private static final int SLOTS = 1 << Children.BITS;
+  private static final int SLOTS = 1 << ZnodeChildren.BITS;
 
   private int count;
 
   private ChildrenBuilder() {}
 
-  static Children build(List<Znode> nodes) {
+  static ZnodeChildren build(List<Znode> nodes) {
     Znode[] from = nodes.toArray(Znode[]::new);
     int[] hashes = new int[from.length];
     for (int i = 0; i < from.length; i++) {
-      hashes[i] = NodeName.hash(from[i].nameBytes());
+      hashes[i] = ZnodeNameCodec.hash(from[i].nameBytes());
     }
     ChildrenBuilder builder = new ChildrenBuilder();
-    Children.Branch root =
+    ZnodeChildren.Branch root =
         builder.branch(
             from, hashes, new Znode[from.length], new int[from.length], 0, from.length, 0);
-    return Children.of(builder.count, root);
+    return ZnodeChildren.of(builder.count, root);
   }
 
   /**
@@ -33,11 +33,11 @@ final class ChildrenBuilder {
    *
    * @param shift the number of hash bits that the parent branches have used
    */
-  private Children.Branch branch(
+  private ZnodeChildren.Branch branch(
       Znode[] nodes,
       int[] hashes,
-      Znode[] otherNodes,
-      int[] otherHashes,
+      Znode[] scratchNodes,
+      int[] scratchHashes,
       int begin,
       int end,
       int shift) {
@@ -54,8 +54,8 @@ final class ChildrenBuilder {
     }
     for (int i = begin; i < end; i++) {
       int at = begin + next[hashes[i] >>> shift & SLOTS - 1]++;
-      otherNodes[at] = nodes[i];
-      otherHashes[at] = hashes[i];
+      scratchNodes[at] = nodes[i];
+      scratchHashes[at] = hashes[i];
     }
     Object[] slots = new Object[Integer.bitCount(bitmap)];
     int slotBegin = begin;
@@ -64,18 +64,25 @@ final class ChildrenBuilder {
       int slotEnd = begin + next[slot]; // next[slot] now marks the end of the slot
       if (slotEnd > slotBegin) {
         slots[index++] =
-            slot(otherNodes, otherHashes, nodes, hashes, slotBegin, slotEnd, shift + Children.BITS);
+            slot(
+                scratchNodes,
+                scratchHashes,
+                nodes,
+                hashes,
+                slotBegin,
+                slotEnd,
+                shift + ZnodeChildren.BITS);
       }
       slotBegin = slotEnd;
     }
-    return new Children.Branch(bitmap, slots);
+    return new ZnodeChildren.Branch(bitmap, slots);
   }
 
   private Object slot(
       Znode[] nodes,
       int[] hashes,
-      Znode[] otherNodes,
-      int[] otherHashes,
+      Znode[] scratchNodes,
+      int[] scratchHashes,
       int begin,
       int end,
       int shift) {
@@ -83,16 +90,16 @@ final class ChildrenBuilder {
       count++;
       return nodes[begin];
     }
-    if (shift < Children.HASH_BITS) {
-      return branch(nodes, hashes, otherNodes, otherHashes, begin, end, shift);
+    if (shift < ZnodeChildren.HASH_BITS) {
+      return branch(nodes, hashes, scratchNodes, scratchHashes, begin, end, shift);
     }
-    SameHash same = SameHash.of(nodes[begin]);
+    HashCollisionTree collisions = HashCollisionTree.of(nodes[begin]);
     for (int i = begin + 1; i < end; i++) {
-      same = SameHash.with(same, nodes[i]);
+      collisions = HashCollisionTree.with(collisions, nodes[i]);
     }
     int[] found = {0};
-    same.forEach(node -> found[0]++);
+    collisions.forEach(node -> found[0]++);
     count += found[0];
-    return same.isSingle() ? same.node() : same;
+    return collisions.isSingle() ? collisions.node() : collisions;
   }
 }

@@ -10,7 +10,7 @@ import java.util.Deque;
  * two servers diverged. Owned by the ensemble lane, and by the starting thread during startup.
  */
 public final class DigestHistory {
-  private static final int EVERY = 128;
+  private static final int SAMPLE_INTERVAL = 128;
   private static final int MAX_ENTRIES = 1024;
 
   private final Deque<Entry> entries = new ArrayDeque<>();
@@ -19,7 +19,7 @@ public final class DigestHistory {
   public record Entry(long zxid, long digest) {}
 
   void onApplied(long zxid, long digest) {
-    if (zxid % EVERY == 0) {
+    if (zxid % SAMPLE_INTERVAL == 0) {
       if (entries.size() == MAX_ENTRIES) {
         entries.remove();
       }

@@ -2,8 +2,8 @@ package io.castellan.server.zk.tree;
 
 /** A znode that stores all stat fields and its children. */
 final class FullZnode extends Znode {
-  private final Children children;
-  private final NodeKind kind;
+  private final ZnodeChildren children;
+  private final ZnodeType kind;
   private final long czxid;
   private final long mzxid;
   private final long pzxid;
@@ -15,7 +15,7 @@ final class FullZnode extends Znode {
   private final int aversion;
   private final int digest;
 
-  FullZnode(Draft draft, NodeKind kind, int digest) {
+  FullZnode(Builder draft, ZnodeType kind, int digest) {
     super(draft);
     this.children = draft.children;
     this.kind = kind;
@@ -31,7 +31,7 @@ final class FullZnode extends Znode {
     this.digest = digest;
   }
 
-  private FullZnode(FullZnode from, Children children) {
+  private FullZnode(FullZnode from, ZnodeChildren children) {
     super(from);
     this.children = children;
     this.kind = from.kind;
@@ -48,7 +48,7 @@ final class FullZnode extends Znode {
   }
 
   /** Returns a copy with different children but the same stat and digest. */
-  FullZnode withChildren(Children children) {
+  FullZnode withChildren(ZnodeChildren children) {
     return new FullZnode(this, children);
   }
 
@@ -83,7 +83,7 @@ final class FullZnode extends Znode {
   }
 
   @Override
-  public NodeKind kind() {
+  public ZnodeType kind() {
     return kind;
   }
 
@@ -103,7 +103,7 @@ final class FullZnode extends Znode {
   }
 
   @Override
-  public Children children() {
+  public ZnodeChildren children() {
     return children;
   }
 
@@ -112,7 +112,7 @@ final class FullZnode extends Znode {
    * created or deleted.
    */
   @Override
-  int digest(String path, TreeRules rules) {
+  int digest(String path, DataTreeOptions rules) {
     return digest;
   }
 }

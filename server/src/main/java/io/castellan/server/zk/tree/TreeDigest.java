@@ -10,7 +10,7 @@ import java.util.zip.CRC32;
  */
 final class TreeDigest {
   private static final int STAT_BYTES = 60;
-  private static final String NOT_COUNTED = "/zookeeper/";
+  private static final String EXCLUDED_PREFIX = "/zookeeper/";
 
   private TreeDigest() {}
 
@@ -20,8 +20,8 @@ final class TreeDigest {
    *
    * @param path the znode's path; the root's path is hashed as the empty string
    */
-  static int of(String path, Znode.Draft node, TreeRules rules) {
-    if (!rules.digesting() || path.startsWith(NOT_COUNTED)) {
+  static int of(String path, Znode.Builder node, DataTreeOptions rules) {
+    if (!rules.digestEnabled() || path.startsWith(EXCLUDED_PREFIX)) {
       return 0;
     }
     CRC32 crc = new CRC32();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An immutable version of the whole data tree, which any thread may read.
  *
- * <p>A {@link TreeEdit} produces the next version.
+ * <p>A {@link TreeEditor} produces the next version.
  */
 public final class TreeImage {
   /** The root path. This and the next three znodes exist in every tree and cannot be deleted. */
@@ -41,11 +41,11 @@ public final class TreeImage {
 
   private final Znode root;
   private final long digest;
-  private final TreeRules rules;
+  private final DataTreeOptions rules;
   private final int count;
   private final long pathAndDataBytes;
 
-  TreeImage(Znode root, long digest, TreeRules rules, int count, long pathAndDataBytes) {
+  TreeImage(Znode root, long digest, DataTreeOptions rules, int count, long pathAndDataBytes) {
     this.root = root;
     this.digest = digest;
     this.rules = rules;
@@ -54,16 +54,16 @@ public final class TreeImage {
   }
 
   /** Returns the tree of a new server, which has only the root and the system znodes. */
-  public static TreeImage empty(TreeRules rules) {
-    return withReservedNodes(bare(rules));
+  public static TreeImage empty(DataTreeOptions rules) {
+    return withSystemZnodes(rootOnly(rules));
   }
 
   /** Returns a tree that has only the root. */
-  static TreeImage bare(TreeRules rules) {
-    Znode.Draft draft = Znode.draft(NodeName.of("", 0, 0));
+  static TreeImage rootOnly(DataTreeOptions rules) {
+    Znode.Builder draft = Znode.builder(ZnodeNameCodec.of("", 0, 0));
     draft.data = NO_DATA;
     draft.acl = Acl.OPEN;
-    Znode root = draft.done(ROOT, rules);
+    Znode root = draft.build(ROOT, rules);
     return new TreeImage(root, Integer.toUnsignedLong(root.digest(ROOT, rules)), rules, 1, 0);
   }
 
@@ -71,12 +71,12 @@ public final class TreeImage {
    * Adds the system znodes that a tree written by an older release lacks. For example, {@code
    * /zookeeper/config} was added in 3.5.
    */
-  static TreeImage withReservedNodes(TreeImage image) {
-    TreeEdit edit = new TreeEdit(image);
-    edit.reserve(ZOOKEEPER, Acl.OPEN, 0);
-    edit.reserve(QUOTA, Acl.OPEN, 0);
-    edit.reserve(CONFIG, Acl.READ_ONLY, CONFIG_AVERSION);
-    return edit.done().image();
+  static TreeImage withSystemZnodes(TreeImage image) {
+    TreeEditor edit = new TreeEditor(image);
+    edit.createSystemZnode(ZOOKEEPER, Acl.OPEN, 0);
+    edit.createSystemZnode(QUOTA, Acl.OPEN, 0);
+    edit.createSystemZnode(CONFIG, Acl.READ_ONLY, CONFIG_AVERSION);
+    return edit.finish().image();
   }
 
   public Znode root() {
@@ -88,7 +88,7 @@ public final class TreeImage {
     return digest;
   }
 
-  public TreeRules rules() {
+  public DataTreeOptions rules() {
     return rules;
   }
 
@@ -118,8 +118,8 @@ public final class TreeImage {
     int from = 1;
     while (true) {
       int slash = path.indexOf('/', from);
-      int until = slash < 0 ? length : slash;
-      node = node.children().find(path, from, until);
+      int end = slash < 0 ? length : slash;
+      node = node.children().find(path, from, end);
       if (node == null || slash < 0) {
         return node;
       }
@@ -128,7 +128,7 @@ public final class TreeImage {
   }
 
   /** Returns the znodes from the root down to {@code path}, or null if the path does not exist. */
-  Znode @Nullable [] chain(String path) {
+  Znode @Nullable [] nodesOnPath(String path) {
     if (path.length() <= 1) {
       return new Znode[] {root};
     }
@@ -137,13 +137,13 @@ public final class TreeImage {
     Znode node = root;
     for (int from = 1; from <= path.length(); ) {
       int slash = path.indexOf('/', from);
-      int until = slash < 0 ? path.length() : slash;
-      node = node.children().find(path, from, until);
+      int end = slash < 0 ? path.length() : slash;
+      node = node.children().find(path, from, end);
       if (node == null) {
         return null;
       }
       chain.add(node);
-      from = until + 1;
+      from = end + 1;
     }
     return chain.toArray(Znode[]::new);
   }
@@ -158,16 +158,16 @@ public final class TreeImage {
 
   /** Returns an iterator over the same paths and znodes as {@link #forEach}, in the same order. */
   public Iterator<Map.Entry<String, Znode>> walk() {
-    return new Walk(root);
+    return new PreorderIterator(root);
   }
 
-  private static final class Walk implements Iterator<Map.Entry<String, Znode>> {
-    private final Deque<Level> levels = new ArrayDeque<>();
+  private static final class PreorderIterator implements Iterator<Map.Entry<String, Znode>> {
+    private final Deque<ChildCursor> levels = new ArrayDeque<>();
     private Map.@Nullable Entry<String, Znode> next;
 
-    Walk(Znode root) {
+    PreorderIterator(Znode root) {
       next = Map.entry("", root);
-      levels.push(Level.below("", root));
+      levels.push(ChildCursor.over("", root));
     }
 
     @Override
@@ -187,12 +187,12 @@ public final class TreeImage {
 
     private Map.@Nullable Entry<String, Znode> advance() {
       while (!levels.isEmpty()) {
-        Level level = levels.element();
+        ChildCursor level = levels.element();
         Znode node = level.next();
         if (node != null) {
           String path = level.path + '/' + node.name();
           if (node.children().count() > 0) {
-            levels.push(Level.below(path, node));
+            levels.push(ChildCursor.over(path, node));
           }
           return Map.entry(path, node);
         }
@@ -208,21 +208,22 @@ public final class TreeImage {
   }
 
   /** Visits a znode and all of its descendants without building their paths. */
-  static void forEachNodeFrom(Znode top, Consumer<Znode> visitor) {
-    Deque<Znode> ahead = new ArrayDeque<>();
-    for (Znode node = top; node != null; node = ahead.pollLast()) {
+  static void forEachNodeFrom(Znode subtreeRoot, Consumer<Znode> visitor) {
+    Deque<Znode> pending = new ArrayDeque<>();
+    for (Znode node = subtreeRoot; node != null; node = pending.pollLast()) {
       visitor.accept(node);
-      node.children().forEach(ahead::addLast);
+      node.children().forEach(pending::addLast);
     }
   }
 
   /** Visits a znode and all of its descendants with their paths. */
-  static void forEachFrom(String topPath, Znode top, BiConsumer<String, Znode> visitor) {
-    visitor.accept(topPath, top);
-    Deque<Level> levels = new ArrayDeque<>();
-    levels.push(Level.below(topPath, top));
+  static void forEachFrom(
+      String subtreePath, Znode subtreeRoot, BiConsumer<String, Znode> visitor) {
+    visitor.accept(subtreePath, subtreeRoot);
+    Deque<ChildCursor> levels = new ArrayDeque<>();
+    levels.push(ChildCursor.over(subtreePath, subtreeRoot));
     while (!levels.isEmpty()) {
-      Level level = levels.element();
+      ChildCursor level = levels.element();
       Znode node = level.next();
       if (node == null) {
         levels.pop();
@@ -231,14 +232,14 @@ public final class TreeImage {
       String path = level.path + '/' + node.name();
       visitor.accept(path, node);
       if (node.children().count() > 0) {
-        levels.push(Level.below(path, node));
+        levels.push(ChildCursor.over(path, node));
       }
     }
   }
 
   /** Returns the number of descendants of a znode. */
-  public static int countBelow(Znode top) {
-    return top.children().descendantCount();
+  public static int descendantCount(Znode subtreeRoot) {
+    return subtreeRoot.children().descendantCount();
   }
 
   /** Returns the parent path: {@code /} for {@code /a}, and the empty string for the root. */
@@ -251,20 +252,20 @@ public final class TreeImage {
   }
 
   /** A traversal's position among the children of one znode. */
-  private static final class Level {
+  private static final class ChildCursor {
     final String path;
     private final List<Znode> nodes;
     private int next;
 
-    private Level(String path, List<Znode> nodes) {
+    private ChildCursor(String path, List<Znode> nodes) {
       this.path = path;
       this.nodes = nodes;
     }
 
-    static Level below(String path, Znode node) {
+    static ChildCursor over(String path, Znode node) {
       List<Znode> nodes = new ArrayList<>(node.children().count());
       node.children().forEach(nodes::add);
-      return new Level(path, nodes);
+      return new ChildCursor(path, nodes);
     }
 
     @Nullable Znode next() {

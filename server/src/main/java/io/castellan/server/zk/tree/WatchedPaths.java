@@ -6,7 +6,7 @@ import java.util.Set;
 
 /**
  * The paths that one watcher watches, with the watch modes of each. This is the watcher's side of
- * the {@link WatchTable}. Owned by the ensemble lane.
+ * the {@link WatchManager}. Owned by the ensemble lane.
  */
 public final class WatchedPaths {
   private final Map<String, Integer> data = new HashMap<>(2);

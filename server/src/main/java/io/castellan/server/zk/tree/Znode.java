@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The data array is shared with readers and must never be modified.
  */
-public abstract sealed class Znode permits FreshZnode, FullZnode {
+public abstract sealed class Znode permits CompactZnode, FullZnode {
   private final byte[] name;
   private final byte @Nullable [] data;
   private final List<Acl> acl;
 
-  Znode(Draft draft) {
-    this.name = draft.name;
-    this.data = draft.data;
-    this.acl = draft.acl;
+  Znode(Builder builder) {
+    this.name = builder.name;
+    this.data = builder.data;
+    this.acl = builder.acl;
   }
 
   Znode(Znode from) {
@@ -34,10 +34,10 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
    * string.
    */
   public final String name() {
-    return NodeName.text(name);
+    return ZnodeNameCodec.decode(name);
   }
 
-  /** Returns the name as encoded by {@link NodeName}. The array must not be modified. */
+  /** Returns the name as encoded by {@link ZnodeNameCodec}. The array must not be modified. */
   final byte[] nameBytes() {
     return name;
   }
@@ -73,11 +73,11 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
   public abstract long mtimeMs();
 
   /**
-   * Returns the stored ephemeralOwner: a session id, 0, or the marker of another {@link NodeKind}.
+   * Returns the stored ephemeralOwner: a session id, 0, or the marker of another {@link ZnodeType}.
    */
   public abstract long ephemeralOwner();
 
-  public abstract NodeKind kind();
+  public abstract ZnodeType kind();
 
   /** Returns the number of data changes. */
   public abstract int version();
@@ -88,18 +88,18 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
   /** Returns the number of ACL changes. */
   public abstract int aversion();
 
-  public abstract Children children();
+  public abstract ZnodeChildren children();
 
   /**
    * Returns this znode's contribution to the tree digest, or 0 if it is excluded.
    *
    * @param path the znode's path
    */
-  abstract int digest(String path, TreeRules rules);
+  abstract int digest(String path, DataTreeOptions rules);
 
   /** Returns whether a session owns the znode. */
   public final boolean isEphemeral() {
-    return kind() == NodeKind.EPHEMERAL;
+    return kind() == ZnodeType.EPHEMERAL;
   }
 
   /** Returns the stat as it is stored in snapshots. */
@@ -124,9 +124,9 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
         ctimeMs(),
         mtimeMs(),
         version(),
-        shownCversion(),
+        clientVisibleCversion(),
         aversion(),
-        shownOwner(),
+        clientVisibleOwner(),
         dataBytes(),
         children().count(),
         pzxid());
@@ -139,9 +139,9 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
     writer.writeLong(ctimeMs());
     writer.writeLong(mtimeMs());
     writer.writeInt(version());
-    writer.writeInt(shownCversion());
+    writer.writeInt(clientVisibleCversion());
     writer.writeInt(aversion());
-    writer.writeLong(shownOwner());
+    writer.writeLong(clientVisibleOwner());
     writer.writeInt(dataBytes());
     writer.writeInt(children().count());
     writer.writeLong(pzxid());
@@ -151,47 +151,47 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
    * Returns the cversion that clients see, which counts child creations plus deletions. Deletions
    * equal creations minus the current children.
    */
-  private int shownCversion() {
+  private int clientVisibleCversion() {
     return 2 * cversion() - children().count();
   }
 
-  private long shownOwner() {
+  private long clientVisibleOwner() {
     return isEphemeral() ? ephemeralOwner() : 0;
   }
 
   /**
    * Returns a builder for a new znode without children.
    *
-   * @param name the name as encoded by {@link NodeName}
+   * @param name the name as encoded by {@link ZnodeNameCodec}
    */
-  static Draft draft(byte[] name) {
-    return new Draft(name);
+  static Builder builder(byte[] name) {
+    return new Builder(name);
   }
 
   /** Returns a builder initialized from this znode. */
-  final Draft edit() {
-    Draft draft = new Draft(name);
-    draft.data = data;
-    draft.acl = acl;
-    draft.children = children();
-    draft.czxid = czxid();
-    draft.mzxid = mzxid();
-    draft.pzxid = pzxid();
-    draft.ctimeMs = ctimeMs();
-    draft.mtimeMs = mtimeMs();
-    draft.ephemeralOwner = ephemeralOwner();
-    draft.version = version();
-    draft.cversion = cversion();
-    draft.aversion = aversion();
-    return draft;
+  final Builder toBuilder() {
+    Builder builder = new Builder(name);
+    builder.data = data;
+    builder.acl = acl;
+    builder.children = children();
+    builder.czxid = czxid();
+    builder.mzxid = mzxid();
+    builder.pzxid = pzxid();
+    builder.ctimeMs = ctimeMs();
+    builder.mtimeMs = mtimeMs();
+    builder.ephemeralOwner = ephemeralOwner();
+    builder.version = version();
+    builder.cversion = cversion();
+    builder.aversion = aversion();
+    return builder;
   }
 
   /** A mutable znode builder, confined to the thread that creates it. */
-  static final class Draft {
+  static final class Builder {
     final byte[] name;
     byte @Nullable [] data;
     List<Acl> acl = List.of();
-    Children children = Children.NONE;
+    ZnodeChildren children = ZnodeChildren.NONE;
     long czxid;
     long mzxid;
     long pzxid;
@@ -202,7 +202,7 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
     int cversion;
     int aversion;
 
-    private Draft(byte[] name) {
+    private Builder(byte[] name) {
       this.name = name;
     }
 
@@ -223,11 +223,11 @@ public abstract sealed class Znode permits FreshZnode, FullZnode {
      *
      * @param path the znode's path, which is part of its digest
      */
-    Znode done(String path, TreeRules rules) {
-      return FreshZnode.fits(this)
-          ? new FreshZnode(this)
+    Znode build(String path, DataTreeOptions rules) {
+      return CompactZnode.canRepresent(this)
+          ? new CompactZnode(this)
           : new FullZnode(
-              this, NodeKind.of(ephemeralOwner, rules), TreeDigest.of(path, this, rules));
+              this, ZnodeType.of(ephemeralOwner, rules), TreeDigest.of(path, this, rules));
     }
   }
 }

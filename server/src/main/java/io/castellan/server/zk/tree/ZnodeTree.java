@@ -25,18 +25,18 @@ public final class ZnodeTree {
   /** The version that Apache ZooKeeper gives the {@code /zookeeper/config} znode. */
   private static final int CONFIG_NODE_VERSION = -1;
 
-  private AclTable acls = new AclTable();
-  private Ephemerals ephemerals = new Ephemerals();
+  private AclInterner acls = new AclInterner();
+  private EphemeralIndex ephemerals = new EphemeralIndex();
   private Map<Long, Integer> sessionTimeoutsMs = new HashMap<>();
-  private Set<String> selfDeleting = new HashSet<>();
+  private Set<String> containerAndTtlPaths = new HashSet<>();
   private final DigestHistory digests = new DigestHistory();
   private TreeImage image;
-  private @Nullable TreeLoader loader;
+  private @Nullable SnapshotTreeBuilder loader;
   private long lastZxid;
   private long digestMismatchCount;
 
   /** Creates the empty tree of a new server. */
-  public ZnodeTree(TreeRules rules) {
+  public ZnodeTree(DataTreeOptions rules) {
     this.image = TreeImage.empty(rules);
   }
 
@@ -51,32 +51,32 @@ public final class ZnodeTree {
   }
 
   /** Returns the ephemeral znodes by owning session. */
-  public Ephemerals ephemerals() {
+  public EphemeralIndex ephemerals() {
     return ephemerals;
   }
 
   /** Returns a copy of the paths of all container and TTL znodes. */
-  public List<String> selfDeleting() {
-    return new ArrayList<>(selfDeleting);
+  public List<String> containerAndTtlPaths() {
+    return new ArrayList<>(containerAndTtlPaths);
   }
 
   /**
    * Returns whether the znode is an empty container or an expired TTL znode. A container that never
    * had a child is kept unless {@code maxNeverUsedMs} has passed.
    *
-   * @param path a path from {@link #selfDeleting}, which may have been deleted since
+   * @param path a path from {@link #containerAndTtlPaths}, which may have been deleted since
    * @param nowMs the wall-clock time in epoch milliseconds
    * @param maxNeverUsedMs how long to keep a container that never had a child, or 0 to keep it
    *     forever
    */
-  public boolean isOverdue(String path, long nowMs, long maxNeverUsedMs) {
+  public boolean isEligibleForDeletion(String path, long nowMs, long maxNeverUsedMs) {
     Znode node = image.find(path);
     if (node == null || node.children().count() > 0) {
       return false;
     }
     long unchangedMs = nowMs - node.mtimeMs();
     return switch (node.kind()) {
-      case TTL -> unchangedMs > NodeKind.ttlMs(node.ephemeralOwner());
+      case TTL -> unchangedMs > ZnodeType.ttlMs(node.ephemeralOwner());
       case CONTAINER -> node.cversion() > 0 || (maxNeverUsedMs > 0 && unchangedMs > maxNeverUsedMs);
       case PERSISTENT, EPHEMERAL -> false;
     };
@@ -93,7 +93,7 @@ public final class ZnodeTree {
   }
 
   /** Returns the interner for this tree's ACLs. */
-  public AclTable acls() {
+  public AclInterner acls() {
     return acls;
   }
 
@@ -107,20 +107,20 @@ public final class ZnodeTree {
    *
    * @return the changes that it made
    */
-  public List<Change> apply(LoggedTxn txn) {
-    List<Change> changes = commit(txn.header(), txn.txn(), plan(txn));
+  public List<ZnodeChange> apply(LoggedTxn txn) {
+    List<ZnodeChange> changes = commit(txn.header(), txn.txn(), plan(txn));
     TxnDigest digest = txn.digest();
     if (digest != null) {
-      compare(digest);
+      verifyDigest(digest);
     }
     return changes;
   }
 
   /** Computes the result of a transaction that another server prepared, without applying it. */
-  public TreeEdit.Done plan(LoggedTxn txn) {
-    TreeEdit edit = new TreeEdit(image);
-    TxnEffect.apply(edit, txn.header(), txn.txn(), acls, ephemerals);
-    return edit.done();
+  public TreeEditor.EditResult plan(LoggedTxn txn) {
+    TreeEditor edit = new TreeEditor(image);
+    TxnApplier.apply(edit, txn.header(), txn.txn(), acls, ephemerals);
+    return edit.finish();
   }
 
   /**
@@ -130,15 +130,15 @@ public final class ZnodeTree {
    *
    * @return false on a mismatch
    */
-  public boolean compare(TxnDigest expected) {
-    boolean differs =
-        image.rules().digesting()
+  public boolean verifyDigest(TxnDigest expected) {
+    boolean mismatch =
+        image.rules().digestEnabled()
             && expected.version() == TxnDigest.VERSION
             && expected.treeDigest() != image.digest();
-    if (differs) {
+    if (mismatch) {
       digestMismatchCount++;
     }
-    return !differs;
+    return !mismatch;
   }
 
   /**
@@ -146,40 +146,40 @@ public final class ZnodeTree {
    *
    * @return the changes that it made
    */
-  public List<Change> commit(TxnHeader header, Txn txn, TreeEdit.Done done) {
-    image = done.image();
-    done.changes().forEach(this::index);
+  public List<ZnodeChange> commit(TxnHeader header, Txn txn, TreeEditor.EditResult result) {
+    image = result.image();
+    result.changes().forEach(this::index);
     if (txn instanceof CreateSessionTxn created) {
       sessionTimeoutsMs.put(header.sessionId(), created.timeoutMs());
     } else if (txn instanceof CloseSessionTxn) {
       sessionTimeoutsMs.remove(header.sessionId());
     }
     lastZxid = header.zxid();
-    if (image.rules().digesting()) {
+    if (image.rules().digestEnabled()) {
       digests.onApplied(lastZxid, image.digest());
     }
-    return done.changes();
+    return result.changes();
   }
 
-  private void index(Change change) {
-    NodeKind kind = change.node().kind();
-    if (kind == NodeKind.PERSISTENT) {
+  private void index(ZnodeChange change) {
+    ZnodeType kind = change.node().kind();
+    if (kind == ZnodeType.PERSISTENT) {
       return;
     }
-    boolean ephemeral = kind == NodeKind.EPHEMERAL;
+    boolean ephemeral = kind == ZnodeType.EPHEMERAL;
     switch (change.kind()) {
       case CREATED -> {
         if (ephemeral) {
           ephemerals.add(change.node().ephemeralOwner(), change.path());
         } else {
-          selfDeleting.add(change.path());
+          containerAndTtlPaths.add(change.path());
         }
       }
       case DELETED -> {
         if (ephemeral) {
           ephemerals.remove(change.node().ephemeralOwner(), change.path());
         } else {
-          selfDeleting.remove(change.path());
+          containerAndTtlPaths.remove(change.path());
         }
       }
       case DATA_SET, ACL_SET -> {}
@@ -190,11 +190,11 @@ public final class ZnodeTree {
    * Clears the state before a snapshot is loaded with {@link #loadSession} and {@link #loadNode}.
    */
   public void beginLoad(long zxid) {
-    loader = new TreeLoader(image.rules(), this::indexLoaded);
+    loader = new SnapshotTreeBuilder(image.rules(), this::indexLoaded);
     digests.clear();
     sessionTimeoutsMs.clear();
     ephemerals.clear();
-    selfDeleting.clear();
+    containerAndTtlPaths.clear();
     lastZxid = zxid;
   }
 
@@ -213,12 +213,12 @@ public final class ZnodeTree {
    *
    * @param other must not be used afterwards
    */
-  public void become(ZnodeTree other, long zxid) {
+  public void replaceWith(ZnodeTree other, long zxid) {
     image = other.image;
     acls = other.acls;
     ephemerals = other.ephemerals;
     sessionTimeoutsMs = other.sessionTimeoutsMs;
-    selfDeleting = other.selfDeleting;
+    containerAndTtlPaths = other.containerAndTtlPaths;
     digests.clear();
     lastZxid = zxid;
   }
@@ -231,7 +231,7 @@ public final class ZnodeTree {
         "",
         other.tree().root(),
         (path, node) -> {
-          if (node.kind() != NodeKind.PERSISTENT) {
+          if (node.kind() != ZnodeType.PERSISTENT) {
             indexLoaded(path, node);
           }
         });
@@ -244,10 +244,10 @@ public final class ZnodeTree {
    *
    * @param version the configuration version
    */
-  public void showConfig(byte[] text, long version, long nowMs) {
-    TreeEdit edit = new TreeEdit(image);
+  public void updateConfigZnode(byte[] text, long version, long nowMs) {
+    TreeEditor edit = new TreeEditor(image);
     edit.setData(TreeImage.CONFIG, text, CONFIG_NODE_VERSION, version, nowMs);
-    image = edit.done().image();
+    image = edit.finish().image();
   }
 
   /** Advances the last zxid to the start of a new epoch, which has no transactions yet. */
@@ -270,15 +270,15 @@ public final class ZnodeTree {
 
   /** Finishes loading a snapshot. */
   public void endLoad() {
-    endLoad(loader().end());
+    endLoad(loader().build());
   }
 
   private void endLoad(TreeImage loaded) {
-    image = Quotas.recountAll(TreeImage.withReservedNodes(loaded));
+    image = ZnodeQuotaTracker.recountAll(TreeImage.withSystemZnodes(loaded));
     loader = null;
   }
 
-  private TreeLoader loader() {
+  private SnapshotTreeBuilder loader() {
     if (loader == null) {
       throw new IllegalStateException("No snapshot is being loaded; call beginLoad first");
     }
@@ -289,7 +289,7 @@ public final class ZnodeTree {
     if (node.isEphemeral()) {
       ephemerals.add(node.ephemeralOwner(), path);
     } else {
-      selfDeleting.add(path);
+      containerAndTtlPaths.add(path);
     }
   }
 
@@ -300,7 +300,7 @@ public final class ZnodeTree {
    *
    * @return the deletions
    */
-  public List<Change> deleteOrphans() {
+  public List<ZnodeChange> deleteOrphanedEphemerals() {
     List<String> orphans = new ArrayList<>();
     ephemerals
         .bySession()
@@ -310,15 +310,15 @@ public final class ZnodeTree {
                 orphans.addAll(paths);
               }
             });
-    TreeEdit edit = new TreeEdit(image);
+    TreeEditor edit = new TreeEditor(image);
     for (String path : orphans) {
       edit.delete(path, lastZxid);
     }
-    TreeEdit.Done done = edit.done();
-    image = done.image();
-    for (Change change : done.changes()) {
+    TreeEditor.EditResult result = edit.finish();
+    image = result.image();
+    for (ZnodeChange change : result.changes()) {
       ephemerals.remove(change.node().ephemeralOwner(), change.path());
     }
-    return done.changes();
+    return result.changes();
   }
 }

@@ -18,9 +18,9 @@
  * </ul>
  *
  * <p>Most znodes in a large tree are never modified after creation. {@link
- * io.castellan.server.zk.tree.FreshZnode} stores only those of their fields that cannot be derived,
- * and names are stored as byte arrays instead of strings, so a znode needs much less heap than in
- * Apache ZooKeeper.
+ * io.castellan.server.zk.tree.CompactZnode} stores only those of their fields that cannot be
+ * derived, and names are stored as byte arrays instead of strings, so a znode needs much less heap
+ * than in Apache ZooKeeper.
  *
  * <p>Rejected alternative: a single hash map keyed by full path, as in Apache ZooKeeper. It finds a
  * deep znode with one lookup instead of one per path segment, but it stores every path in full,

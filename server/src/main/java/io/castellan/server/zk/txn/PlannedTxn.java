@@ -1,6 +1,6 @@
 package io.castellan.server.zk.txn;
 
-import io.castellan.server.zk.tree.TreeEdit;
+import io.castellan.server.zk.tree.TreeEditor;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 
@@ -8,9 +8,9 @@ import io.castellan.zk.protocol.txn.LoggedTxn;
  * A transaction that has been prepared but not yet committed.
  *
  * @param txn the transaction as it is logged and proposed
- * @param done the resulting tree and changes, assuming that all earlier transactions commit
+ * @param result the resulting tree and changes, assuming that all earlier transactions commit
  */
-public record PlannedTxn(LoggedTxn txn, TreeEdit.Done done) {
+public record PlannedTxn(LoggedTxn txn, TreeEditor.EditResult result) {
   /** Computes the result of another server's transaction on this server's tree. */
   public static PlannedTxn of(LoggedTxn txn, ZnodeTree tree) {
     return new PlannedTxn(txn, tree.plan(txn));

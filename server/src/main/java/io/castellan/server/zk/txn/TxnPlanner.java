@@ -1,9 +1,9 @@
 package io.castellan.server.zk.txn;
 
 import io.castellan.server.config.ZooRequestLimits;
-import io.castellan.server.zk.auth.AclRules;
-import io.castellan.server.zk.tree.TreeEdit;
-import io.castellan.server.zk.tree.TxnEffect;
+import io.castellan.server.zk.auth.ZkAclChecker;
+import io.castellan.server.zk.tree.TreeEditor;
+import io.castellan.server.zk.tree.TxnApplier;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.jute.NullString;
@@ -47,12 +47,12 @@ public final class TxnPlanner {
    */
   private static final int EXTRA_RECOUNTED_NODES = 1_000_000;
 
-  private final PlannerSettings settings;
-  private final RequestAcls acls;
-  private final CreateRules creates;
-  private final DeleteRules deletes;
-  private final NodeRules nodes;
-  private ReconfigRule reconfigs = ReconfigRule.ALONE;
+  private final TxnPlannerConfig settings;
+  private final RequestAclChecker acls;
+  private final CreateTxnPlanner createPlanner;
+  private final DeleteTxnPlanner deletePlanner;
+  private final UpdateTxnPlanner updatePlanner;
+  private ReconfigValidator reconfigValidator = ReconfigValidator.STANDALONE;
 
   /**
    * Creates a planner.
@@ -60,18 +60,18 @@ public final class TxnPlanner {
    * @param rules checks permissions
    * @param sessions checks that sessions are alive
    */
-  public TxnPlanner(AclRules rules, SessionCheck sessions, PlannerSettings settings) {
-    QuotaLimits quotas = new QuotaLimits(settings.enforceQuota());
+  public TxnPlanner(ZkAclChecker rules, SessionValidator sessions, TxnPlannerConfig settings) {
+    ZnodeQuotaEnforcer quotas = new ZnodeQuotaEnforcer(settings.enforceQuota());
     this.settings = settings;
-    this.acls = new RequestAcls(rules, settings.limits().maxAclExpansionBytes());
-    this.creates = new CreateRules(acls, sessions, quotas);
-    this.deletes = new DeleteRules(acls, sessions);
-    this.nodes = new NodeRules(acls, sessions, quotas);
+    this.acls = new RequestAclChecker(rules, settings.limits().maxAclExpansionBytes());
+    this.createPlanner = new CreateTxnPlanner(acls, sessions, quotas);
+    this.deletePlanner = new DeleteTxnPlanner(acls, sessions);
+    this.updatePlanner = new UpdateTxnPlanner(acls, sessions, quotas);
   }
 
   /** Sets the validator for reconfig requests. */
-  public void reconfigureBy(ReconfigRule rule) {
-    reconfigs = rule;
+  public void setReconfigValidator(ReconfigValidator validator) {
+    reconfigValidator = validator;
   }
 
   /**
@@ -80,23 +80,23 @@ public final class TxnPlanner {
    * @param zxid the transaction's zxid, one more than the previous one
    * @param timeMs the wall-clock time in epoch milliseconds
    */
-  public PlannedTxn plan(WriteRequest request, PendingChanges pending, long zxid, long timeMs) {
-    TreeEdit edit = new TreeEdit(pending.image());
-    PlanStep step = new PlanStep(request, pending, edit, zxid, timeMs);
+  public PlannedTxn plan(WriteRequest request, OutstandingChanges pending, long zxid, long timeMs) {
+    TreeEditor edit = new TreeEditor(pending.image());
+    TxnPlanContext step = new TxnPlanContext(request, pending, edit, zxid, timeMs);
     Txn txn = planOrFail(step);
-    TreeEdit.Done done;
+    TreeEditor.EditResult result;
     if (hasFailed(txn)) {
-      done = new TreeEdit.Done(pending.image(), List.of());
+      result = new TreeEditor.EditResult(pending.image(), List.of());
     } else {
-      done = edit.done();
+      result = edit.finish();
     }
-    pending.onPlanned(zxid, done);
+    pending.onPlanned(zxid, result);
     OpCode type = txn instanceof ErrorTxn ? OpCode.ERROR : request.op();
     TxnDigest digest =
-        done.image().rules().digesting()
-            ? new TxnDigest(TxnDigest.VERSION, done.image().digest())
+        result.image().rules().digestEnabled()
+            ? new TxnDigest(TxnDigest.VERSION, result.image().digest())
             : null;
-    return new PlannedTxn(new LoggedTxn(step.header(type), txn, digest), done);
+    return new PlannedTxn(new LoggedTxn(step.header(type), txn, digest), result);
   }
 
   /**
@@ -105,12 +105,12 @@ public final class TxnPlanner {
    * in createSession or closeSession is rethrown, because the session table would no longer match
    * the log.
    */
-  private Txn planOrFail(PlanStep step) {
+  private Txn planOrFail(TxnPlanContext step) {
     WriteRequest request = step.request();
     try {
       return request.body() instanceof Multi.Request multi
-          ? multi(step, multi.parts())
-          : single(step, request.op(), request.body());
+          ? planMulti(step, multi.parts())
+          : planOperation(step, request.op(), request.body());
     } catch (RuntimeException e) {
       if (request.op() == OpCode.CREATE_SESSION || request.op() == OpCode.CLOSE_SESSION) {
         throw e;
@@ -133,9 +133,9 @@ public final class TxnPlanner {
             && multi.parts().stream().anyMatch(part -> part.txn() instanceof ErrorTxn));
   }
 
-  private Txn single(PlanStep step, OpCode op, Object body) {
-    Txn txn = decide(step, op, body);
-    TxnEffect.apply(
+  private Txn planOperation(TxnPlanContext step, OpCode op, Object body) {
+    Txn txn = buildTxn(step, op, body);
+    TxnApplier.apply(
         step.edit(),
         step.header(op),
         txn,
@@ -144,39 +144,39 @@ public final class TxnPlanner {
     return txn;
   }
 
-  private Txn decide(PlanStep step, OpCode op, Object body) {
+  private Txn buildTxn(TxnPlanContext step, OpCode op, Object body) {
     if (body instanceof Create.Request create) {
-      return creates.create(
+      return createPlanner.create(
           step, create.path(), create.data(), create.acl(), create.flags(), op, null);
     } else if (body instanceof CreateTtl.Request create) {
-      return creates.create(
+      return createPlanner.create(
           step, create.path(), create.data(), create.acl(), create.flags(), op, create.ttlMs());
     } else if (body instanceof Delete.Request delete) {
-      return deletes.delete(step, delete);
+      return deletePlanner.delete(step, delete);
     } else if (body instanceof DeleteContainer.Request delete) {
-      return DeleteRules.deleteContainer(step, delete.path());
+      return DeleteTxnPlanner.deleteContainer(step, delete.path());
     } else if (body instanceof SetData.Request set) {
-      return nodes.setData(step, set);
+      return updatePlanner.setData(step, set);
     } else if (body instanceof SetAcl.Request set) {
-      return nodes.setAcl(step, set);
+      return updatePlanner.setAcl(step, set);
     } else if (body instanceof Check.Request check) {
-      return nodes.check(step, check);
+      return updatePlanner.check(step, check);
     } else if (body instanceof CreateSession.Request create) {
       return new CreateSessionTxn(create.timeoutMs());
     } else if (op == OpCode.CLOSE_SESSION) {
       return closeSession(step);
     } else if (body instanceof Reconfig.Request reconfig) {
       return settings.reconfigEnabled()
-          ? nodes.reconfig(step, reconfig, reconfigs)
+          ? updatePlanner.reconfig(step, reconfig, reconfigValidator)
           : ErrorTxn.of(KeeperError.RECONFIG_DISABLED);
-    } else if (body instanceof WriteRequest.Unreadable) {
+    } else if (body instanceof WriteRequest.UndecodableBody) {
       return ErrorTxn.of(KeeperError.MARSHALLING_ERROR);
     }
     throw new IllegalStateException(
         "Cannot prepare a transaction for " + op + ", which is not a write operation");
   }
 
-  private Txn multi(PlanStep step, List<Multi.Part> parts) {
+  private Txn planMulti(TxnPlanContext step, List<Multi.Part> parts) {
     if (parts.size() > settings.limits().maxMultiOps()) {
       log.warn(
           "Rejected a multi with too many operations; split it or raise -D{} operations={} limit={}"
@@ -194,14 +194,14 @@ public final class TxnPlanner {
       }
     }
     List<MultiTxn.Part> txns = new ArrayList<>(parts.size());
-    int failed = -1;
+    int failedIndex = -1;
     for (int i = 0; i < parts.size(); i++) {
       Multi.Part part = parts.get(i);
-      if (failed >= 0) {
+      if (failedIndex >= 0) {
         txns.add(errorPart(ErrorTxn.of(KeeperError.RUNTIME_INCONSISTENCY)));
         continue;
       }
-      Txn txn = single(step, part.type(), part.op());
+      Txn txn = planOperation(step, part.type(), part.op());
       long maxRecountedNodes = 2L * step.image().count() + EXTRA_RECOUNTED_NODES;
       if (step.edit().recountedNodes() > maxRecountedNodes) {
         log.warn(
@@ -216,7 +216,7 @@ public final class TxnPlanner {
         if (error.err() == KeeperError.MARSHALLING_ERROR.code()) {
           return error; // a null in an ACL fails the whole request
         }
-        failed = i;
+        failedIndex = i;
         txns.add(errorPart(txn));
       } else {
         txns.add(new MultiTxn.Part(part.type().code(), txn));
@@ -242,13 +242,13 @@ public final class TxnPlanner {
     return new MultiTxn.Part(OpCode.ERROR.code(), error);
   }
 
-  private Txn closeSession(PlanStep step) {
+  private Txn closeSession(TxnPlanContext step) {
     List<String> paths = step.pending().ephemeralsOf(step.request().sessionId());
     // Delete them here. If the transaction does not list the paths, applying it would consult only
     // the applied tree and miss the ephemerals that are still outstanding.
     for (String path : paths) {
       step.edit().delete(path, step.zxid());
     }
-    return new CloseSessionTxn(settings.listClosedPaths() ? paths : null);
+    return new CloseSessionTxn(settings.closeSessionTxnEnabled() ? paths : null);
   }
 }

@@ -29,5 +29,5 @@ public record WriteRequest(long sessionId, int cxid, OpCode op, Object body, Lis
    *
    * @param bytes the body as received
    */
-  public record Unreadable(byte[] bytes) {}
+  public record UndecodableBody(byte[] bytes) {}
 }

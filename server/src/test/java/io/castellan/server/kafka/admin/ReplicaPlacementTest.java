@@ -24,23 +24,26 @@ final class ReplicaPlacementTest {
 
   @Test
   void spreadsReplicasEvenlyAcrossRacksAndBrokers() throws Exception {
-    Map<Integer, Integer> held = new HashMap<>();
+    Map<Integer, Integer> replicasPerBroker = new HashMap<>();
     List<String> racks = List.of("a", "b", "c", "a", "b", "c");
-    var placed = ReplicaPlacement.place(brokers(racks.toArray(new String[0])), 0, 36, 3, 1, 2);
-    for (List<Integer> replicas : placed.values()) {
+    var assignment = ReplicaPlacement.place(brokers(racks.toArray(new String[0])), 0, 36, 3, 1, 2);
+    for (List<Integer> replicas : assignment.values()) {
       assertEquals(3, new HashSet<>(replicas.stream().map(racks::get).toList()).size());
-      replicas.forEach(id -> held.merge(id, 1, Integer::sum));
+      replicas.forEach(id -> replicasPerBroker.merge(id, 1, Integer::sum));
     }
-    assertEquals(6, held.size());
-    held.values().forEach(count -> assertEquals(18.0, count, 6.0));
+    assertEquals(6, replicasPerBroker.size());
+    replicasPerBroker.values().forEach(count -> assertEquals(18.0, count, 6.0));
   }
 
   @Test
   void rejectsInvalidPartitionCountOrReplicationFactor() {
     assertThrows(
-        RefusedException.class, () -> ReplicaPlacement.place(brokers("", ""), 0, 1, 3, 0, 0));
-    assertThrows(RefusedException.class, () -> ReplicaPlacement.place(brokers(""), 0, 0, 1, 0, 0));
-    assertThrows(RefusedException.class, () -> ReplicaPlacement.place(brokers(""), 0, 1, 0, 0, 0));
+        AdminValidationException.class,
+        () -> ReplicaPlacement.place(brokers("", ""), 0, 1, 3, 0, 0));
+    assertThrows(
+        AdminValidationException.class, () -> ReplicaPlacement.place(brokers(""), 0, 0, 1, 0, 0));
+    assertThrows(
+        AdminValidationException.class, () -> ReplicaPlacement.place(brokers(""), 0, 1, 0, 0, 0));
   }
 
   private static List<BrokerImage> brokers(String... racks) {

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.Ports;
-import io.castellan.server.kafka.metrics.MetricsHttp;
+import io.castellan.server.FreePorts;
+import io.castellan.server.kafka.metrics.BrokerMetricsHttpServer;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -23,9 +23,9 @@ class BrokerMetricsTest {
 
   @Test
   void exportsClientTopicAndControllerMetrics() throws Exception {
-    int port = Ports.free();
-    System.setProperty(MetricsHttp.PORT_PROPERTY, String.valueOf(port));
-    try (GroupBroker broker = new GroupBroker(dir);
+    int port = FreePorts.free();
+    System.setProperty(BrokerMetricsHttpServer.PORT_PROPERTY, String.valueOf(port));
+    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir);
         KafkaProducer<byte[], byte[]> producer =
             new KafkaProducer<>(
                 Map.of("bootstrap.servers", broker.bootstrap()),
@@ -41,7 +41,7 @@ class BrokerMetricsTest {
               new ByteArrayDeserializer())) {
         consumer.commitSync(Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(1)));
       }
-      String text = MetricsPort.read(port);
+      String text = PrometheusScraper.scrape(port);
       for (String line :
           new String[] {
             "kafka_server_brokertopicmetrics_messagesin_total 3.0",
@@ -66,7 +66,7 @@ class BrokerMetricsTest {
           text);
       assertTrue(text.contains("requests_total{request=\"Produce\",version="), text);
     } finally {
-      System.clearProperty(MetricsHttp.PORT_PROPERTY);
+      System.clearProperty(BrokerMetricsHttpServer.PORT_PROPERTY);
     }
   }
 }

@@ -27,14 +27,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class FetchMinBytesTest {
   private static final int BATCH_BYTES = 1070;
 
-  private DataPath broker;
-  private WireClient client;
+  private NoZooKeeperTestBroker broker;
+  private RawKafkaClient client;
 
   @BeforeEach
   void start(@TempDir Path dir) throws Exception {
-    broker = new DataPath(dir);
+    broker = new NoZooKeeperTestBroker(dir);
     broker.createTopic("t", 1, Map.of());
-    client = new WireClient(broker.address());
+    client = new RawKafkaClient(broker.address());
     append(5);
   }
 

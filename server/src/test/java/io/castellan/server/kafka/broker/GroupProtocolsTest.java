@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code group.coordinator.rebalance.protocols}. */
 class GroupProtocolsTest {
-  private static final Set<Short> OF_NEW_GROUPS =
+  private static final Set<Short> NEW_GROUP_APIS =
       Set.of(
           ApiKey.CONSUMER_GROUP_HEARTBEAT.id(),
           ApiKey.SHARE_GROUP_HEARTBEAT.id(),
@@ -24,38 +24,40 @@ class GroupProtocolsTest {
 
   @Test
   void advertisesOnlyConfiguredGroupProtocols(@TempDir Path root) throws Exception {
-    assertEquals(Set.of(), served(root.resolve("classic"), "classic"));
-    Set<Short> named = new TreeSet<>(OF_NEW_GROUPS);
-    named.remove(ApiKey.STREAMS_GROUP_HEARTBEAT.id());
-    assertEquals(named, served(root.resolve("named"), "classic,consumer"));
-    assertEquals(OF_NEW_GROUPS, served(root.resolve("all"), Map.of()));
+    assertEquals(Set.of(), advertisedApis(root.resolve("classic"), "classic"));
+    Set<Short> expected = new TreeSet<>(NEW_GROUP_APIS);
+    expected.remove(ApiKey.STREAMS_GROUP_HEARTBEAT.id());
+    assertEquals(expected, advertisedApis(root.resolve("named"), "classic,consumer"));
+    assertEquals(NEW_GROUP_APIS, advertisedApis(root.resolve("all"), Map.of()));
   }
 
   /** Kafka 4's default does not list share groups, and some operators set it explicitly. */
   @Test
   void explicitKafka4DefaultEnablesAllGroupProtocols(@TempDir Path root) throws Exception {
-    assertEquals(OF_NEW_GROUPS, served(root, "classic,consumer,streams"));
+    assertEquals(NEW_GROUP_APIS, advertisedApis(root, "classic,consumer,streams"));
   }
 
-  private static Set<Short> served(Path root, String protocols) throws Exception {
-    return served(root, Map.of("group.coordinator.rebalance.protocols", protocols));
+  private static Set<Short> advertisedApis(Path root, String protocols) throws Exception {
+    return advertisedApis(root, Map.of("group.coordinator.rebalance.protocols", protocols));
   }
 
-  private static Set<Short> served(Path root, Map<String, String> lines) throws Exception {
-    try (GroupBroker broker = new GroupBroker(root, lines)) {
+  private static Set<Short> advertisedApis(Path root, Map<String, String> properties)
+      throws Exception {
+    try (SingleBrokerCluster broker = new SingleBrokerCluster(root, properties)) {
       List<String> address = List.of(broker.bootstrap().split(":", 2));
-      try (WireClient client =
-          new WireClient(new InetSocketAddress(address.get(0), Integer.parseInt(address.get(1))))) {
+      try (RawKafkaClient client =
+          new RawKafkaClient(
+              new InetSocketAddress(address.get(0), Integer.parseInt(address.get(1))))) {
         Set<Short> served = new TreeSet<>();
         client
-            .ask(
+            .sendAndReceive(
                 ApiVersions.Response.class,
                 ApiKey.API_VERSIONS,
                 3,
                 new ApiVersions.Request("test", "1", null, -1))
             .apiKeys()
             .forEach(api -> served.add(api.apiKey()));
-        served.retainAll(OF_NEW_GROUPS);
+        served.retainAll(NEW_GROUP_APIS);
         return served;
       }
     }

@@ -10,7 +10,7 @@ import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
-import io.castellan.server.Ports;
+import io.castellan.server.FreePorts;
 import io.castellan.server.net.HalfClosingClient;
 import io.castellan.server.tls.Keytool;
 import io.netty.buffer.ByteBuf;
@@ -42,19 +42,19 @@ class HalfClosedClientsTest {
 
   @TempDir private static Path directory;
   private static Path keys;
-  private static GroupBroker broker;
+  private static SingleBrokerCluster broker;
   private static Admin admin;
-  private static WireClient open;
+  private static RawKafkaClient openClient;
   private static int plainPort;
   private static int tlsPort;
 
   @BeforeAll
   static void start() throws Exception {
     keys = Keytool.make(directory.resolve("broker.p12"), "CN=broker", "");
-    plainPort = Ports.free();
-    tlsPort = Ports.free();
+    plainPort = FreePorts.free();
+    tlsPort = FreePorts.free();
     broker =
-        new GroupBroker(
+        new SingleBrokerCluster(
             directory,
             Map.of(
                 "listeners",
@@ -66,12 +66,13 @@ class HalfClosedClientsTest {
                 "ssl.keystore.password",
                 Keytool.PASSWORD));
     admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + plainPort));
-    open = new WireClient(new InetSocketAddress(InetAddress.getLoopbackAddress(), plainPort));
+    openClient =
+        new RawKafkaClient(new InetSocketAddress(InetAddress.getLoopbackAddress(), plainPort));
   }
 
   @AfterAll
   static void stop() throws IOException {
-    open.close();
+    openClient.close();
     admin.close();
     broker.close();
   }
@@ -82,13 +83,14 @@ class HalfClosedClientsTest {
       throws Exception {
     String topic = "fetch-" + client;
     create(topic);
-    open.ask(Produce.Response.class, ApiKey.PRODUCE, 9, produce(topic, 1, 900_000));
+    openClient.sendAndReceive(
+        Produce.Response.class, ApiKey.PRODUCE, 9, produce(topic, 1, 900_000));
     int large = 8;
     int waiting = 40; // more than the limit of in-flight requests
     ByteArrayOutputStream requests = new ByteArrayOutputStream();
     for (int i = 0; i < large + waiting; i++) {
       requests.writeBytes(
-          open.frame(ApiKey.FETCH, 12, "test", fetch(topic, i < large ? 0 : 1, FOREVER_MS)));
+          openClient.frame(ApiKey.FETCH, 12, "test", fetch(topic, i < large ? 0 : 1, FOREVER_MS)));
     }
     requests.writeBytes(new byte[] {0, 0});
 
@@ -110,13 +112,13 @@ class HalfClosedClientsTest {
     create(topic);
     ByteArrayOutputStream requests = new ByteArrayOutputStream();
     for (int i = 0; i < 1000; i++) {
-      requests.writeBytes(open.frame(ApiKey.PRODUCE, 9, "test", produce(topic, 0, 10)));
+      requests.writeBytes(openClient.frame(ApiKey.PRODUCE, 9, "test", produce(topic, 0, 10)));
     }
 
     assertEquals(List.of(), exchange(client, requests.toByteArray()));
 
     Produce.Response next =
-        open.ask(Produce.Response.class, ApiKey.PRODUCE, 9, produce(topic, 1, 1));
+        openClient.sendAndReceive(Produce.Response.class, ApiKey.PRODUCE, 9, produce(topic, 1, 1));
     assertEquals(1000, next.responses().get(0).partitionResponses().get(0).baseOffset());
   }
 
@@ -131,7 +133,7 @@ class HalfClosedClientsTest {
     for (int epoch = 0; epoch < 2; epoch++) {
       // the first fetch of a session is never delayed
       requests.writeBytes(
-          open.frame(
+          openClient.frame(
               ApiKey.SHARE_FETCH,
               2,
               "test",
@@ -158,9 +160,10 @@ class HalfClosedClientsTest {
 
   private static Uuid create(String topic) throws Exception {
     var id = admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).topicId(topic).get();
-    BrokerTrio.await(
+    ThreeBrokerCluster.await(
         () ->
-            open.ask(Fetch.Response.class, ApiKey.FETCH, 12, fetch(topic, 0, 0))
+            openClient
+                    .sendAndReceive(Fetch.Response.class, ApiKey.FETCH, 12, fetch(topic, 0, 0))
                     .responses()
                     .get(0)
                     .partitions()

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.Ports;
-import io.castellan.server.kafka.tool.LagTool;
+import io.castellan.server.FreePorts;
+import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.server.tls.Keytool;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -28,72 +28,72 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LagToolTest {
-  private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   @TempDir Path dir;
 
   @Test
   void printsGroupLag() throws Exception {
-    try (GroupBroker broker = new GroupBroker(dir)) {
+    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir)) {
       String server = broker.bootstrap();
       produce(server);
       commit(server, "slow", 2);
       commit(server, "quick", 9);
       assertEquals(
           List.of("GROUP LAG", "slow 8", "quick 1"),
-          told(0, "--bootstrap-server", "127.0.0.1:1," + server).stream()
+          runTool(0, "--bootstrap-server", "127.0.0.1:1," + server).stream()
               .map(line -> line.replaceAll("^(\\S+) .* (\\S+)$", "$1 $2"))
               .toList());
       assertTrue(
-          told(0, "--bootstrap-server", server, "--group", "quick", "--partitions")
+          runTool(0, "--bootstrap-server", server, "--group", "quick", "--partitions")
               .get(1)
               .matches("quick +t-0 +1"));
       assertEquals(
           "castellan: lag unavailable for group none: GROUP_ID_NOT_FOUND",
-          told(1, "--bootstrap-server", server, "--group", "none").get(1));
+          runTool(1, "--bootstrap-server", server, "--group", "none").get(1));
       commit(server, "a\nb\033[2J", 0);
-      assertTrue(told(0, "--bootstrap-server", server).get(1).startsWith("a\\nb\\u001b[2J "));
+      assertTrue(runTool(0, "--bootstrap-server", server).get(1).startsWith("a\\nb\\u001b[2J "));
     }
     assertEquals(
-        List.of("castellan: --what: unknown option"), told(2, "--what"), "invalid arguments");
+        List.of("castellan: --what: unknown option"), runTool(2, "--what"), "invalid arguments");
     assertTrue(
-        told(1, "--bootstrap-server", "127.0.0.1:1").get(0).startsWith("castellan: broker at"));
+        runTool(1, "--bootstrap-server", "127.0.0.1:1").get(0).startsWith("castellan: broker at"));
   }
 
   @Test
   void watchModeSurvivesBrokerRestart() throws Exception {
-    ByteArrayOutputStream shown = new ByteArrayOutputStream();
-    PrintStream out = new PrintStream(shown, true, StandardCharsets.UTF_8);
-    try (GroupBroker broker = new GroupBroker(dir)) {
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
+    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir)) {
       produce(broker.bootstrap());
       commit(broker.bootstrap(), "slow", 2);
       Thread watch =
           new Thread(
               () -> {
                 try {
-                  LagTool.run(
+                  ConsumerLagTool.run(
                       List.of("--bootstrap-server", broker.bootstrap(), "--watch", "1"), out, out);
-                } catch (InterruptedException ended) {
+                } catch (InterruptedException expected) {
                   // the test stops the tool by interrupting it
                 }
               },
               "watch");
       watch.start();
-      await(shown, text -> text.matches("(?s).*slow +t +8\\s.*"));
+      await(output, text -> text.matches("(?s).*slow +t +8\\s.*"));
       broker.restart();
-      shown.reset();
-      await(shown, text -> text.matches("(?s).*slow +t +8\\s.*"));
+      output.reset();
+      await(output, text -> text.matches("(?s).*slow +t +8\\s.*"));
       assertTrue(watch.isAlive());
       watch.interrupt();
       watch.join();
     }
   }
 
-  private static void await(ByteArrayOutputStream shown, Predicate<String> sought)
+  private static void await(ByteArrayOutputStream output, Predicate<String> condition)
       throws InterruptedException {
-    long begun = System.nanoTime();
-    while (!sought.test(shown.toString(StandardCharsets.UTF_8))) {
-      assertTrue(System.nanoTime() - begun < LIMIT_NANOS, shown::toString);
+    long startNanos = System.nanoTime();
+    while (!condition.test(output.toString(StandardCharsets.UTF_8))) {
+      assertTrue(System.nanoTime() - startNanos < TIMEOUT_NANOS, output::toString);
       TimeUnit.MILLISECONDS.sleep(20);
     }
   }
@@ -102,10 +102,10 @@ class LagToolTest {
   @Test
   void connectsToSaslSslListenerWithCommandConfig() throws Exception {
     Path keys = Keytool.make(dir.resolve("keys.p12"), "CN=broker", "ip:127.0.0.1");
-    int secured = Ports.free();
-    int plain = Ports.free();
+    int secured = FreePorts.free();
+    int plain = FreePorts.free();
     String module = "org.apache.kafka.common.security.plain.PlainLoginModule required ";
-    Map<String, String> lines =
+    Map<String, String> properties =
         Map.of(
             "listeners",
             "PLAINTEXT://127.0.0.1:" + plain + ",SASL_SSL://127.0.0.1:" + secured,
@@ -117,16 +117,19 @@ class LagToolTest {
             "PLAIN",
             "listener.name.sasl_ssl.plain.sasl.jaas.config",
             module + "user_alice=\"secret\";");
-    try (GroupBroker broker = new GroupBroker(Files.createDirectory(dir.resolve("b")), lines)) {
+    try (SingleBrokerCluster broker =
+        new SingleBrokerCluster(Files.createDirectory(dir.resolve("b")), properties)) {
       produce("127.0.0.1:" + plain);
       commit("127.0.0.1:" + plain, "slow", 2);
       String server = "127.0.0.1:" + secured;
       List<String> lags =
-          told(0, "--bootstrap-server", server, "--command-config", config(keys, module, "secret"));
+          runTool(
+              0, "--bootstrap-server", server, "--command-config", config(keys, module, "secret"));
       assertTrue(lags.get(1).matches("slow +t +8"), lags::toString);
-      List<String> refused =
-          told(1, "--bootstrap-server", server, "--command-config", config(keys, module, "wrong"));
-      assertTrue(refused.get(0).contains("PLAIN as alice refused"), refused::toString);
+      List<String> errorLines =
+          runTool(
+              1, "--bootstrap-server", server, "--command-config", config(keys, module, "wrong"));
+      assertTrue(errorLines.get(0).contains("PLAIN as alice refused"), errorLines::toString);
     }
   }
 
@@ -172,10 +175,10 @@ class LagToolTest {
     return properties;
   }
 
-  private static List<String> told(int exitCode, String... words) throws Exception {
+  private static List<String> runTool(int exitCode, String... args) throws Exception {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
-    assertEquals(exitCode, LagTool.run(List.of(words), out, out));
+    assertEquals(exitCode, ConsumerLagTool.run(List.of(args), out, out));
     return bytes.toString(StandardCharsets.UTF_8).lines().toList();
   }
 }

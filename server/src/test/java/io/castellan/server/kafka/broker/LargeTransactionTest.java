@@ -38,16 +38,16 @@ import org.junit.jupiter.api.io.TempDirFactory;
 class LargeTransactionTest {
   private static final int PARTITIONS = Integer.getInteger("castellan.partitions", 300);
 
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  @TempDir(factory = InMemory.class)
+  @TempDir(factory = InMemoryTempDirFactory.class)
   Path dir;
 
   /**
    * Avoids the disk: the first record of each partition fsyncs a small file, which would take
    * minutes in total.
    */
-  static final class InMemory implements TempDirFactory {
+  static final class InMemoryTempDirFactory implements TempDirFactory {
     private static final Path MEMORY = Path.of("/dev/shm");
 
     @Override
@@ -62,8 +62,8 @@ class LargeTransactionTest {
   /** Restarts the broker once during an open transaction and once after an abort. */
   @Test
   void largeTransactionStaysAtomicAcrossRestarts() throws Exception {
-    try (GroupBroker broker =
-            new GroupBroker(
+    try (SingleBrokerCluster broker =
+            new SingleBrokerCluster(
                 dir,
                 Map.of(
                     "transaction.state.log.num.partitions", "1",
@@ -75,7 +75,7 @@ class LargeTransactionTest {
                     "bootstrap.servers",
                     broker.bootstrap(),
                     "default.api.timeout.ms",
-                    (int) PATIENCE.toMillis()));
+                    (int) TIMEOUT.toMillis()));
         KafkaProducer<byte[], byte[]> producer =
             new KafkaProducer<>(
                 Map.of(
@@ -86,25 +86,25 @@ class LargeTransactionTest {
                     "batch.size",
                     100,
                     "max.block.ms",
-                    PATIENCE.toMillis()),
+                    TIMEOUT.toMillis()),
                 new ByteArraySerializer(),
                 new ByteArraySerializer())) {
       admin
           .createTopics(
               List.of(new NewTopic("t", PARTITIONS, (short) 1)),
-              new CreateTopicsOptions().timeoutMs((int) PATIENCE.toMillis()))
+              new CreateTopicsOptions().timeoutMs((int) TIMEOUT.toMillis()))
           .all()
-          .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+          .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       producer.initTransactions();
       sendToAll(producer);
-      assertEquals(Map.of(0L, PARTITIONS), committed(admin));
+      assertEquals(Map.of(0L, PARTITIONS), lastStableOffsetCounts(admin));
       broker.restart();
       producer.commitTransaction();
-      awaitEnds(admin, 2); // the record and its marker
+      awaitLastStableOffsets(admin, 2); // the record and its marker
       sendToAll(producer);
       producer.abortTransaction();
       broker.restart();
-      awaitEnds(admin, 4);
+      awaitLastStableOffsets(admin, 4);
       assertEquals(PARTITIONS, countCommitted(broker));
     }
   }
@@ -114,16 +114,16 @@ class LargeTransactionTest {
    * markers are written, and they are written again if the broker stopped before recording their
    * completion.
    */
-  private static void awaitEnds(Admin admin, long end) throws Exception {
-    long begunNanos = System.nanoTime();
-    Map<Long, Integer> ends = committed(admin);
+  private static void awaitLastStableOffsets(Admin admin, long end) throws Exception {
+    long startNanos = System.nanoTime();
+    Map<Long, Integer> ends = lastStableOffsetCounts(admin);
     while (ends.keySet().stream().anyMatch(each -> each < end)) {
-      assertTrue(System.nanoTime() - begunNanos < PATIENCE.toNanos(), ends::toString);
-      ends = committed(admin);
+      assertTrue(System.nanoTime() - startNanos < TIMEOUT.toNanos(), ends::toString);
+      ends = lastStableOffsetCounts(admin);
     }
   }
 
-  private static int countCommitted(GroupBroker broker) {
+  private static int countCommitted(SingleBrokerCluster broker) {
     List<TopicPartition> all = new ArrayList<>();
     for (int partition = 0; partition < PARTITIONS; partition++) {
       all.add(new TopicPartition("t", partition));
@@ -136,10 +136,11 @@ class LargeTransactionTest {
       consumer.assign(all);
       consumer.seekToBeginning(all);
       Map<TopicPartition, Long> ends = consumer.endOffsets(all);
-      long begunNanos = System.nanoTime();
+      long startNanos = System.nanoTime();
       int count = 0;
-      while (all.stream().anyMatch(one -> consumer.position(one) < ends.getOrDefault(one, 0L))) {
-        assertTrue(System.nanoTime() - begunNanos < PATIENCE.toNanos());
+      while (all.stream()
+          .anyMatch(partition -> consumer.position(partition) < ends.getOrDefault(partition, 0L))) {
+        assertTrue(System.nanoTime() - startNanos < TIMEOUT.toNanos());
         count += consumer.poll(Duration.ofMillis(100)).count();
       }
       return count;
@@ -155,17 +156,17 @@ class LargeTransactionTest {
   }
 
   /** Returns the number of partitions at each last stable offset. */
-  private static Map<Long, Integer> committed(Admin admin) throws Exception {
-    Map<TopicPartition, OffsetSpec> asked = new HashMap<>();
+  private static Map<Long, Integer> lastStableOffsetCounts(Admin admin) throws Exception {
+    Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
     for (int partition = 0; partition < PARTITIONS; partition++) {
-      asked.put(new TopicPartition("t", partition), OffsetSpec.latest());
+      specs.put(new TopicPartition("t", partition), OffsetSpec.latest());
     }
     Map<Long, Integer> ends = new HashMap<>();
     for (ListOffsetsResultInfo end :
         admin
-            .listOffsets(asked, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED))
+            .listOffsets(specs, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED))
             .all()
-            .get(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+            .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
             .values()) {
       ends.merge(end.offset(), 1, Integer::sum);
     }

@@ -53,8 +53,8 @@ record SampleRequests(Uuid topicId) {
 
   private static final String UNKNOWN = "unknown";
   private static final Uuid UNKNOWN_ID = new Uuid(1, 1);
-  private static final byte OF_TOPIC = 2;
-  private static final byte OF_BROKER = 4;
+  private static final byte TOPIC_RESOURCE = 2;
+  private static final byte BROKER_RESOURCE = 4;
 
   /**
    * Returns the requests to send at a version, or an empty list if there are no samples for the
@@ -67,9 +67,9 @@ record SampleRequests(Uuid topicId) {
               new ApiVersions.Request("test", "1.0", null, -1),
               new ApiVersions.Request("-", "", null, -1),
               new ApiVersions.Request("test", "1.0", "another cluster", 77));
-      case "StreamsGroupHeartbeat" -> SampleStreams.heartbeats();
-      case "StreamsGroupDescribe" -> SampleStreams.describe();
-      case "StreamsGroupTopologyDescriptionUpdate" -> SampleStreams.describeTopology();
+      case "StreamsGroupHeartbeat" -> SampleStreamsRequests.heartbeats();
+      case "StreamsGroupDescribe" -> SampleStreamsRequests.describe();
+      case "StreamsGroupTopologyDescriptionUpdate" -> SampleStreamsRequests.describeTopology();
       case "Metadata" -> metadata(version);
       case "Produce" -> produce(version);
       case "Fetch" -> fetch(version);
@@ -148,17 +148,17 @@ record SampleRequests(Uuid topicId) {
           List.of(
               new DeleteGroups.Request(List.of()),
               new DeleteGroups.Request(List.of("group-to-delete", UNKNOWN, "")));
-      case "ControlledShutdown" -> SampleMoves.controlledShutdown();
-      case "AllocateProducerIds" -> SampleMoves.allocateProducerIds();
-      case "ElectLeaders" -> SampleMoves.electLeaders();
-      case "AlterPartitionReassignments" -> SampleMoves.alterReassignments();
-      case "ListPartitionReassignments" -> SampleMoves.listReassignments();
-      case "AlterPartition" -> SampleMoves.alterPartition(version, topicId);
-      case "LeaderAndIsr" -> SampleOrders.leaderAndIsr(version);
-      case "StopReplica" -> SampleOrders.stopReplica(version);
-      case "UpdateMetadata" -> SampleOrders.updateMetadata();
+      case "ControlledShutdown" -> SampleControllerRequests.controlledShutdown();
+      case "AllocateProducerIds" -> SampleControllerRequests.allocateProducerIds();
+      case "ElectLeaders" -> SampleControllerRequests.electLeaders();
+      case "AlterPartitionReassignments" -> SampleControllerRequests.alterReassignments();
+      case "ListPartitionReassignments" -> SampleControllerRequests.listReassignments();
+      case "AlterPartition" -> SampleControllerRequests.alterPartition(version, topicId);
+      case "LeaderAndIsr" -> SampleControlPlaneRequests.leaderAndIsr(version);
+      case "StopReplica" -> SampleControlPlaneRequests.stopReplica(version);
+      case "UpdateMetadata" -> SampleControlPlaneRequests.updateMetadata();
       case "OffsetDelete" -> List.of(offsetDelete(GROUP), offsetDelete(UNKNOWN));
-      default -> AdminRequests.ofOthers(api, topicId);
+      default -> SampleAdminRequests.fromAllSampleClasses(api, topicId);
     };
   }
 
@@ -450,14 +450,14 @@ record SampleRequests(Uuid topicId) {
             detailed ->
                 new DescribeConfigs.Request(
                     List.of(
-                        described(OF_TOPIC, TOPIC, null),
-                        described(OF_TOPIC, TOPIC, List.of("retention.ms", "no.such")),
-                        described(OF_TOPIC, UNKNOWN, null),
-                        described(OF_TOPIC, "bad name", null),
-                        described(OF_BROKER, "0", null),
-                        described(OF_BROKER, "", null),
-                        described(OF_BROKER, "77", null),
-                        described(OF_BROKER, "nonsense", null),
+                        described(TOPIC_RESOURCE, TOPIC, null),
+                        described(TOPIC_RESOURCE, TOPIC, List.of("retention.ms", "no.such")),
+                        described(TOPIC_RESOURCE, UNKNOWN, null),
+                        described(TOPIC_RESOURCE, "bad name", null),
+                        described(BROKER_RESOURCE, "0", null),
+                        described(BROKER_RESOURCE, "", null),
+                        described(BROKER_RESOURCE, "77", null),
+                        described(BROKER_RESOURCE, "nonsense", null),
                         described((byte) 8, "0", null),
                         described((byte) 99, "x", null)),
                     detailed,
@@ -475,10 +475,10 @@ record SampleRequests(Uuid topicId) {
         new AlterConfigs.Request(List.of(), false),
         new AlterConfigs.Request(
             List.of(
-                altered(OF_TOPIC, TOPIC, "retention.ms", "100000"),
-                altered(OF_TOPIC, UNKNOWN, "retention.ms", "100000"),
-                altered(OF_TOPIC, "bad name", "retention.ms", null),
-                altered(OF_BROKER, "0", "no.such", "1"),
+                altered(TOPIC_RESOURCE, TOPIC, "retention.ms", "100000"),
+                altered(TOPIC_RESOURCE, UNKNOWN, "retention.ms", "100000"),
+                altered(TOPIC_RESOURCE, "bad name", "retention.ms", null),
+                altered(BROKER_RESOURCE, "0", "no.such", "1"),
                 altered((byte) 99, "x", "y", "z")),
             true));
   }
@@ -494,11 +494,11 @@ record SampleRequests(Uuid topicId) {
         new IncrementalAlterConfigs.Request(List.of(), false),
         new IncrementalAlterConfigs.Request(
             List.of(
-                changed(OF_TOPIC, TOPIC, "retention.ms", 0, "100000"),
-                changed(OF_TOPIC, UNKNOWN, "retention.ms", 1, null),
-                changed(OF_TOPIC, "bad name", "retention.ms", 2, "x"),
-                changed(OF_TOPIC, "known-too", "retention.ms", 9, "x"),
-                changed(OF_BROKER, "0", "no.such", 0, "1"),
+                changed(TOPIC_RESOURCE, TOPIC, "retention.ms", 0, "100000"),
+                changed(TOPIC_RESOURCE, UNKNOWN, "retention.ms", 1, null),
+                changed(TOPIC_RESOURCE, "bad name", "retention.ms", 2, "x"),
+                changed(TOPIC_RESOURCE, "known-too", "retention.ms", 9, "x"),
+                changed(BROKER_RESOURCE, "0", "no.such", 0, "1"),
                 changed((byte) 99, "x", "y", 0, "z")),
             true));
   }

@@ -10,7 +10,7 @@ import io.castellan.kafka.protocol.message.WriteTxnMarkers;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.log.AppendOrigin;
 import io.castellan.server.kafka.log.AppendResult;
-import io.castellan.server.kafka.partition.Append;
+import io.castellan.server.kafka.partition.AppendRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
@@ -35,11 +35,11 @@ class TransactionMarkersTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
 
   @TempDir Path dir;
-  private DataPath broker;
+  private NoZooKeeperTestBroker broker;
 
   @BeforeEach
   void start() throws Exception {
-    broker = new DataPath(dir);
+    broker = new NoZooKeeperTestBroker(dir);
     broker.createTopic("t", 1, Map.of());
   }
 
@@ -50,7 +50,7 @@ class TransactionMarkersTest {
 
   @Test
   void readCommittedReturnsOnlyCommittedRecords() throws Exception {
-    try (WireClient client = new WireClient(broker.address())) {
+    try (RawKafkaClient client = new RawKafkaClient(broker.address())) {
       assertEquals(0, produce(1, 0, 0, "aborted"));
       assertEquals(0, produce(2, 0, 0, "committed"));
       DescribeProducers.Response.PartitionResponse open = describe(client);
@@ -60,10 +60,10 @@ class TransactionMarkersTest {
               .map(DescribeProducers.Response.ProducerState::currentTxnStartOffset)
               .sorted()
               .toList());
-      assertEquals(0, end(client, 2, 0, true, 5));
+      assertEquals(0, writeMarker(client, 2, 0, true, 5));
       // The first transaction is still open, so the last stable offset stays at its start.
       assertEquals(0, lastStableOffset());
-      assertEquals(0, end(client, 1, 0, false, 5));
+      assertEquals(0, writeMarker(client, 1, 0, false, 5));
       assertEquals(4, lastStableOffset());
       assertEquals(List.of("committed"), readCommitted());
       assertTrue(
@@ -74,11 +74,12 @@ class TransactionMarkersTest {
 
   @Test
   void rejectsMarkersFromFencedCoordinatorOrProducer() throws Exception {
-    try (WireClient client = new WireClient(broker.address())) {
+    try (RawKafkaClient client = new RawKafkaClient(broker.address())) {
       assertEquals(0, produce(1, 3, 0, "first"));
-      assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH.code(), end(client, 1, 2, true, 5));
-      assertEquals(0, end(client, 1, 3, true, 5));
-      assertEquals(ErrorCode.TRANSACTION_COORDINATOR_FENCED.code(), end(client, 1, 3, true, 4));
+      assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH.code(), writeMarker(client, 1, 2, true, 5));
+      assertEquals(0, writeMarker(client, 1, 3, true, 5));
+      assertEquals(
+          ErrorCode.TRANSACTION_COORDINATOR_FENCED.code(), writeMarker(client, 1, 3, true, 4));
       assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH.code(), produce(1, 2, 0, "zombie"));
     }
   }
@@ -96,12 +97,12 @@ class TransactionMarkersTest {
     CompletableFuture<AppendResult> done = new CompletableFuture<>();
     broker
         .partition("t", 0)
-        .append(new Append(batch, AppendOrigin.CLIENT, (short) 1, 1000, done::complete));
+        .append(new AppendRequest(batch, AppendOrigin.CLIENT, (short) 1, 1000, done::complete));
     return done.get(10, TimeUnit.SECONDS).error().code();
   }
 
-  private static short end(
-      WireClient client, long producer, int epoch, boolean commit, int coordinatorEpoch)
+  private static short writeMarker(
+      RawKafkaClient client, long producer, int epoch, boolean commit, int coordinatorEpoch)
       throws Exception {
     WriteTxnMarkers.Request request =
         new WriteTxnMarkers.Request(
@@ -114,7 +115,7 @@ class TransactionMarkersTest {
                     coordinatorEpoch,
                     (byte) 0)));
     return client
-        .ask(WriteTxnMarkers.Response.class, ApiKey.WRITE_TXN_MARKERS, 1, request)
+        .sendAndReceive(WriteTxnMarkers.Response.class, ApiKey.WRITE_TXN_MARKERS, 1, request)
         .markers()
         .get(0)
         .topics()
@@ -124,10 +125,10 @@ class TransactionMarkersTest {
         .errorCode();
   }
 
-  private static DescribeProducers.Response.PartitionResponse describe(WireClient client)
+  private static DescribeProducers.Response.PartitionResponse describe(RawKafkaClient client)
       throws Exception {
     return client
-        .ask(
+        .sendAndReceive(
             DescribeProducers.Response.class,
             ApiKey.DESCRIBE_PRODUCERS,
             0,
@@ -140,7 +141,7 @@ class TransactionMarkersTest {
   }
 
   private long lastStableOffset() {
-    try (KafkaConsumer<byte[], byte[]> consumer = committedReader()) {
+    try (KafkaConsumer<byte[], byte[]> consumer = readCommittedConsumer()) {
       Long end = consumer.endOffsets(List.of(PARTITION)).get(PARTITION);
       return end == null ? -1 : end;
     }
@@ -148,7 +149,7 @@ class TransactionMarkersTest {
 
   private List<String> readCommitted() {
     List<String> found = new ArrayList<>();
-    try (KafkaConsumer<byte[], byte[]> consumer = committedReader()) {
+    try (KafkaConsumer<byte[], byte[]> consumer = readCommittedConsumer()) {
       consumer.assign(List.of(PARTITION));
       consumer.seekToBeginning(List.of(PARTITION));
       while (consumer.position(PARTITION) < 4) {
@@ -160,7 +161,7 @@ class TransactionMarkersTest {
     return found;
   }
 
-  private KafkaConsumer<byte[], byte[]> committedReader() {
+  private KafkaConsumer<byte[], byte[]> readCommittedConsumer() {
     Properties properties = new Properties();
     properties.put("bootstrap.servers", broker.bootstrap());
     properties.put("isolation.level", "read_committed");

@@ -30,14 +30,14 @@ final class ClusterSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.simulation.seeds", 25);
   private static final long FIRST_SEED = Long.getLong("castellan.simulation.seed", 1);
   private static final int FAULTS_MS = 4_000;
-  private static final int CALM_MS = 4_000;
+  private static final int RECOVERY_MS = 4_000;
   private static final int BROKERS = 4;
 
   @Test
   void losesNoAcknowledgedRecordsAndConverges() {
     for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       try {
-        new Run(seed, SimMutation.NONE).play();
+        new SimulatedCluster(seed, SimInjectedBug.NONE).run();
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
       }
@@ -52,7 +52,7 @@ final class ClusterSimulationTest {
   void replicasConvergeAfterClusterWidePowerLoss() {
     for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       try {
-        new Run(seed, SimMutation.NONE).playThroughBlackouts();
+        new SimulatedCluster(seed, SimInjectedBug.NONE).runWithPowerOutages();
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
       }
@@ -66,52 +66,52 @@ final class ClusterSimulationTest {
    */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void detectsEachDisabledSafeguard(SimMutation mutation) {
-    Throwable found = null;
-    for (long seed = 1; seed <= 40L * SEEDS && found == null; seed++) {
+  void detectsEachDisabledSafeguard(SimInjectedBug injectedBug) {
+    Throwable failure = null;
+    for (long seed = 1; seed <= 40L * SEEDS && failure == null; seed++) {
       try {
-        new Run(seed, mutation).play();
+        new SimulatedCluster(seed, injectedBug).run();
       } catch (AssertionError | RuntimeException e) {
-        found = e;
+        failure = e;
       }
     }
-    assertNotNull(found, () -> mutation + " was not detected by any seed");
+    assertNotNull(failure, () -> injectedBug + " was not detected by any seed");
   }
 
   /** The simulated cluster for one seed. */
-  private static final class Run {
-    private final SimWorld world;
+  private static final class SimulatedCluster {
+    private final SimScheduler world;
     private final SimZooKeeper zooKeeper;
     private final Map<Integer, SimBroker> brokers = new TreeMap<>();
     private final List<SimProducer> producers = new ArrayList<>();
     private final List<SimConsumer> consumers = new ArrayList<>();
     private int created;
 
-    Run(long seed, SimMutation mutation) {
-      world = new SimWorld(seed, mutation);
+    SimulatedCluster(long seed, SimInjectedBug injectedBug) {
+      world = new SimScheduler(seed, injectedBug);
       zooKeeper = new SimZooKeeper(world, new SimInvariants());
       for (int id = 1; id <= BROKERS; id++) {
         brokers.put(id, new SimBroker(id, world, zooKeeper, brokers));
       }
     }
 
-    void play() {
+    void run() {
       brokers.values().forEach(SimBroker::start);
       createTopic();
       createTopic();
-      disturb();
+      scheduleFaults();
       world.runUntil(FAULTS_MS);
       brokers.values().forEach(SimBroker::start);
-      world.runUntil(FAULTS_MS + CALM_MS / 2);
-      world.quiet = true;
-      world.runUntil(FAULTS_MS + CALM_MS);
-      zooKeeper.topics.forEach(this::assertAtRest);
+      world.runUntil(FAULTS_MS + RECOVERY_MS / 2);
+      world.producersStopped = true;
+      world.runUntil(FAULTS_MS + RECOVERY_MS);
+      zooKeeper.topics.forEach(this::assertConverged);
       producers.forEach(producer -> producer.verify(leaderOf(producer.partition())));
       consumers.forEach(consumer -> consumer.verify(leaderOf(consumer.partition())));
       check(zooKeeper.deleteRequests.isEmpty(), "topics not deleted: " + zooKeeper.deleteRequests);
     }
 
-    void playThroughBlackouts() {
+    void runWithPowerOutages() {
       brokers.values().forEach(SimBroker::start);
       createTopic();
       createTopic();
@@ -122,46 +122,46 @@ final class ClusterSimulationTest {
         world.runUntil(world.nowMs() + 300);
         brokers.values().forEach(SimBroker::start);
       }
-      world.runUntil(world.nowMs() + CALM_MS / 2);
-      world.quiet = true;
-      world.runUntil(world.nowMs() + CALM_MS / 2);
-      zooKeeper.topics.forEach(this::assertAtRest);
+      world.runUntil(world.nowMs() + RECOVERY_MS / 2);
+      world.producersStopped = true;
+      world.runUntil(world.nowMs() + RECOVERY_MS / 2);
+      zooKeeper.topics.forEach(this::assertConverged);
     }
 
-    private void disturb() {
-      world.later(
+    private void scheduleFaults() {
+      world.schedule(
           10,
           250,
           () -> {
             if (world.nowMs() < FAULTS_MS) {
-              act();
-              disturb();
+              injectRandomEvent();
+              scheduleFaults();
             }
           });
     }
 
-    private void act() {
+    private void injectRandomEvent() {
       SimBroker broker = requireNonNull(brokers.get(1 + world.random.nextInt(BROKERS)));
       switch (world.random.nextInt(13)) {
         case 0, 1, 2 -> {
           broker.crash();
-          world.later(1, 600, broker::start);
+          world.schedule(1, 600, broker::start);
         }
         case 3 -> broker.loseSession();
         case 4 -> createTopic();
         case 5 -> deleteTopic();
-        case 6 -> move();
+        case 6 -> reassign();
         case 7 -> elect();
-        case 8 -> zooKeeper.dismissController();
-        case 9 -> mistake(broker);
+        case 8 -> zooKeeper.deleteControllerZnode();
+        case 9 -> falselySuspect(broker);
         case 10 -> cutPower(broker);
-        case 11 -> giveUpMove();
+        case 11 -> cancelReassignment();
         default -> {
           SimController controller = controller();
           if (controller != null && broker.up) {
-            controller.perform(controller.core.onLeaving(broker.id));
-            world.later(20, 200, broker::crash);
-            world.later(250, 600, broker::start);
+            controller.execute(controller.stateMachine.onControlledShutdown(broker.id));
+            world.schedule(20, 200, broker::crash);
+            world.schedule(250, 600, broker::start);
           }
         }
       }
@@ -172,52 +172,57 @@ final class ClusterSimulationTest {
      * may hold the only copy of a record, which would be lost unavoidably.
      */
     private void cutPower(SimBroker victim) {
-      if (brokers.values().stream().noneMatch(SimBroker::isCutShort)
+      if (brokers.values().stream().noneMatch(SimBroker::hasPossibleDataLoss)
           && zooKeeper.states.values().stream()
               .map(TopicSnapshot.VersionedState::state)
-              .allMatch(state -> isElsewhere(state, victim.id))) {
+              .allMatch(state -> hasOtherSafeReplica(state, victim.id))) {
         victim.losePower();
-        world.later(1, 600, victim::start);
+        world.schedule(1, 600, victim::start);
       }
     }
 
-    private static boolean isElsewhere(PartitionStateZnode state, int broker) {
+    private static boolean hasOtherSafeReplica(PartitionStateZnode state, int broker) {
       return Stream.concat(state.isr().stream(), state.eligible().stream())
           .anyMatch(id -> id != broker);
     }
 
     /** Cancels a reassignment and crashes one of the original replicas at the same moment. */
-    private void giveUpMove() {
+    private void cancelReassignment() {
       SimController controller = controller();
-      if (controller == null || controller.core.reassignments().isEmpty()) {
+      if (controller == null || controller.stateMachine.reassignments().isEmpty()) {
         return;
       }
-      var move = controller.core.reassignments().entrySet().iterator().next();
-      TopicZnode.Assignment assignment = move.getValue();
-      List<Integer> origin = new ArrayList<>(assignment.replicas());
-      origin.removeAll(assignment.adding());
-      SimBroker victim = requireNonNull(brokers.get(origin.get(0)));
-      controller.perform(controller.core.onReassignment(move.getKey(), null));
+      var reassignment = controller.stateMachine.reassignments().entrySet().iterator().next();
+      TopicZnode.Assignment assignment = reassignment.getValue();
+      List<Integer> originalReplicas = new ArrayList<>(assignment.replicas());
+      originalReplicas.removeAll(assignment.adding());
+      SimBroker victim = requireNonNull(brokers.get(originalReplicas.get(0)));
+      controller.execute(controller.stateMachine.onReassignment(reassignment.getKey(), null));
       if (victim.up && controller.isActive() && !victim.equals(controller.host())) {
-        controller.perform(controller.core.onLeaving(victim.id));
+        controller.execute(controller.stateMachine.onControlledShutdown(victim.id));
         victim.crash();
-        world.later(1, 600, victim::start);
+        world.schedule(1, 600, victim::start);
       }
     }
 
     /** Makes the controller treat a healthy broker as shutting down for a while. */
-    private void mistake(SimBroker broker) {
+    private void falselySuspect(SimBroker broker) {
       SimController controller = controller();
       if (controller != null) {
-        controller.perform(controller.core.onLeaving(broker.id));
-        world.later(20, 400, () -> controller.perform(controller.core.onStaying(broker.id)));
+        controller.execute(controller.stateMachine.onControlledShutdown(broker.id));
+        world.schedule(
+            20,
+            400,
+            () ->
+                controller.execute(
+                    controller.stateMachine.onControlledShutdownCancelled(broker.id)));
       }
     }
 
     private void createTopic() {
       Map<Integer, TopicZnode.Assignment> partitions = new TreeMap<>();
       for (int partition = 0; partition < 2; partition++) {
-        partitions.put(partition, TopicZnode.Assignment.of(chosen()));
+        partitions.put(partition, TopicZnode.Assignment.of(randomReplicas()));
       }
       // Topic names are reused, so that leftovers of a deleted topic would affect its successor.
       String name = "t" + ++created % 3;
@@ -226,14 +231,14 @@ final class ClusterSimulationTest {
         for (int number : partitions.keySet()) {
           TopicPartition partition = new TopicPartition(name, number);
           producers.add(new SimProducer(world, partition, id, brokers));
-          for (SimIsolation isolation : SimIsolation.values()) {
+          for (SimIsolationLevel isolation : SimIsolationLevel.values()) {
             consumers.add(new SimConsumer(zooKeeper, partition, id, brokers, isolation));
           }
         }
       }
     }
 
-    private List<Integer> chosen() {
+    private List<Integer> randomReplicas() {
       List<Integer> ids = new ArrayList<>(brokers.keySet());
       Collections.shuffle(ids, world.random);
       return List.copyOf(ids.subList(0, 2 + world.random.nextInt(2)));
@@ -242,24 +247,25 @@ final class ClusterSimulationTest {
     private void deleteTopic() {
       if (zooKeeper.topics.size() > 1) {
         zooKeeper.deleteRequests.add(zooKeeper.topics.keySet().iterator().next());
-        zooKeeper.changed("deletions");
+        zooKeeper.notifyWatchers("deletions");
       }
     }
 
-    private void move() {
+    private void reassign() {
       SimController controller = controller();
       List<TopicPartition> all = partitions();
       if (controller != null && !all.isEmpty()) {
         TopicPartition partition = all.get(world.random.nextInt(all.size()));
-        List<Integer> target = world.chance(20) ? null : chosen();
-        controller.perform(controller.core.onReassignment(partition, target));
+        List<Integer> target = world.chance(20) ? null : randomReplicas();
+        controller.execute(controller.stateMachine.onReassignment(partition, target));
       }
     }
 
     private void elect() {
       SimController controller = controller();
       if (controller != null) {
-        controller.perform(controller.core.onElection(ElectionType.PREFERRED, partitions()));
+        controller.execute(
+            controller.stateMachine.onElection(ElectionType.PREFERRED, partitions()));
       }
     }
 
@@ -278,21 +284,21 @@ final class ClusterSimulationTest {
     }
 
     private @Nullable SimReplica leaderOf(TopicPartition partition) {
-      TopicSnapshot.VersionedState found = zooKeeper.states.get(partition);
-      SimBroker leader = found == null ? null : brokers.get(found.state().leader());
+      TopicSnapshot.VersionedState failure = zooKeeper.states.get(partition);
+      SimBroker leader = failure == null ? null : brokers.get(failure.state().leader());
       return leader == null ? null : leader.replicas().get(partition);
     }
 
-    private void assertAtRest(String name, TopicSnapshot topic) {
+    private void assertConverged(String name, TopicSnapshot topic) {
       topic
           .znode()
           .partitions()
           .forEach(
               (number, assignment) -> {
                 TopicPartition partition = new TopicPartition(name, number);
-                TopicSnapshot.VersionedState found = zooKeeper.states.get(partition);
+                TopicSnapshot.VersionedState failure = zooKeeper.states.get(partition);
                 PartitionStateZnode state =
-                    requireNonNull(found, partition + " never had a leader").state();
+                    requireNonNull(failure, partition + " never had a leader").state();
                 check(
                     !assignment.isBeingReassigned(),
                     partition + " is still being reassigned: " + assignment);
@@ -300,7 +306,7 @@ final class ClusterSimulationTest {
                     new HashSet<>(state.isr()).equals(new HashSet<>(assignment.replicas())),
                     partition
                         + " has an incomplete ISR: "
-                        + found
+                        + failure
                         + ", assigned to "
                         + assignment
                         + brokers.values().stream()

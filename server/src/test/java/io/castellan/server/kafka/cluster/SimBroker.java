@@ -3,10 +3,10 @@ package io.castellan.server.kafka.cluster;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.TopicPartition;
 import io.castellan.server.kafka.cluster.ControllerOutput.StopReplica;
-import io.castellan.server.kafka.replica.EpochEnd;
-import io.castellan.server.kafka.replica.FollowerSync;
+import io.castellan.server.kafka.replica.FollowerSyncState;
+import io.castellan.server.kafka.replica.InMemoryReplicaLog;
 import io.castellan.server.kafka.replica.IsrChange;
-import io.castellan.server.kafka.replica.ModelLog;
+import io.castellan.server.kafka.replica.LeaderEpochEndOffset;
 import io.castellan.server.kafka.znodes.PartitionStateZnode;
 import java.util.HashMap;
 import java.util.List;
@@ -17,23 +17,23 @@ import org.jspecify.annotations.Nullable;
 /** A simulated broker that replicates partitions and follows the controller's requests. */
 final class SimBroker {
   private static final int TICK_MS = 15;
-  private static final int ASK_TIMEOUT_MS = 100;
+  private static final int ISR_CHANGE_TIMEOUT_MS = 100;
   private static final int RETRY_MS = 20;
-  private static final int TRUST_MS = 200;
+  private static final int DATA_LOSS_FLAG_CLEAR_MS = 200;
   private static final int FETCH_TIMEOUT_MS = 40;
 
   final int id;
-  private final SimWorld world;
+  private final SimScheduler world;
   private final SimZooKeeper zooKeeper;
-  private final Map<Integer, SimBroker> all;
+  private final Map<Integer, SimBroker> brokers;
   private final Map<TopicPartition, SimReplica> replicas = new TreeMap<>(SimBroker::compare);
-  private final SimWorld.Way toController;
+  private final SimScheduler.FifoChannel toController;
   private long records;
   private int controllerId = -1;
   private int controllerEpoch;
 
   /** Incremented at every start, so that tasks of an earlier incarnation do not run. */
-  private int run;
+  private int incarnation;
 
   private SimZooKeeper.@Nullable Session session;
   long epoch = -1;
@@ -43,27 +43,27 @@ final class SimBroker {
    * Behaves like Apache Kafka before 3.3: after a rejected ISR change it waits for a new leader
    * epoch, and StopReplica alone does not end its leadership.
    */
-  private final boolean old;
+  private final boolean legacy;
 
   /** Set after a power loss, until a controller has acted on it. */
-  private boolean cutShort;
+  private boolean possibleDataLoss;
 
   /** Whether a controller has seen the possible-data-loss flag during this incarnation. */
-  private boolean introduced;
+  private boolean dataLossReported;
 
   @Nullable SimController controller;
 
-  SimBroker(int id, SimWorld world, SimZooKeeper zooKeeper, Map<Integer, SimBroker> all) {
+  SimBroker(int id, SimScheduler world, SimZooKeeper zooKeeper, Map<Integer, SimBroker> brokers) {
     this.id = id;
     this.world = world;
     this.zooKeeper = zooKeeper;
-    this.all = all;
-    this.toController = world.new Way(10);
-    this.old = world.chance(40);
+    this.brokers = brokers;
+    this.toController = world.new FifoChannel(10);
+    this.legacy = world.chance(40);
   }
 
-  private static int compare(TopicPartition one, TopicPartition other) {
-    return one.toString().compareTo(other.toString());
+  private static int compare(TopicPartition entry, TopicPartition other) {
+    return entry.toString().compareTo(other.toString());
   }
 
   Map<TopicPartition, SimReplica> replicas() {
@@ -71,8 +71,8 @@ final class SimBroker {
   }
 
   /** Returns the current incarnation, or -1 while the broker is down. */
-  int run() {
-    return up ? run : -1;
+  int incarnation() {
+    return up ? incarnation : -1;
   }
 
   void start() {
@@ -80,46 +80,49 @@ final class SimBroker {
       up = true;
       world.trace("broker " + id + " starts");
       controllerEpoch = 0;
-      introduced = false;
-      join();
-      tick(++run);
+      dataLossReported = false;
+      registerInNewSession();
+      tick(++incarnation);
     }
   }
 
   /** Opens a session, registers, and runs for controller. */
-  private void join() {
+  private void registerInNewSession() {
     SimZooKeeper.Session opened = zooKeeper.new Session(this::onEvent);
     session = opened;
-    opened.ask(
-        () -> zooKeeper.register(id, cutShort && world.mutation != SimMutation.HIDES_LOST_POWER),
+    opened.call(
+        () ->
+            zooKeeper.register(
+                id, possibleDataLoss && world.injectedBug != SimInjectedBug.HIDES_UNCLEAN_SHUTDOWN),
         registered -> {
           if (session == opened) {
             epoch = registered;
-            stand();
+            runForController();
           }
         });
   }
 
-  private void onEvent(Object what) {
-    if (what.equals("controller")) {
-      endController();
-      stand();
+  private void onEvent(Object event) {
+    if (event.equals("controller")) {
+      stopController();
+      runForController();
     } else if (controller != null) {
-      controller.onEvent(what);
+      controller.onEvent(event);
     }
   }
 
-  private void stand() {
-    SimZooKeeper.Session now = session;
-    if (now == null || !up) {
+  private void runForController() {
+    SimZooKeeper.Session currentSession = session;
+    if (currentSession == null || !up) {
       return;
     }
-    long mine = epoch;
-    now.ask(
-        () -> zooKeeper.elect(id, mine),
+    long brokerEpoch = epoch;
+    currentSession.call(
+        () -> zooKeeper.elect(id, brokerEpoch),
         elected -> {
-          if (elected > 0 && session == now && up) {
-            controller = new SimController(this, elected, zooKeeper, now, world, all);
+          if (elected > 0 && session == currentSession && up) {
+            controller =
+                new SimController(this, elected, zooKeeper, currentSession, world, brokers);
             controller.start();
           }
         });
@@ -131,7 +134,7 @@ final class SimBroker {
    */
   void crash() {
     if (up) {
-      end();
+      stopProcess();
       replicas.values().forEach(replica -> replica.onCrash(world.random));
     }
   }
@@ -145,32 +148,32 @@ final class SimBroker {
   }
 
   /** Returns whether the broker may have lost records that no controller has accounted for. */
-  boolean isCutShort() {
-    return cutShort;
+  boolean hasPossibleDataLoss() {
+    return possibleDataLoss;
   }
 
   /** Kills the machine, which loses unflushed data. */
   void losePower() {
     if (up) {
       world.trace("broker " + id + " loses power");
-      end();
-      cutShort = true;
+      stopProcess();
+      possibleDataLoss = true;
       replicas.values().forEach(replica -> replica.onPowerLoss(world.random));
     }
   }
 
-  private void end() {
+  private void stopProcess() {
     up = false;
     world.trace("broker " + id + " crashes");
-    endController();
-    long past = epoch;
+    stopController();
+    long previousEpoch = epoch;
     SimZooKeeper.Session lost = session;
     session = null;
     epoch = -1;
     if (lost != null) {
       lost.expire();
     }
-    world.later(0, 200, () -> zooKeeper.unregister(id, past));
+    world.schedule(0, 200, () -> zooKeeper.unregister(id, previousEpoch));
   }
 
   /** Expires the session of the running broker, which notices only after a delay. */
@@ -182,20 +185,20 @@ final class SimBroker {
     world.trace("broker " + id + " loses its session");
     lost.expire();
     zooKeeper.unregister(id, epoch);
-    world.later(
+    world.schedule(
         1,
         300,
         () -> {
           if (session == lost && up) {
-            endController();
-            join();
+            stopController();
+            registerInNewSession();
           }
         });
   }
 
-  private void endController() {
+  private void stopController() {
     if (controller != null) {
-      controller.end();
+      controller.stop();
       controller = null;
     }
   }
@@ -206,58 +209,61 @@ final class SimBroker {
    * @return the error code of each partition, or null if the whole request was rejected as stale
    */
   @Nullable Map<TopicPartition, ErrorCode> receive(
-      int fromId, int fromEpoch, long forEpoch, Outbox.Word word) {
+      int fromId, int fromEpoch, long forEpoch, BrokerRequestQueue.QueuedRequest request) {
     if ((fromEpoch < controllerEpoch || forEpoch < epoch)
-        && world.mutation != SimMutation.LISTENS_TO_FORMER_CONTROLLERS) {
+        && world.injectedBug != SimInjectedBug.ACCEPTS_STALE_CONTROLLER) {
       return null;
     }
     controllerEpoch = fromEpoch;
     controllerId = fromId;
-    if (cutShort && !introduced && forEpoch == epoch) {
-      introduced = true;
-      world.later(TRUST_MS, TRUST_MS, () -> endDoubts(run));
+    if (possibleDataLoss && !dataLossReported && forEpoch == epoch) {
+      dataLossReported = true;
+      world.schedule(
+          DATA_LOSS_FLAG_CLEAR_MS, DATA_LOSS_FLAG_CLEAR_MS, () -> clearDataLossFlag(incarnation));
     }
-    if (!(word instanceof Outbox.News)) {
-      world.trace("broker " + id + " receives from " + fromId + "@" + fromEpoch + ": " + word);
+    if (!(request instanceof BrokerRequestQueue.UpdateMetadataBatch)) {
+      world.trace("broker " + id + " receives from " + fromId + "@" + fromEpoch + ": " + request);
     }
     Map<TopicPartition, ErrorCode> errors = new HashMap<>();
-    if (word instanceof Outbox.Roles roles) {
-      roles.decisions().forEach(one -> errors.put(one.topicPartition(), take(one)));
-    } else if (word instanceof Outbox.Stops stops) {
-      stops.stops().forEach(one -> errors.put(one.topicPartition(), stop(one)));
+    if (request instanceof BrokerRequestQueue.LeaderAndIsrBatch leaderAndIsr) {
+      leaderAndIsr
+          .updates()
+          .forEach(entry -> errors.put(entry.topicPartition(), applyLeaderAndIsr(entry)));
+    } else if (request instanceof BrokerRequestQueue.StopReplicaBatch stops) {
+      stops.stops().forEach(entry -> errors.put(entry.topicPartition(), stop(entry)));
     }
     return errors;
   }
 
-  private void endDoubts(int ofRun) {
-    SimZooKeeper.Session now = session;
-    if (run() == ofRun) {
-      cutShort = false;
-      long mine = epoch;
-      if (now != null) {
-        now.ask(
+  private void clearDataLossFlag(int expectedIncarnation) {
+    SimZooKeeper.Session currentSession = session;
+    if (incarnation() == expectedIncarnation) {
+      possibleDataLoss = false;
+      long brokerEpoch = epoch;
+      if (currentSession != null) {
+        currentSession.call(
             () -> {
-              zooKeeper.trust(id, mine);
-              return mine;
+              zooKeeper.clearDataLossFlag(id, brokerEpoch);
+              return brokerEpoch;
             },
             done -> {});
       }
     }
   }
 
-  private ErrorCode take(PartitionDecision decision) {
-    SimReplica replica = replicas.get(decision.topicPartition());
-    if (replica == null || !replica.topicId.equals(decision.topicId())) {
+  private ErrorCode applyLeaderAndIsr(LeaderAndIsrUpdate update) {
+    SimReplica replica = replicas.get(update.topicPartition());
+    if (replica == null || !replica.topicId.equals(update.topicId())) {
       // Also replaces the log of an earlier topic with this name that was reassigned while the
       // broker was down.
-      replica = new SimReplica(id, decision.topicId());
-      replicas.put(decision.topicPartition(), replica);
+      replica = new SimReplica(id, update.topicId());
+      replicas.put(update.topicPartition(), replica);
     }
-    if (decision.state().leaderEpoch() <= replica.leaderEpoch) {
+    if (update.state().leaderEpoch() <= replica.leaderEpoch) {
       return ErrorCode.STALE_CONTROLLER_EPOCH;
     }
-    boolean truncates = world.mutation != SimMutation.DOES_NOT_TRUNCATE;
-    replica.take(decision, id, truncates, world.nowMs());
+    boolean truncates = world.injectedBug != SimInjectedBug.DOES_NOT_TRUNCATE;
+    replica.applyLeaderAndIsr(update, id, truncates, world.nowMs());
     return ErrorCode.NONE;
   }
 
@@ -266,39 +272,40 @@ final class SimBroker {
     if (replica != null
         && stop.leaderEpoch() >= 0
         && (stop.leaderEpoch() < replica.leaderEpoch
-            || (old && stop.leaderEpoch() == replica.leaderEpoch))) {
+            || (legacy && stop.leaderEpoch() == replica.leaderEpoch))) {
       return ErrorCode.FENCED_LEADER_EPOCH;
     }
     if (replica != null && stop.delete()) {
       replicas.remove(stop.topicPartition());
-    } else if (replica != null && !(old && replica.leader == id)) {
+    } else if (replica != null && !(legacy && replica.leader == id)) {
       replica.stop();
     }
     return ErrorCode.NONE;
   }
 
-  private void tick(int ofRun) {
-    world.later(
+  private void tick(int expectedIncarnation) {
+    world.schedule(
         1,
         TICK_MS,
         () -> {
-          if (up && run == ofRun) {
-            replicas.forEach(this::work);
-            tick(ofRun);
+          if (up && incarnation == expectedIncarnation) {
+            replicas.forEach(this::tickReplica);
+            tick(expectedIncarnation);
           }
         });
   }
 
-  private void work(TopicPartition partition, SimReplica replica) {
+  private void tickReplica(TopicPartition partition, SimReplica replica) {
     if (world.chance(20)) {
       replica.flush();
     }
     if (replica.leader == id) {
-      if (!world.quiet && world.chance(30)) {
-        append(partition, replica, SimProducer.withoutNumber(id, ++records));
+      if (!world.producersStopped && world.chance(30)) {
+        append(partition, replica, SimProducer.unsequencedRecord(id, ++records));
       }
-      ask(partition, replica, replica.replicas.shrinkage(replica.log.logEndOffset(), now()));
-      advance(partition, replica);
+      requestIsrChange(
+          partition, replica, replica.replicas.maybeShrinkIsr(replica.log.logEndOffset(), now()));
+      advanceHighWatermark(partition, replica);
     } else if (replica.sync != null) {
       follow(partition, replica, replica.sync);
     }
@@ -309,11 +316,11 @@ final class SimBroker {
   }
 
   private void append(TopicPartition partition, SimReplica replica, long record) {
-    zooKeeper.invariants.onAppend(name(partition, replica), replica.leaderEpoch, id);
-    replica.log.append(new ModelLog.Entry(replica.leaderEpoch, record));
+    zooKeeper.invariants.onAppend(partitionKey(partition, replica), replica.leaderEpoch, id);
+    replica.log.append(new InMemoryReplicaLog.Entry(replica.leaderEpoch, record));
   }
 
-  static Object name(TopicPartition partition, SimReplica replica) {
+  static Object partitionKey(TopicPartition partition, SimReplica replica) {
     return replica.topicId + "-" + partition.partition();
   }
 
@@ -326,17 +333,18 @@ final class SimBroker {
     if (!up
         || replica.leader != id
         || !replica.equals(replicas.get(partition))
-        || replica.replicas.isr().size() < SimReplica.LEAST_IN_SYNC) {
+        || replica.replicas.isr().size() < SimReplica.MIN_ISR) {
       return -1;
     }
-    List<ModelLog.Entry> entries = replica.log.entries();
-    int known = entries.size() - 1;
-    while (known >= 0 && !SimProducer.isNumbered(entries.get(known).value())) {
-      known--;
+    List<InMemoryReplicaLog.Entry> entries = replica.log.entries();
+    int lastSequencedIndex = entries.size() - 1;
+    while (lastSequencedIndex >= 0
+        && !SimProducer.isSequenced(entries.get(lastSequencedIndex).value())) {
+      lastSequencedIndex--;
     }
-    long last = known < 0 ? 0 : entries.get(known).value();
-    if (record == last && world.mutation != SimMutation.FORGETS_SEQUENCES) {
-      return known;
+    long last = lastSequencedIndex < 0 ? 0 : entries.get(lastSequencedIndex).value();
+    if (record == last && world.injectedBug != SimInjectedBug.IGNORES_SEQUENCES) {
+      return lastSequencedIndex;
     }
     if (record > last + 1 || record < last) {
       return -1; // A deposed leader lacks the records written since.
@@ -345,16 +353,18 @@ final class SimBroker {
     return replica.log.logEndOffset() - 1;
   }
 
-  private void advance(TopicPartition partition, SimReplica replica) {
-    long shown = replica.log.highWatermark();
+  private void advanceHighWatermark(TopicPartition partition, SimReplica replica) {
+    long previousHighWatermark = replica.log.highWatermark();
     replica.log.highWatermark(
         replica.replicas.highWatermark(
-            shown, replica.log.logEndOffset(), SimReplica.LEAST_IN_SYNC, now()));
+            previousHighWatermark, replica.log.logEndOffset(), SimReplica.MIN_ISR, now()));
     // Any replica of a topic marked for deletion may already be gone.
-    boolean doomed = zooKeeper.deleteRequests.contains(partition.topic());
-    for (long offset = shown; offset < replica.log.highWatermark() && !doomed; offset++) {
+    boolean markedForDeletion = zooKeeper.deleteRequests.contains(partition.topic());
+    for (long offset = previousHighWatermark;
+        offset < replica.log.highWatermark() && !markedForDeletion;
+        offset++) {
       zooKeeper.invariants.onCommitted(
-          name(partition, replica),
+          partitionKey(partition, replica),
           offset,
           replica.log.entries().get((int) offset).value(),
           () -> " on " + id + "@" + replica.leaderEpoch);
@@ -365,13 +375,14 @@ final class SimBroker {
    * Sends an ISR change to the controller and retries until it gets a response or the change is
    * obsolete.
    */
-  private void ask(TopicPartition partition, SimReplica replica, @Nullable IsrChange change) {
+  private void requestIsrChange(
+      TopicPartition partition, SimReplica replica, @Nullable IsrChange change) {
     if (change == null || !up || !replica.equals(replicas.get(partition))) {
       return;
     }
-    SimBroker other = all.get(controllerId);
-    SimController there = other == null ? null : other.controller;
-    int attempt = ++replica.attempts;
+    SimBroker other = brokers.get(controllerId);
+    SimController remote = other == null ? null : other.controller;
+    int attempt = ++replica.isrChangeAttempts;
     world.trace(
         "broker "
             + id
@@ -381,10 +392,10 @@ final class SimBroker {
             + change
             + " with "
             + replica);
-    if (there != null && !world.chance(5)) {
-      long own = epoch;
-      IsrAsk ask =
-          new IsrAsk(
+    if (remote != null && !world.chance(5)) {
+      long brokerEpoch = epoch;
+      IsrChangeRequest request =
+          new IsrChangeRequest(
               partition,
               id,
               change.isr(),
@@ -392,29 +403,31 @@ final class SimBroker {
               change.leaderEpoch(),
               change.partitionEpoch(),
               false,
-              old);
+              legacy);
       toController.send(
           () ->
-              there.ask(
-                  ask, own, verdict -> answered(partition, replica, change, attempt, verdict)));
+              remote.alterPartition(
+                  request,
+                  brokerEpoch,
+                  result -> onIsrChangeResponse(partition, replica, change, attempt, result)));
     }
-    if (world.mutation == SimMutation.FORGETS_WHAT_IT_ASKED_FOR) {
-      replica.replicas.onRefused(change, now());
+    if (world.injectedBug == SimInjectedBug.IGNORES_PENDING_ISR) {
+      replica.replicas.onRejected(change, now());
     }
-    world.later(
-        ASK_TIMEOUT_MS,
-        ASK_TIMEOUT_MS,
+    world.schedule(
+        ISR_CHANGE_TIMEOUT_MS,
+        ISR_CHANGE_TIMEOUT_MS,
         () -> {
-          if (up && attempt == replica.attempts && replica.replicas.isUnderWay(change)) {
-            replica.replicas.onLost(now());
-            askAgain(partition, replica, change);
+          if (up && attempt == replica.isrChangeAttempts && replica.replicas.isPending(change)) {
+            replica.replicas.onOutcomeUnknown(now());
+            retryIsrChange(partition, replica, change);
           }
         });
   }
 
-  private void askAgain(TopicPartition partition, SimReplica replica, IsrChange change) {
-    if (replica.replicas.isUnderWay(change)) {
-      ask(partition, replica, change);
+  private void retryIsrChange(TopicPartition partition, SimReplica replica, IsrChange change) {
+    if (replica.replicas.isPending(change)) {
+      requestIsrChange(partition, replica, change);
     }
   }
 
@@ -422,117 +435,128 @@ final class SimBroker {
    * Handles the controller's response. Responses to earlier attempts are ignored, because a retry
    * closes the earlier connection.
    */
-  private void answered(
+  private void onIsrChangeResponse(
       TopicPartition partition,
       SimReplica replica,
       IsrChange change,
       int attempt,
-      IsrVerdict verdict) {
+      IsrChangeResult result) {
     if (world.chance(5)) {
       return; // The response is lost.
     }
-    int ofRun = run();
-    world.later(
+    int expectedIncarnation = incarnation();
+    world.schedule(
         1,
         10,
         () -> {
-          if (run() != ofRun || ofRun < 0 || attempt != replica.attempts) {
+          if (incarnation() != expectedIncarnation
+              || expectedIncarnation < 0
+              || attempt != replica.isrChangeAttempts) {
             return;
           }
-          world.trace("broker " + id + " got " + verdict + " for " + change);
-          PartitionStateZnode state = verdict.state();
-          if (old && verdict.error() != ErrorCode.NONE) {
-            replica.attempts++;
-          } else if (verdict.error() == ErrorCode.NONE && state != null && state.leader() == id) {
-            replica.replicas.onWritten(state.leaderEpoch(), state.isr(), verdict.partitionEpoch());
-          } else if (verdict.error() == ErrorCode.INELIGIBLE_REPLICA
-              && !replica.replicas.onRefused(change, now())) {
+          world.trace("broker " + id + " got " + result + " for " + change);
+          PartitionStateZnode state = result.state();
+          if (legacy && result.error() != ErrorCode.NONE) {
+            replica.isrChangeAttempts++;
+          } else if (result.error() == ErrorCode.NONE && state != null && state.leader() == id) {
+            replica.replicas.onCommitted(state.leaderEpoch(), state.isr(), result.partitionEpoch());
+          } else if (result.error() == ErrorCode.INELIGIBLE_REPLICA
+              && !replica.replicas.onRejected(change, now())) {
             // Cancels the timeout. The response is not conclusive, so retry.
-            replica.attempts++;
-            world.later(RETRY_MS, RETRY_MS, () -> askAgain(partition, replica, change));
+            replica.isrChangeAttempts++;
+            world.schedule(RETRY_MS, RETRY_MS, () -> retryIsrChange(partition, replica, change));
           } // Otherwise wait for an update from this or a newer controller.
         });
   }
 
-  private void follow(TopicPartition partition, SimReplica replica, FollowerSync sync) {
-    SimBroker leader = all.get(replica.leader);
-    if (leader == null || replica.fetchingUntilMs > now()) {
+  private void follow(TopicPartition partition, SimReplica replica, FollowerSyncState sync) {
+    SimBroker leader = brokers.get(replica.leader);
+    if (leader == null || replica.fetchDeadlineMs > now()) {
       return;
     }
-    FollowerSync.Step step = sync.next();
-    if (step instanceof FollowerSync.Fetch fetch) {
-      replica.fetchingUntilMs = now() + FETCH_TIMEOUT_MS;
+    FollowerSyncState.Step step = sync.next();
+    if (step instanceof FollowerSyncState.Fetch fetch) {
+      replica.fetchDeadlineMs = now() + FETCH_TIMEOUT_MS;
       if (!world.chance(3)) {
         int inEpoch = replica.leaderEpoch;
-        long own = epoch;
-        world.later(1, 8, () -> leader.serve(partition, replica, sync, fetch, this, inEpoch, own));
+        long brokerEpoch = epoch;
+        world.schedule(
+            1,
+            8,
+            () -> leader.serveFetch(partition, replica, sync, fetch, this, inEpoch, brokerEpoch));
       }
       return;
     }
-    if (step instanceof FollowerSync.Truncate cut) {
-      boolean doomed = zooKeeper.deleteRequests.contains(partition.topic());
+    if (step instanceof FollowerSyncState.Truncate truncate) {
+      boolean markedForDeletion = zooKeeper.deleteRequests.contains(partition.topic());
       SimInvariants.check(
-          cut.committed() == 0 || doomed || zooKeeper.invariants.recordsLost,
+          truncate.committedRecords() == 0 || markedForDeletion || zooKeeper.invariants.recordsLost,
           partition + ": " + id + " truncates committed records");
-      replica.log.truncate(cut.offset());
+      replica.log.truncate(truncate.offset());
     }
-    sync.onDone();
+    sync.onTruncated();
   }
 
-  private void serve(
+  private void serveFetch(
       TopicPartition partition,
-      SimReplica to,
-      FollowerSync sync,
-      FollowerSync.Fetch fetch,
+      SimReplica followerReplica,
+      FollowerSyncState sync,
+      FollowerSyncState.Fetch fetch,
       SimBroker follower,
       int inEpoch,
       long followerEpoch) {
-    SimReplica led = replicas.get(partition);
+    SimReplica leaderReplica = replicas.get(partition);
     if (!up
-        || led == null
-        || led.leader != id
-        || led.leaderEpoch != inEpoch
-        || !led.topicId.equals(to.topicId)) {
+        || leaderReplica == null
+        || leaderReplica.leader != id
+        || leaderReplica.leaderEpoch != inEpoch
+        || !leaderReplica.topicId.equals(followerReplica.topicId)) {
       return;
     }
-    long end = led.log.logEndOffset();
-    if (fetch.lastEpoch() != EpochEnd.UNDEFINED_EPOCH) {
-      EpochEnd there = led.log.endOf(fetch.lastEpoch());
-      if (there.endOffset() == EpochEnd.UNDEFINED_OFFSET
-          || there.epoch() < fetch.lastEpoch()
-          || there.endOffset() < fetch.offset()) {
-        follower.fetched(to, sync, () -> sync.onDiverging(there));
+    long logEndOffset = leaderReplica.log.logEndOffset();
+    if (fetch.lastEpoch() != LeaderEpochEndOffset.UNDEFINED_EPOCH) {
+      LeaderEpochEndOffset remote = leaderReplica.log.endOffsetForEpoch(fetch.lastEpoch());
+      if (remote.endOffset() == LeaderEpochEndOffset.UNDEFINED_OFFSET
+          || remote.epoch() < fetch.lastEpoch()
+          || remote.endOffset() < fetch.offset()) {
+        follower.deliverFetchResponse(followerReplica, sync, () -> sync.onDiverging(remote));
         return;
       }
     }
-    if (fetch.offset() > end) {
-      follower.fetched(to, sync, () -> sync.onOutOfRange(0, end));
+    if (fetch.offset() > logEndOffset) {
+      follower.deliverFetchResponse(
+          followerReplica, sync, () -> sync.onOutOfRange(0, logEndOffset));
       return;
     }
-    led.replicas.onFetch(follower.id, fetch.offset(), 0, followerEpoch, end, now());
-    ask(partition, led, led.replicas.expansion(follower.id, led.log.highWatermark()));
-    List<ModelLog.Entry> more =
-        List.copyOf(led.log.entries().subList((int) fetch.offset(), (int) end));
-    long highWatermark = led.log.highWatermark();
-    follower.fetched(
-        to,
+    leaderReplica.replicas.onFetch(
+        follower.id, fetch.offset(), 0, followerEpoch, logEndOffset, now());
+    requestIsrChange(
+        partition,
+        leaderReplica,
+        leaderReplica.replicas.maybeExpandIsr(follower.id, leaderReplica.log.highWatermark()));
+    List<InMemoryReplicaLog.Entry> newEntries =
+        List.copyOf(leaderReplica.log.entries().subList((int) fetch.offset(), (int) logEndOffset));
+    long highWatermark = leaderReplica.log.highWatermark();
+    follower.deliverFetchResponse(
+        followerReplica,
         sync,
         () -> {
-          if (to.log.logEndOffset() == fetch.offset()) {
-            more.forEach(to.log::append);
-            to.log.highWatermark(Math.max(to.log.highWatermark(), highWatermark));
+          if (followerReplica.log.logEndOffset() == fetch.offset()) {
+            newEntries.forEach(followerReplica.log::append);
+            followerReplica.log.highWatermark(
+                Math.max(followerReplica.log.highWatermark(), highWatermark));
           }
         });
   }
 
-  private void fetched(SimReplica replica, FollowerSync sync, Runnable answer) {
-    world.later(
+  private void deliverFetchResponse(SimReplica replica, FollowerSyncState sync, Runnable response) {
+    world.schedule(
         1,
         8,
         () -> {
           if (sync.equals(replica.sync)) {
-            replica.fetchingUntilMs = 0;
-            answer.run();
+            replica.fetchDeadlineMs = 0;
+            response.run();
           }
         });
   }

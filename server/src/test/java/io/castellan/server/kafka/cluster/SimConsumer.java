@@ -4,7 +4,7 @@ import static io.castellan.server.kafka.cluster.SimInvariants.check;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.replica.ModelLog;
+import io.castellan.server.kafka.replica.InMemoryReplicaLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,25 +18,25 @@ import org.jspecify.annotations.Nullable;
 final class SimConsumer {
   private static final int POLL_MS = 40;
 
-  private final SimWorld world;
+  private final SimScheduler world;
   private final SimZooKeeper zooKeeper;
   private final TopicPartition partition;
   private final Object topicId;
   private final Map<Integer, SimBroker> brokers;
-  private final SimIsolation isolation;
-  private final List<Long> read = new ArrayList<>();
+  private final SimIsolationLevel isolation;
+  private final List<Long> consumed = new ArrayList<>();
   private int leaderEpoch;
   private long position;
 
   /** The end offset most recently reported by a leader. */
-  private long end;
+  private long lastEndOffset;
 
   SimConsumer(
       SimZooKeeper zooKeeper,
       TopicPartition partition,
       Object topicId,
       Map<Integer, SimBroker> brokers,
-      SimIsolation isolation) {
+      SimIsolationLevel isolation) {
     this.world = zooKeeper.world;
     this.zooKeeper = zooKeeper;
     this.partition = partition;
@@ -51,23 +51,24 @@ final class SimConsumer {
   }
 
   private void poll() {
-    world.later(
+    world.schedule(
         1,
         POLL_MS,
         () -> {
           // Any replica of a topic marked for deletion may already be gone.
           if (!zooKeeper.invariants.recordsLost
               && !zooKeeper.deleteRequests.contains(partition.topic())) {
-            List<SimBroker> hosts = brokers.values().stream().filter(this::mayAsk).toList();
-            if (!hosts.isEmpty()) {
-              ask(hosts.get(world.random.nextInt(hosts.size())));
+            List<SimBroker> candidates =
+                brokers.values().stream().filter(this::canFetchFrom).toList();
+            if (!candidates.isEmpty()) {
+              fetchFrom(candidates.get(world.random.nextInt(candidates.size())));
             }
             poll();
           }
         });
   }
 
-  private boolean mayAsk(SimBroker broker) {
+  private boolean canFetchFrom(SimBroker broker) {
     SimReplica replica = broker.replicas().get(partition);
     return broker.up
         && replica != null
@@ -76,27 +77,29 @@ final class SimConsumer {
         && replica.leaderEpoch >= leaderEpoch;
   }
 
-  private void ask(SimBroker broker) {
+  private void fetchFrom(SimBroker broker) {
     SimReplica replica = requireNonNull(broker.replicas().get(partition));
     leaderEpoch = replica.leaderEpoch;
-    List<ModelLog.Entry> entries = replica.log.entries();
+    List<InMemoryReplicaLog.Entry> entries = replica.log.entries();
     if (replica.leader == broker.id) {
       check(
           position <= entries.size(),
           () -> this + " has read more than the leader " + broker.id + " has");
-      Long now = replica.shownEnd(isolation, world.mutation);
-      if (now != null) {
-        check(now >= end, () -> this + " saw the end offset go back from " + end + " to " + now);
-        end = now;
+      Long endOffset = replica.reportedEndOffset(isolation, world.injectedBug);
+      if (endOffset != null) {
+        check(
+            endOffset >= lastEndOffset,
+            () -> this + " saw the end offset go back from " + lastEndOffset + " to " + endOffset);
+        lastEndOffset = endOffset;
       }
     }
-    long limit = isolation.limit(replica.log, world.mutation);
+    long limit = isolation.readableEndOffset(replica.log, world.injectedBug);
     for (; position < limit; position++) {
       long record = entries.get((int) position).value();
       zooKeeper.invariants.onCommitted(
-          SimBroker.name(partition, replica), position, record, () -> " for " + this);
-      if (isolation.shows(replica.log, record)) {
-        read.add(record);
+          SimBroker.partitionKey(partition, replica), position, record, () -> " for " + this);
+      if (isolation.isVisible(replica.log, record)) {
+        consumed.add(record);
       }
     }
   }
@@ -106,13 +109,15 @@ final class SimConsumer {
     if (leader == null || !leader.topicId.equals(topicId)) {
       return; // The topic was deleted.
     }
-    List<Long> wanted =
+    List<Long> expected =
         leader.log.entries().stream()
-            .limit(isolation.limit(leader.log, SimMutation.NONE))
-            .map(ModelLog.Entry::value)
-            .filter(record -> isolation.shows(leader.log, record))
+            .limit(isolation.readableEndOffset(leader.log, SimInjectedBug.NONE))
+            .map(InMemoryReplicaLog.Entry::value)
+            .filter(record -> isolation.isVisible(leader.log, record))
             .toList();
-    check(read.equals(wanted), () -> this + " has read " + read + ", but expected " + wanted);
+    check(
+        consumed.equals(expected),
+        () -> this + " has read " + consumed + ", but expected " + expected);
   }
 
   @Override

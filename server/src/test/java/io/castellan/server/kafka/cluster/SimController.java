@@ -19,69 +19,69 @@ import org.jspecify.annotations.Nullable;
 final class SimController {
   private final SimBroker host;
   private final int epoch;
-  private final int run;
+  private final int incarnation;
   private final SimZooKeeper zooKeeper;
   private final SimZooKeeper.Session session;
-  private final SimWorld world;
+  private final SimScheduler world;
   private final Map<Integer, SimBroker> brokers;
-  private final SimWorld.Way own;
-  private final Outboxes outboxes;
-  private final Set<Outbox> busy = new HashSet<>();
-  private final Map<TopicPartition, List<Runnable>> waiting = new HashMap<>();
-  final Controller core;
+  private final SimScheduler.FifoChannel localChannel;
+  private final BrokerRequestQueues queues;
+  private final Set<BrokerRequestQueue> queuesInFlight = new HashSet<>();
+  private final Map<TopicPartition, List<Runnable>> waiters = new HashMap<>();
+  final ControllerStateMachine stateMachine;
   boolean started;
-  private boolean ended;
+  private boolean stopped;
 
   SimController(
       SimBroker host,
       int epoch,
       SimZooKeeper zooKeeper,
       SimZooKeeper.Session session,
-      SimWorld world,
+      SimScheduler world,
       Map<Integer, SimBroker> brokers) {
     this.host = host;
     this.epoch = epoch;
-    this.run = host.run();
+    this.incarnation = host.incarnation();
     this.zooKeeper = zooKeeper;
     this.session = session;
     this.world = world;
     this.brokers = brokers;
-    this.own = world.new Way(3);
-    this.outboxes = new Outboxes(host.id);
-    this.core =
-        new Controller(
-            new ControllerRules(
+    this.localChannel = world.new FifoChannel(3);
+    this.queues = new BrokerRequestQueues(host.id);
+    this.stateMachine =
+        new ControllerStateMachine(
+            new ControllerConfig(
                 host.id,
                 epoch,
                 true,
                 true,
-                topic -> world.mutation == SimMutation.LETS_ANYBODY_LEAD,
-                (topic, replicas) -> SimReplica.LEAST_IN_SYNC,
+                topic -> world.injectedBug == SimInjectedBug.UNCLEAN_ELECTION,
+                (topic, replicas) -> SimReplica.MIN_ISR,
                 () -> new Uuid(5, zooKeeper.nextZxid())));
   }
 
-  private record Everything(
+  private record ClusterSnapshot(
       Map<Integer, BrokerImage> brokers, List<TopicSnapshot> topics, Set<String> deletions) {}
 
   void start() {
-    session.ask(
+    session.call(
         () ->
-            new Everything(
+            new ClusterSnapshot(
                 Map.copyOf(zooKeeper.brokers),
-                zooKeeper.read(zooKeeper.names()),
+                zooKeeper.read(zooKeeper.topicNames()),
                 Set.copyOf(zooKeeper.deleteRequests)),
         all -> {
-          if (!ended) {
+          if (!stopped) {
             started = true;
-            perform(core.start(all.brokers(), all.topics(), all.deletions()));
+            execute(stateMachine.start(all.brokers(), all.topics(), all.deletions()));
             onEvent("brokers");
             onEvent("topics");
           }
         });
   }
 
-  void end() {
-    ended = true;
+  void stop() {
+    stopped = true;
   }
 
   SimBroker host() {
@@ -89,101 +89,106 @@ final class SimController {
   }
 
   boolean isActive() {
-    return started && !ended;
+    return started && !stopped;
   }
 
-  void onEvent(Object what) {
+  void onEvent(Object event) {
     if (!started) {
       return;
     }
-    switch (what.toString()) {
+    switch (event.toString()) {
       case "brokers" ->
-          session.ask(() -> Map.copyOf(zooKeeper.brokers), all -> perform(core.onBrokers(all)));
+          session.call(
+              () -> Map.copyOf(zooKeeper.brokers),
+              all -> execute(stateMachine.onBrokersChanged(all)));
       case "topics" -> readTopics();
       case "deletions" ->
-          session.ask(
+          session.call(
               () -> Set.copyOf(zooKeeper.deleteRequests),
-              names -> perform(core.onDeleteRequests(names)));
-      default -> readTopic(what.toString());
+              names -> execute(stateMachine.onDeleteRequests(names)));
+      default -> readTopic(event.toString());
     }
   }
 
   private void readTopics() {
-    session.ask(
-        () -> zooKeeper.read(zooKeeper.names()),
+    session.call(
+        () -> zooKeeper.read(zooKeeper.topicNames()),
         topics -> {
-          List<TopicSnapshot> fresh = new ArrayList<>(topics);
-          fresh.removeIf(topic -> core.knowsTopic(topic.name()));
-          perform(core.onNewTopics(fresh));
+          List<TopicSnapshot> newTopics = new ArrayList<>(topics);
+          newTopics.removeIf(topic -> stateMachine.knowsTopic(topic.name()));
+          execute(stateMachine.onNewTopics(newTopics));
           onEvent("deletions");
         });
   }
 
   private void readTopic(String name) {
-    session.ask(
+    session.call(
         () -> zooKeeper.topics.get(name),
         topic -> {
           if (topic != null) {
-            perform(core.onTopicChanged(name, topic.znode(), topic.version()));
+            execute(stateMachine.onTopicChanged(name, topic.znode(), topic.version()));
           }
         });
   }
 
   /** Handles a leader's ISR change request. */
-  void ask(IsrAsk ask, long brokerEpoch, Consumer<IsrVerdict> done) {
-    if (!isActive() || core.brokerEpoch(ask.leader()) != brokerEpoch) {
+  void alterPartition(IsrChangeRequest request, long brokerEpoch, Consumer<IsrChangeResult> done) {
+    if (!isActive() || stateMachine.brokerEpoch(request.leader()) != brokerEpoch) {
       return; // The leader retries, possibly with another controller.
     }
-    @Nullable IsrVerdict[] verdict = new IsrVerdict[1];
-    perform(core.onIsrAsked(List.of(ask), (asked, given) -> verdict[0] = given));
-    if (verdict[0] != null) {
-      done.accept(verdict[0]);
+    @Nullable IsrChangeResult[] result = new IsrChangeResult[1];
+    execute(
+        stateMachine.onAlterPartition(
+            List.of(request), (submitted, response) -> result[0] = response));
+    if (result[0] != null) {
+      done.accept(result[0]);
     } else {
-      waiting
-          .computeIfAbsent(ask.topicPartition(), partition -> new ArrayList<>())
-          .add(() -> ask(ask, brokerEpoch, done));
+      waiters
+          .computeIfAbsent(request.topicPartition(), partition -> new ArrayList<>())
+          .add(() -> alterPartition(request, brokerEpoch, done));
     }
   }
 
-  void perform(ControllerOutput output) {
-    if (ended) {
+  void execute(ControllerOutput output) {
+    if (stopped) {
       return;
     }
-    List<PartitionDecision> mine = output.decisions().get(host.id);
-    if (mine != null) {
-      own.send(() -> tellSelf(new Outbox.Roles(mine)));
+    List<LeaderAndIsrUpdate> localUpdates = output.leaderAndIsrUpdates().get(host.id);
+    if (localUpdates != null) {
+      localChannel.send(
+          () -> deliverLocally(new BrokerRequestQueue.LeaderAndIsrBatch(localUpdates)));
     }
     List<StopReplica> stops =
-        output.stops().stream().filter(stop -> stop.brokerId() == host.id).toList();
+        output.stopReplicas().stream().filter(stop -> stop.brokerId() == host.id).toList();
     if (!stops.isEmpty()) {
-      own.send(() -> tellSelf(new Outbox.Stops(stops)));
+      localChannel.send(() -> deliverLocally(new BrokerRequestQueue.StopReplicaBatch(stops)));
     }
-    outboxes.add(output);
-    outboxes.all().forEach(this::speak);
+    queues.add(output);
+    queues.all().forEach(this::sendNext);
     write(output.writes());
-    for (TopicPartition settled : output.settled()) {
-      List<Runnable> those = waiting.remove(settled);
-      if (those != null) {
-        those.forEach(Runnable::run);
+    for (TopicPartition completed : output.completedWrites()) {
+      List<Runnable> callbacks = waiters.remove(completed);
+      if (callbacks != null) {
+        callbacks.forEach(Runnable::run);
       }
     }
   }
 
-  private void tellSelf(Outbox.Word word) {
-    if (host.run() == run) {
-      heard(host.id, word, host.receive(host.id, epoch, host.epoch, word));
+  private void deliverLocally(BrokerRequestQueue.QueuedRequest request) {
+    if (host.incarnation() == incarnation) {
+      onResponse(host.id, request, host.receive(host.id, epoch, host.epoch, request));
     }
   }
 
-  private void speak(int id, Outbox outbox) {
-    if (busy.contains(outbox)) {
+  private void sendNext(int id, BrokerRequestQueue queue) {
+    if (queuesInFlight.contains(queue)) {
       return;
     }
-    Outbox.Word word = outbox.next();
-    if (word != null) {
-      busy.add(outbox);
-      BrokerImage broker = outboxes.live().get(id);
-      send(id, broker == null ? -1 : broker.epoch(), outbox, word);
+    BrokerRequestQueue.QueuedRequest request = queue.next();
+    if (request != null) {
+      queuesInFlight.add(queue);
+      BrokerImage broker = queues.liveBrokers().get(id);
+      send(id, broker == null ? -1 : broker.epoch(), queue, request);
     }
   }
 
@@ -191,40 +196,44 @@ final class SimController {
    * Sends a request with retries. A zombie controller does not know that it was replaced and keeps
    * sending.
    */
-  private void send(int id, long forEpoch, Outbox outbox, Outbox.Word word) {
+  private void send(
+      int id, long forEpoch, BrokerRequestQueue queue, BrokerRequestQueue.QueuedRequest request) {
     SimBroker to = brokers.get(id);
-    if (host.run() != run || outboxes.all().get(id) != outbox || to == null) {
+    if (host.incarnation() != incarnation || queues.all().get(id) != queue || to == null) {
       return;
     }
-    world.later(
+    world.schedule(
         1,
         world.chance(10) ? 80 : 8,
         () -> {
           boolean lost = !to.isListening() || world.chance(5);
-          Map<TopicPartition, ErrorCode> answer =
-              lost ? null : to.receive(host.id, epoch, forEpoch, word);
-          world.later(
+          Map<TopicPartition, ErrorCode> errors =
+              lost ? null : to.receive(host.id, epoch, forEpoch, request);
+          world.schedule(
               1,
               8,
               () -> {
                 if (lost || world.chance(5)) {
-                  send(id, forEpoch, outbox, word);
-                } else if (!ended) {
-                  heard(id, word, answer);
-                  busy.remove(outbox);
-                  speak(id, outbox);
+                  send(id, forEpoch, queue, request);
+                } else if (!stopped) {
+                  onResponse(id, request, errors);
+                  queuesInFlight.remove(queue);
+                  sendNext(id, queue);
                 }
               });
         });
   }
 
-  private void heard(int id, Outbox.Word word, @Nullable Map<TopicPartition, ErrorCode> answer) {
-    if (answer != null && word instanceof Outbox.Stops stops) {
+  private void onResponse(
+      int id,
+      BrokerRequestQueue.QueuedRequest request,
+      @Nullable Map<TopicPartition, ErrorCode> errors) {
+    if (errors != null && request instanceof BrokerRequestQueue.StopReplicaBatch stops) {
       for (StopReplica stop : stops.stops()) {
         if (stop.delete()) {
-          perform(
-              core.onReplicaDeleted(
-                  id, stop.topicPartition(), answer.get(stop.topicPartition()) == ErrorCode.NONE));
+          execute(
+              stateMachine.onReplicaDeleted(
+                  id, stop.topicPartition(), errors.get(stop.topicPartition()) == ErrorCode.NONE));
         }
       }
     }
@@ -240,26 +249,26 @@ final class SimController {
             .states()
             .forEach((number, state) -> create(new TopicPartition(create.topic(), number), state));
       } else if (write instanceof ControllerWrite.SetTopic set) {
-        fenced(
+        fencedWrite(
             () -> zooKeeper.setTopic(set.topic(), set.znode(), set.version()),
             version -> {
-              perform(core.onTopicWritten(set.topic(), version));
+              execute(stateMachine.onTopicWritten(set.topic(), version));
               if (version < 0) {
                 readTopic(set.topic());
               }
             });
       } else if (write instanceof ControllerWrite.DeleteTopic delete) {
-        fenced(
+        fencedWrite(
             () -> {
               zooKeeper.deleteTopic(delete.topic());
               return true;
             },
             done -> {
-              perform(core.onTopicDeleted(delete.topic()));
+              execute(stateMachine.onTopicDeleted(delete.topic()));
               readTopics();
             });
-      } else if (write instanceof ControllerWrite.DropDeleteRequest drop) {
-        fenced(() -> zooKeeper.deleteRequests.remove(drop.topic()), done -> {});
+      } else if (write instanceof ControllerWrite.RemoveDeleteRequest drop) {
+        fencedWrite(() -> zooKeeper.deleteRequests.remove(drop.topic()), done -> {});
       }
     }
     if (!sets.isEmpty()) {
@@ -268,18 +277,18 @@ final class SimController {
   }
 
   private void set(List<ControllerWrite.SetState> sets) {
-    if (world.mutation == SimMutation.TELLS_BEFORE_IT_STANDS) {
+    if (world.injectedBug == SimInjectedBug.NOTIFIES_BEFORE_WRITE) {
       Map<TopicPartition, Integer> versions = new HashMap<>();
       sets.forEach(set -> versions.put(set.topicPartition(), set.version() + 1));
-      fenced(() -> zooKeeper.write(sets), ignored -> {});
-      world.later(0, 0, () -> perform(core.onStatesWritten(versions)));
+      fencedWrite(() -> zooKeeper.write(sets), ignored -> {});
+      world.schedule(0, 0, () -> execute(stateMachine.onStatesWritten(versions)));
       return;
     }
-    fenced(
+    fencedWrite(
         () -> zooKeeper.write(sets),
         versions -> {
           if (!versions.isEmpty()) {
-            perform(core.onStatesWritten(versions));
+            execute(stateMachine.onStatesWritten(versions));
           } else if (sets.size() > 1) {
             sets.forEach(set -> set(List.of(set)));
           } else {
@@ -289,11 +298,11 @@ final class SimController {
   }
 
   private void create(TopicPartition partition, PartitionStateZnode state) {
-    fenced(
+    fencedWrite(
         () -> zooKeeper.create(partition, state),
         created -> {
           if (created) {
-            perform(core.onStateWritten(partition, 0));
+            execute(stateMachine.onStateWritten(partition, 0));
           } else {
             conflict(partition);
           }
@@ -301,16 +310,16 @@ final class SimController {
   }
 
   private void conflict(TopicPartition partition) {
-    session.ask(
+    session.call(
         () -> zooKeeper.states.get(partition),
         found -> {
-          if (found != null || core.isToBeDeleted(partition.topic())) {
-            perform(core.onStateConflict(partition, found));
+          if (found != null || stateMachine.isMarkedForDeletion(partition.topic())) {
+            execute(stateMachine.onStateConflict(partition, found));
           }
         });
   }
 
-  private <T> T written(Supplier<T> write) {
+  private <T> T checkedWrite(Supplier<T> write) {
     SimInvariants.check(
         zooKeeper.controllerEpoch == epoch,
         "controller "
@@ -324,17 +333,17 @@ final class SimController {
    * Writes with a check of the controller epoch. If the check fails, another controller was elected
    * and this one stops.
    */
-  private <T> void fenced(Supplier<T> write, Consumer<T> done) {
-    session.ask(
+  private <T> void fencedWrite(Supplier<T> write, Consumer<T> done) {
+    session.call(
         () ->
             zooKeeper.controllerEpoch == epoch
-                    || world.mutation == SimMutation.WRITES_AFTER_ITS_TIME
-                ? new Object[] {written(write)}
+                    || world.injectedBug == SimInjectedBug.UNFENCED_CONTROLLER_WRITES
+                ? new Object[] {checkedWrite(write)}
                 : new Object[0],
         result -> {
           if (result.length == 0) {
-            end();
-          } else if (!ended) {
+            stop();
+          } else if (!stopped) {
             @SuppressWarnings("unchecked") // The element is the result of the write.
             T value = (T) result[0];
             done.accept(value);

@@ -34,10 +34,12 @@ final class SimInvariants {
         partition + " has a leader outside the ISR: " + state);
     if (before != null) {
       boolean sameLeader = before.state().leader() == state.leader();
-      int grown = state.leaderEpoch() - before.state().leaderEpoch();
-      check(grown > 0 || (grown == 0 && sameLeader), partition + ": " + before + " to " + state);
+      int epochIncrease = state.leaderEpoch() - before.state().leaderEpoch();
       check(
-          state.controllerEpoch() >= before.state().controllerEpoch() || grown == 0,
+          epochIncrease > 0 || (epochIncrease == 0 && sameLeader),
+          partition + ": " + before + " to " + state);
+      check(
+          state.controllerEpoch() >= before.state().controllerEpoch() || epochIncrease == 0,
           partition + " written by an old controller: " + before + " to " + state);
     }
   }
@@ -76,13 +78,13 @@ final class SimInvariants {
     committed.clear();
   }
 
-  static void check(boolean holds, String otherwise) {
-    check(holds, () -> otherwise);
+  static void check(boolean condition, String message) {
+    check(condition, () -> message);
   }
 
-  static void check(boolean holds, Supplier<String> otherwise) {
-    if (!holds) {
-      throw new AssertionError(otherwise.get());
+  static void check(boolean condition, Supplier<String> message) {
+    if (!condition) {
+      throw new AssertionError(message.get());
     }
   }
 }

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.cluster;
 import static io.castellan.server.kafka.cluster.SimInvariants.check;
 
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.replica.ModelLog;
+import io.castellan.server.kafka.replica.InMemoryReplicaLog;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -17,11 +17,11 @@ final class SimProducer {
   private static final int TIMEOUT_MS = 60;
 
   /** Records of other producers have larger values. */
-  private static final long MOST = 1_000_000;
+  private static final long MAX_SEQUENCE = 1_000_000;
 
-  private static final int TRANSACTION = 5;
+  private static final int RECORDS_PER_TRANSACTION = 5;
 
-  private final SimWorld world;
+  private final SimScheduler world;
   private final TopicPartition partition;
   private final Object topicId;
   private final Map<Integer, SimBroker> brokers;
@@ -29,7 +29,10 @@ final class SimProducer {
   private int attempts;
 
   SimProducer(
-      SimWorld world, TopicPartition partition, Object topicId, Map<Integer, SimBroker> brokers) {
+      SimScheduler world,
+      TopicPartition partition,
+      Object topicId,
+      Map<Integer, SimBroker> brokers) {
     this.world = world;
     this.partition = partition;
     this.topicId = topicId;
@@ -38,25 +41,27 @@ final class SimProducer {
   }
 
   /** Returns a record value for a producer that is not idempotent. */
-  static long withoutNumber(int broker, long count) {
-    return MOST * broker + count;
+  static long unsequencedRecord(int broker, long count) {
+    return MAX_SEQUENCE * broker + count;
   }
 
-  static boolean isNumbered(long record) {
-    return record < MOST;
+  static boolean isSequenced(long record) {
+    return record < MAX_SEQUENCE;
   }
 
   static boolean isMarker(long record) {
-    return isNumbered(record) && record % TRANSACTION == 0;
+    return isSequenced(record) && record % RECORDS_PER_TRANSACTION == 0;
   }
 
   /** Returns the marker that ends a record's transaction. */
   static long markerOf(long record) {
-    return (record + TRANSACTION - 1) / TRANSACTION * TRANSACTION;
+    return (record + RECORDS_PER_TRANSACTION - 1)
+        / RECORDS_PER_TRANSACTION
+        * RECORDS_PER_TRANSACTION;
   }
 
   static boolean isToBeAborted(long record) {
-    return isNumbered(record) && markerOf(record) / TRANSACTION % 3 == 1;
+    return isSequenced(record) && markerOf(record) / RECORDS_PER_TRANSACTION % 3 == 1;
   }
 
   TopicPartition partition() {
@@ -64,18 +69,18 @@ final class SimProducer {
   }
 
   private void send() {
-    if (world.quiet) {
+    if (world.producersStopped) {
       return;
     }
     int attempt = ++attempts;
     for (SimBroker broker : brokers.values()) {
       SimReplica replica = broker.replicas().get(partition);
       if (replica != null && replica.leader == broker.id && replica.topicId.equals(topicId)) {
-        world.later(1, 10, () -> arrive(broker, replica, attempt));
+        world.schedule(1, 10, () -> deliver(broker, replica, attempt));
         break;
       }
     }
-    world.later(
+    world.schedule(
         TIMEOUT_MS,
         TIMEOUT_MS,
         () -> {
@@ -85,23 +90,23 @@ final class SimProducer {
         });
   }
 
-  private void arrive(SimBroker broker, SimReplica replica, int attempt) {
+  private void deliver(SimBroker broker, SimReplica replica, int attempt) {
     long offset = broker.produce(partition, replica, acknowledged + 1);
     if (offset >= 0) {
-      await(broker, replica, replica.leaderEpoch, offset, attempt);
+      awaitAck(broker, replica, replica.leaderEpoch, offset, attempt);
     }
   }
 
   /** Acknowledges the record once the high watermark has passed it. */
-  private void await(
+  private void awaitAck(
       SimBroker broker, SimReplica replica, int leaderEpoch, long offset, int attempt) {
     if (attempt != attempts || !broker.up || replica.leaderEpoch != leaderEpoch) {
       return;
     }
     if (replica.log.highWatermark() <= offset) {
-      world.later(5, 5, () -> await(broker, replica, leaderEpoch, offset, attempt));
+      world.schedule(5, 5, () -> awaitAck(broker, replica, leaderEpoch, offset, attempt));
     } else if (!world.chance(10)) {
-      world.later(
+      world.schedule(
           1,
           5,
           () -> {
@@ -121,21 +126,21 @@ final class SimProducer {
     if (leader == null || !leader.topicId.equals(topicId)) {
       return; // The topic was deleted.
     }
-    List<Long> mine =
+    List<Long> written =
         leader.log.entries().stream()
-            .map(ModelLog.Entry::value)
-            .filter(SimProducer::isNumbered)
+            .map(InMemoryReplicaLog.Entry::value)
+            .filter(SimProducer::isSequenced)
             .toList();
-    for (int i = 0; i < mine.size(); i++) {
+    for (int i = 0; i < written.size(); i++) {
       check(
-          mine.get(i) == i + 1,
-          partition + " has duplicate, missing or reordered records: " + mine);
+          written.get(i) == i + 1,
+          partition + " has duplicate, missing or reordered records: " + written);
     }
     check(
-        mine.size() >= acknowledged,
+        written.size() >= acknowledged,
         partition
             + " lost acknowledged records, keeping only "
-            + mine.size()
+            + written.size()
             + " of "
             + acknowledged);
   }

@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.cluster;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.replica.FollowerSync;
-import io.castellan.server.kafka.replica.Leadership;
-import io.castellan.server.kafka.replica.Membership;
-import io.castellan.server.kafka.replica.ModelLog;
-import io.castellan.server.kafka.replica.Replicas;
+import io.castellan.server.kafka.replica.FollowerSyncState;
+import io.castellan.server.kafka.replica.InMemoryReplicaLog;
+import io.castellan.server.kafka.replica.IsrEligibility;
+import io.castellan.server.kafka.replica.LeaderEpochState;
+import io.castellan.server.kafka.replica.ReplicaTracker;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
@@ -15,39 +15,39 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimReplica {
   /** The {@code min.insync.replicas} of all topics. */
-  static final int LEAST_IN_SYNC = 2;
+  static final int MIN_ISR = 2;
 
   private static final int LAG_LIMIT_MS = 120;
 
   final Uuid topicId;
-  final ModelLog log = new ModelLog();
-  final Replicas replicas;
+  final InMemoryReplicaLog log = new InMemoryReplicaLog();
+  final ReplicaTracker replicas;
   int leader = PartitionImage.NO_LEADER;
   int leaderEpoch = -1;
 
   /**
    * The follower's fetch and truncation state, or null if this replica is not following a leader.
    */
-  @Nullable FollowerSync sync;
+  @Nullable FollowerSyncState sync;
 
   /** The time at which an outstanding fetch times out. */
-  long fetchingUntilMs;
+  long fetchDeadlineMs;
 
   /** The number of ISR change requests sent. */
-  int attempts;
+  int isrChangeAttempts;
 
-  private long flushed;
+  private long flushedOffset;
 
   /** The log end offset when this replica became leader. */
-  private long startOffset;
+  private long epochStartOffset;
 
   SimReplica(int self, Uuid topicId) {
     this.topicId = topicId;
-    this.replicas = new Replicas(self, LAG_LIMIT_MS, Membership.ALL);
+    this.replicas = new ReplicaTracker(self, LAG_LIMIT_MS, IsrEligibility.ALLOW_ALL);
   }
 
   void flush() {
-    flushed = log.logEndOffset();
+    flushedOffset = log.logEndOffset();
   }
 
   /** Simulates a process crash, which keeps the log and an older high watermark. */
@@ -60,38 +60,38 @@ final class SimReplica {
   /** Simulates a power loss, which also drops a random part of the unflushed records. */
   void onPowerLoss(Random random) {
     onCrash(random);
-    flushed = Math.min(flushed, log.logEndOffset());
-    log.truncate(flushed + random.nextInt((int) (log.logEndOffset() - flushed) + 1));
+    flushedOffset = Math.min(flushedOffset, log.logEndOffset());
+    log.truncate(flushedOffset + random.nextInt((int) (log.logEndOffset() - flushedOffset) + 1));
   }
 
   /** Stops leading or following. */
   void stop() {
     leader = PartitionImage.NO_LEADER;
     sync = null;
-    fetchingUntilMs = 0;
-    replicas.onFollow();
+    fetchDeadlineMs = 0;
+    replicas.resign();
   }
 
-  void take(PartitionDecision decision, int self, boolean truncates, long nowMs) {
-    leader = decision.state().leader();
-    leaderEpoch = decision.state().leaderEpoch();
+  void applyLeaderAndIsr(LeaderAndIsrUpdate update, int self, boolean truncates, long nowMs) {
+    leader = update.state().leader();
+    leaderEpoch = update.state().leaderEpoch();
     sync = null;
-    fetchingUntilMs = 0;
+    fetchDeadlineMs = 0;
     if (leader == self) {
-      log.begin(leaderEpoch);
-      startOffset = log.logEndOffset();
-      replicas.onLeadership(
-          new Leadership(
+      log.assignEpoch(leaderEpoch);
+      epochStartOffset = log.logEndOffset();
+      replicas.becomeLeader(
+          new LeaderEpochState(
               leaderEpoch,
-              decision.partitionEpoch(),
-              decision.state().isr(),
-              decision.replicas(),
+              update.partitionEpoch(),
+              update.state().isr(),
+              update.replicas(),
               log.logEndOffset()),
           log.logEndOffset(),
           nowMs);
     } else {
-      replicas.onFollow();
-      sync = leader < 0 ? null : new FollowerSync(truncates, log);
+      replicas.resign();
+      sync = leader < 0 ? null : new FollowerSyncState(truncates, log);
     }
   }
 
@@ -99,10 +99,11 @@ final class SimReplica {
    * Returns the end offset that the leader reports, or null while an earlier leader may have
    * reported a higher one (KIP-207).
    */
-  @Nullable Long shownEnd(SimIsolation isolation, SimMutation mutation) {
-    return log.highWatermark() < startOffset && mutation != SimMutation.TELLS_THE_END_TOO_SOON
+  @Nullable Long reportedEndOffset(SimIsolationLevel isolation, SimInjectedBug injectedBug) {
+    return log.highWatermark() < epochStartOffset
+            && injectedBug != SimInjectedBug.REPORTS_END_OFFSET_TOO_EARLY
         ? null
-        : isolation.limit(log, mutation);
+        : isolation.readableEndOffset(log, injectedBug);
   }
 
   @Override
@@ -113,7 +114,7 @@ final class SimReplica {
         leaderEpoch,
         replicas.partitionEpoch(),
         replicas.isr(),
-        replicas.again(),
+        replicas.pendingChange(),
         log.logEndOffset(),
         log.highWatermark());
   }

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 
 /** A simulated ZooKeeper with the state that brokers and controllers store, and their sessions. */
 final class SimZooKeeper {
-  final SimWorld world;
+  final SimScheduler world;
   final SimInvariants invariants;
   final Map<Integer, BrokerImage> brokers = new TreeMap<>();
   final Map<String, TopicSnapshot> topics = new TreeMap<>();
@@ -28,7 +28,7 @@ final class SimZooKeeper {
   private long zxid;
   private final List<Consumer<Object>> watchers = new ArrayList<>();
 
-  SimZooKeeper(SimWorld world, SimInvariants invariants) {
+  SimZooKeeper(SimScheduler world, SimInvariants invariants) {
     this.world = world;
     this.invariants = invariants;
   }
@@ -41,8 +41,8 @@ final class SimZooKeeper {
    * Notifies all watchers of a change. The event is a topic name or the name of a collection such
    * as "brokers".
    */
-  void changed(Object what) {
-    List.copyOf(watchers).forEach(watcher -> watcher.accept(what));
+  void notifyWatchers(Object event) {
+    List.copyOf(watchers).forEach(watcher -> watcher.accept(event));
   }
 
   /**
@@ -50,31 +50,31 @@ final class SimZooKeeper {
    * expires.
    */
   final class Session {
-    private final SimWorld.Way there = world.new Way(8);
-    private final SimWorld.Way back = world.new Way(8);
+    private final SimScheduler.FifoChannel toServer = world.new FifoChannel(8);
+    private final SimScheduler.FifoChannel toClient = world.new FifoChannel(8);
     private final Consumer<Object> watcher;
     private boolean expired;
 
     Session(Consumer<Object> onEvent) {
       watcher =
-          what ->
-              back.send(
+          event ->
+              toClient.send(
                   () -> {
                     if (!expired) {
-                      onEvent.accept(what);
+                      onEvent.accept(event);
                     }
                   });
       watchers.add(watcher);
     }
 
-    <T> void ask(Supplier<T> atZooKeeper, Consumer<T> answer) {
-      there.send(
+    <T> void call(Supplier<T> operation, Consumer<T> callback) {
+      toServer.send(
           () -> {
             if (!expired) {
-              T result = atZooKeeper.get();
-              back.send(
+              T result = operation.get();
+              toClient.send(
                   // A response in flight is delivered even after expiry.
-                  () -> answer.accept(result));
+                  () -> callback.accept(result));
             }
           });
     }
@@ -86,44 +86,44 @@ final class SimZooKeeper {
   }
 
   /** Registers a broker and returns its epoch. */
-  long register(int id, boolean mayLackRecords) {
+  long register(int id, boolean possibleDataLoss) {
     long epoch = nextZxid();
-    brokers.put(id, new BrokerImage(id, epoch, List.of(), null, mayLackRecords, 1));
-    changed("brokers");
+    brokers.put(id, new BrokerImage(id, epoch, List.of(), null, possibleDataLoss, 1));
+    notifyWatchers("brokers");
     return epoch;
   }
 
   /** Clears the possible-data-loss flag in a broker's registration. */
-  void trust(int id, long epoch) {
-    BrokerImage there = brokers.get(id);
-    if (there != null && there.epoch() == epoch) {
+  void clearDataLossFlag(int id, long epoch) {
+    BrokerImage existing = brokers.get(id);
+    if (existing != null && existing.epoch() == epoch) {
       brokers.put(id, new BrokerImage(id, epoch, List.of(), null));
-      changed("brokers");
+      notifyWatchers("brokers");
     }
   }
 
   void unregister(int id, long epoch) {
     if (controller == id && controllerOwner == epoch) {
       controller = -1;
-      changed("controller");
+      notifyWatchers("controller");
     }
-    BrokerImage there = brokers.get(id);
-    if (there != null && there.epoch() == epoch) {
+    BrokerImage existing = brokers.get(id);
+    if (existing != null && existing.epoch() == epoch) {
       brokers.remove(id);
-      changed("brokers");
+      notifyWatchers("brokers");
     }
   }
 
   /** Deletes the controller znode, as an operator does to force an election. */
-  void dismissController() {
+  void deleteControllerZnode() {
     controller = -1;
-    changed("controller");
+    notifyWatchers("controller");
   }
 
   /** Returns the new controller epoch, or -1 if the broker lost the election. */
   int elect(int id, long epoch) {
-    BrokerImage there = brokers.get(id);
-    if (controller >= 0 || there == null || there.epoch() != epoch) {
+    BrokerImage existing = brokers.get(id);
+    if (controller >= 0 || existing == null || existing.epoch() != epoch) {
       return -1;
     }
     controller = id;
@@ -138,8 +138,8 @@ final class SimZooKeeper {
    */
   Map<TopicPartition, Integer> write(List<ControllerWrite.SetState> sets) {
     for (ControllerWrite.SetState set : sets) {
-      TopicSnapshot.VersionedState there = states.get(set.topicPartition());
-      if (there == null || there.version() != set.version()) {
+      TopicSnapshot.VersionedState existing = states.get(set.topicPartition());
+      if (existing == null || existing.version() != set.version()) {
         return Map.of();
       }
     }
@@ -171,12 +171,12 @@ final class SimZooKeeper {
   }
 
   int setTopic(String name, TopicZnode znode, int version) {
-    TopicSnapshot there = topics.get(name);
-    if (there == null || there.version() != version) {
+    TopicSnapshot existing = topics.get(name);
+    if (existing == null || existing.version() != version) {
       return -1;
     }
     topics.put(name, new TopicSnapshot(name, znode, version + 1, Map.of()));
-    changed(name);
+    notifyWatchers(name);
     return version + 1;
   }
 
@@ -186,7 +186,7 @@ final class SimZooKeeper {
       return false;
     }
     world.trace("topic " + name + " is " + znode);
-    changed("topics");
+    notifyWatchers("topics");
     return true;
   }
 
@@ -195,7 +195,7 @@ final class SimZooKeeper {
     topics.remove(name);
     states.keySet().removeIf(partition -> partition.topic().equals(name));
     deleteRequests.remove(name);
-    changed("topics");
+    notifyWatchers("topics");
   }
 
   List<TopicSnapshot> read(Set<String> names) {
@@ -216,7 +216,7 @@ final class SimZooKeeper {
     return found;
   }
 
-  Set<String> names() {
+  Set<String> topicNames() {
     return new HashSet<>(topics.keySet());
   }
 }

@@ -9,22 +9,22 @@ import io.castellan.server.lane.ManualClock;
 import org.junit.jupiter.api.Test;
 
 class ReplicationThrottleTest {
-  private static final TopicPartition SLOW = new TopicPartition("slow", 0);
-  private static final TopicPartition FREE = new TopicPartition("free", 0);
+  private static final TopicPartition THROTTLED = new TopicPartition("slow", 0);
+  private static final TopicPartition UNTHROTTLED = new TopicPartition("free", 0);
 
   private final ManualClock clock = new ManualClock();
   private long limit = 1000;
   private final ReplicationThrottle throttle =
       new ReplicationThrottle(
-          new ReplicationThrottle.Rules() {
+          new ReplicationThrottle.Config() {
             @Override
             public long bytesPerSecond() {
               return limit;
             }
 
             @Override
-            public boolean concern(TopicPartition partition) {
-              return partition.equals(SLOW);
+            public boolean appliesTo(TopicPartition partition) {
+              return partition.equals(THROTTLED);
             }
           },
           11,
@@ -35,8 +35,8 @@ class ReplicationThrottleTest {
   void limitsThroughputToConfiguredRate() {
     long sent = 0;
     for (int ms = 0; ms < 100_000; ms += 10) {
-      if (!throttle.holdsBack(SLOW)) {
-        throttle.onBytes(SLOW, 500);
+      if (!throttle.shouldThrottle(THROTTLED)) {
+        throttle.record(THROTTLED, 500);
         sent += 500;
       }
       clock.advanceMs(10);
@@ -46,12 +46,12 @@ class ReplicationThrottleTest {
 
   @Test
   void ignoresPartitionsThatAreNotThrottled() {
-    throttle.onBytes(FREE, 1_000_000);
-    assertFalse(throttle.holdsBack(SLOW));
-    throttle.onBytes(SLOW, 1_000_000);
-    assertTrue(throttle.holdsBack(SLOW));
-    assertFalse(throttle.holdsBack(FREE));
+    throttle.record(UNTHROTTLED, 1_000_000);
+    assertFalse(throttle.shouldThrottle(THROTTLED));
+    throttle.record(THROTTLED, 1_000_000);
+    assertTrue(throttle.shouldThrottle(THROTTLED));
+    assertFalse(throttle.shouldThrottle(UNTHROTTLED));
     limit = Long.MAX_VALUE;
-    assertEquals(false, throttle.holdsBack(SLOW));
+    assertEquals(false, throttle.shouldThrottle(THROTTLED));
   }
 }

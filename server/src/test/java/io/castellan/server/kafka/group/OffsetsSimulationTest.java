@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.shard.Effects;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -27,7 +27,7 @@ class OffsetsSimulationTest {
   private static final List<TopicPartition> PARTITIONS =
       List.of(new TopicPartition("a", 0), new TopicPartition("a", 1), new TopicPartition("b", 0));
 
-  private final SimulatedOffsets offsets = new SimulatedOffsets();
+  private final SimulatedOffsetCoordinator offsets = new SimulatedOffsetCoordinator();
   private final Set<Integer> inTransaction = new HashSet<>();
   private int committed;
 
@@ -41,11 +41,13 @@ class OffsetsSimulationTest {
     Random random = new Random(seed);
     for (int step = 1; step <= STEPS; step++) {
       step(random, step);
-      if (offsets.log.isQuiet()) {
-        assertEquals(offsets.replayed(), offsets.living(), "seed " + seed + " step " + step);
+      if (offsets.log.isIdle()) {
+        assertEquals(
+            offsets.replayedOffsets(), offsets.currentOffsets(), "seed " + seed + " step " + step);
         if (random.nextInt(10) == 0) {
           offsets.log.compact();
-          assertEquals(offsets.replayed(), offsets.living(), "compacted, seed " + seed);
+          assertEquals(
+              offsets.replayedOffsets(), offsets.currentOffsets(), "compacted, seed " + seed);
         }
       }
     }
@@ -57,28 +59,32 @@ class OffsetsSimulationTest {
     TopicPartition partition = PARTITIONS.get(random.nextInt(PARTITIONS.size()));
     int producer = random.nextInt(PRODUCERS);
     if (random.nextInt(20) == 0) {
-      offsets.log.refusal = ErrorCode.NOT_ENOUGH_REPLICAS;
+      offsets.log.nextAppendError = ErrorCode.NOT_ENOUGH_REPLICAS;
     }
-    int dice = random.nextInt(100);
-    if (dice < 15) {
+    int roll = random.nextInt(100);
+    if (roll < 15) {
       offsets.commit(group, partition, step, null, this::count);
-    } else if (dice < 30) {
+    } else if (roll < 30) {
       inTransaction.add(producer);
       offsets.commit(
-          group, partition, step, new Effects.Producer(producer, (short) 0), this::count);
-    } else if (dice < 40) {
+          group,
+          partition,
+          step,
+          new CoordinatorEffects.Producer(producer, (short) 0),
+          this::count);
+    } else if (roll < 40) {
       if (inTransaction.remove(producer)) {
-        offsets.end(producer, random.nextInt(3) > 0);
+        offsets.endTransaction(producer, random.nextInt(3) > 0);
       }
-    } else if (dice < 43) {
-      offsets.ask((shard, now, out) -> shard.deleteGroup(group, error -> {}, now, out));
-    } else if (dice < 46) {
-      offsets.ask(
+    } else if (roll < 43) {
+      offsets.submit((shard, now, out) -> shard.deleteGroup(group, error -> {}, now, out));
+    } else if (roll < 46) {
+      offsets.submit(
           (shard, now, out) ->
               shard.deleteOffsets(group, List.of(partition), error -> {}, now, out));
-    } else if (dice < 49) {
-      offsets.ask((shard, now, out) -> shard.forgetPartitions(List.of(partition), out));
-    } else if (dice < 51) {
+    } else if (roll < 49) {
+      offsets.submit((shard, now, out) -> shard.onPartitionsDeleted(List.of(partition), out));
+    } else if (roll < 51) {
       offsets.failOver();
     } else {
       offsets.acknowledge();

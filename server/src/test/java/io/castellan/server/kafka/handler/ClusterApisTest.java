@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.handler;
 
-import static io.castellan.server.kafka.handler.ClusterCalls.assigned;
-import static io.castellan.server.kafka.handler.ClusterCalls.configured;
-import static io.castellan.server.kafka.handler.ClusterCalls.named;
-import static io.castellan.server.kafka.handler.ClusterCalls.op;
-import static io.castellan.server.kafka.handler.ClusterCalls.resource;
-import static io.castellan.server.kafka.handler.ClusterCalls.topic;
+import static io.castellan.server.kafka.handler.HandlerTestHarness.assigned;
+import static io.castellan.server.kafka.handler.HandlerTestHarness.configured;
+import static io.castellan.server.kafka.handler.HandlerTestHarness.named;
+import static io.castellan.server.kafka.handler.HandlerTestHarness.op;
+import static io.castellan.server.kafka.handler.HandlerTestHarness.resource;
+import static io.castellan.server.kafka.handler.HandlerTestHarness.topic;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -26,8 +26,8 @@ import io.castellan.kafka.protocol.message.FindCoordinator;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterableConfig;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.kafka.controller.JoinedMember;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.controller.SingleBrokerClusterFixture;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -46,47 +46,47 @@ final class ClusterApisTest {
   private static final byte TOPIC = ConfigResources.TOPIC;
   private static final byte BROKER = ConfigResources.BROKER;
 
-  private final ClusterCalls calls = new ClusterCalls();
-  private JoinedMember joined;
+  private final HandlerTestHarness harness = new HandlerTestHarness();
+  private SingleBrokerClusterFixture joined;
 
   @BeforeEach
   void start(@TempDir Path dir) throws Exception {
     joined =
-        calls.join(
+        harness.join(
             dir,
             Map.of("offsets.topic.replication.factor", "1", "offsets.topic.num.partitions", "3"));
   }
 
   @AfterEach
   void stop() {
-    calls.close();
+    harness.close();
   }
 
   @Test
   void createdTopicAppearsInMetadata() throws Exception {
     CreateTopics.Response created = create(7, topic("t", 2, 1), false);
-    var made = created.topics().get(0);
-    assertEquals(ErrorCode.NONE.code(), made.errorCode());
-    assertEquals(2, made.numPartitions());
-    assertEquals(1, made.replicationFactor());
-    assertFalse(made.topicId().isZero());
+    var result = created.topics().get(0);
+    assertEquals(ErrorCode.NONE.code(), result.errorCode());
+    assertEquals(2, result.numPartitions());
+    assertEquals(1, result.replicationFactor());
+    assertFalse(result.topicId().isZero());
     assertTrue(
-        requireNonNull(made.configs()).stream().anyMatch(c -> c.name().equals("retention.ms")));
+        requireNonNull(result.configs()).stream().anyMatch(c -> c.name().equals("retention.ms")));
 
     Metadata.Response metadata = metadata(12, List.of(named("t")), false);
     assertEquals(0, metadata.controllerId());
     assertEquals(9092, metadata.brokers().get(0).port());
-    Metadata.Response.Topic shown = metadata.topics().get(0);
-    assertEquals(made.topicId(), shown.topicId());
-    assertEquals(2, shown.partitions().size());
-    assertEquals(0, shown.partitions().get(1).leaderId());
-    assertEquals(List.of(0), shown.partitions().get(1).isrNodes());
-    assertEquals(List.of(), shown.partitions().get(1).offlineReplicas());
+    Metadata.Response.Topic topicMetadata = metadata.topics().get(0);
+    assertEquals(result.topicId(), topicMetadata.topicId());
+    assertEquals(2, topicMetadata.partitions().size());
+    assertEquals(0, topicMetadata.partitions().get(1).leaderId());
+    assertEquals(List.of(0), topicMetadata.partitions().get(1).isrNodes());
+    assertEquals(List.of(), topicMetadata.partitions().get(1).offlineReplicas());
     assertEquals(1, metadata(1, null, false).topics().size());
     assertEquals(1, metadata(0, List.of(), false).topics().size());
     assertEquals(0, metadata(1, List.of(), false).topics().size());
     Metadata.Response byId =
-        metadata(12, List.of(new Metadata.Request.Topic(made.topicId(), null)), false);
+        metadata(12, List.of(new Metadata.Request.Topic(result.topicId(), null)), false);
     assertEquals("t", byId.topics().get(0).name());
   }
 
@@ -94,63 +94,64 @@ final class ClusterApisTest {
   void rejectsInvalidTopicsWithApacheKafkaMessages() throws Exception {
     create(7, topic("t", 1, 1), false);
     create(7, topic("a.b", 1, 1), false);
-    refused(ErrorCode.TOPIC_ALREADY_EXISTS, "Topic 't' already exists.", topic("t", 1, 1));
-    refused(
+    assertCreateFails(
+        ErrorCode.TOPIC_ALREADY_EXISTS, "Topic 't' already exists.", topic("t", 1, 1));
+    assertCreateFails(
         ErrorCode.INVALID_REPLICATION_FACTOR,
         "Replication factor: 2 larger than available brokers: 1.",
         topic("x", 1, 2));
-    refused(
+    assertCreateFails(
         ErrorCode.INVALID_REPLICATION_FACTOR,
         "Replication factor must be larger than 0.",
         topic("x", 1, 0));
-    refused(
+    assertCreateFails(
         ErrorCode.INVALID_PARTITIONS,
         "Number of partitions must be larger than 0.",
         topic("x", 0, 1));
-    refused(
+    assertCreateFails(
         ErrorCode.INVALID_TOPIC_EXCEPTION,
         "Topic name is invalid: '..' is not allowed",
         topic("..", 1, 1));
-    refused(
+    assertCreateFails(
         ErrorCode.INVALID_TOPIC_EXCEPTION,
         "Topic name is invalid: 'a b' contains one or more characters other than ASCII"
             + " alphanumerics, '.', '_' and '-'",
         topic("a b", 1, 1));
-    refused(
+    assertCreateFails(
         ErrorCode.INVALID_TOPIC_EXCEPTION,
         "Topic 'a_b' collides with existing topics: a.b",
         topic("a_b", 1, 1));
-    refused(
+    assertCreateFails(
         ErrorCode.INVALID_CONFIG,
         "Unknown topic config name: no.such",
         configured("x", "no.such", "1"));
-    refused(
+    assertCreateFails(
         ErrorCode.INVALID_CONFIG,
         "Invalid value abc for configuration retention.ms: Not a number of type LONG",
         configured("x", "retention.ms", "abc"));
-    refused(
+    assertCreateFails(
         ErrorCode.INVALID_CONFIG,
         "Null value not supported for topic configs: retention.ms",
         configured("x", "retention.ms", null));
-    refused(
+    assertCreateFails(
         ErrorCode.INVALID_REPLICA_ASSIGNMENT,
         "partitions should be a consecutive 0-based integer sequence",
         assigned("x", Map.of(0, List.of(0), 2, List.of(0))));
-    refused(
+    assertCreateFails(
         ErrorCode.INVALID_REPLICA_ASSIGNMENT,
         "Duplicate replica assignment found: HashMap(0 -> ArrayBuffer(0, 0))",
         assigned("x", Map.of(0, List.of(0, 0))));
-    refused(
+    assertCreateFails(
         ErrorCode.INVALID_REPLICA_ASSIGNMENT,
         "All partitions should have the same number of replicas",
         assigned("x", Map.of(0, List.of(0), 1, List.of(0, 9))));
-    CreateTopics.Response twice =
+    CreateTopics.Response duplicate =
         call(
             ApiKey.CREATE_TOPICS,
             7,
             new CreateTopics.Request(List.of(topic("d", 1, 1), topic("d", 1, 1)), 5000, false));
-    assertEquals(1, twice.topics().size());
-    assertEquals(ErrorCode.INVALID_REQUEST.code(), twice.topics().get(0).errorCode());
+    assertEquals(1, duplicate.topics().size());
+    assertEquals(ErrorCode.INVALID_REQUEST.code(), duplicate.topics().get(0).errorCode());
     assertNull(joined.member().metadataCache().image().topic("x"));
   }
 
@@ -194,41 +195,42 @@ final class ClusterApisTest {
   @Test
   void addsPartitions() throws Exception {
     create(7, topic("t", 2, 1), false);
-    added(ErrorCode.INVALID_PARTITIONS, "Topic already has 2 partitions.", "t", 2, null);
-    added(
+    assertCreatePartitions(
+        ErrorCode.INVALID_PARTITIONS, "Topic already has 2 partitions.", "t", 2, null);
+    assertCreatePartitions(
         ErrorCode.INVALID_PARTITIONS,
         "Topic currently has 2 partitions, which is higher than the requested 1.",
         "t",
         1,
         null);
-    added(
+    assertCreatePartitions(
         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "The topic 'nope' does not exist.", "nope", 3, null);
-    added(ErrorCode.NONE, null, "t", 3, null);
-    added(
+    assertCreatePartitions(ErrorCode.NONE, null, "t", 3, null);
+    assertCreatePartitions(
         ErrorCode.INVALID_REPLICA_ASSIGNMENT,
         "Increasing the number of partitions by 2 but 1 assignments provided.",
         "t",
         5,
         List.of(List.of(0)));
-    added(
+    assertCreatePartitions(
         ErrorCode.INVALID_REPLICA_ASSIGNMENT,
         "Unknown broker(s) in replica assignment: 99.",
         "t",
         4,
         List.of(List.of(99)));
-    added(
+    assertCreatePartitions(
         ErrorCode.INVALID_REPLICA_ASSIGNMENT,
         "Duplicate brokers not allowed in replica assignment: 0, 0 for partition id 3.",
         "t",
         4,
         List.of(List.of(0, 0)));
-    added(
+    assertCreatePartitions(
         ErrorCode.INVALID_REPLICA_ASSIGNMENT,
         "Cannot have replication factor of 0 for partition id 3.",
         "t",
         4,
         List.of(List.of()));
-    added(ErrorCode.NONE, null, "t", 4, List.of(List.of(0)));
+    assertCreatePartitions(ErrorCode.NONE, null, "t", 4, List.of(List.of(0)));
     assertEquals(
         4, requireNonNull(joined.member().metadataCache().image().topic("t")).partitions().size());
   }
@@ -237,7 +239,7 @@ final class ClusterApisTest {
   void metadataRequestAutoCreatesTopic() throws Exception {
     Metadata.Response.Topic first = metadata(12, List.of(named("auto")), true).topics().get(0);
     assertEquals(ErrorCode.LEADER_NOT_AVAILABLE.code(), first.errorCode());
-    joined.shows(now -> now.topic("auto") != null);
+    joined.awaitImage(image -> image.topic("auto") != null);
     assertEquals(
         ErrorCode.NONE.code(),
         metadata(12, List.of(named("auto")), true).topics().get(0).errorCode());
@@ -260,7 +262,7 @@ final class ClusterApisTest {
     FindCoordinator.Response first = coordinator(3, (byte) 0);
     assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE.code(), first.errorCode());
     assertEquals(-1, first.nodeId());
-    joined.shows(now -> now.topic("__consumer_offsets") != null);
+    joined.awaitImage(image -> image.topic("__consumer_offsets") != null);
     FindCoordinator.Response found = coordinator(3, (byte) 0);
     assertEquals(ErrorCode.NONE.code(), found.errorCode());
     assertEquals("NONE", found.errorMessage());
@@ -283,17 +285,17 @@ final class ClusterApisTest {
     assertEquals(
         ErrorCode.COORDINATOR_NOT_AVAILABLE.code(),
         coordinator(6, (byte) 1).coordinators().get(0).errorCode());
-    assertEquals(0, KeyedShards.partitionOf("polygenelubricants", 50));
+    assertEquals(0, CoordinatorRouter.partitionOf("polygenelubricants", 50));
   }
 
   @Test
   void altersAndDescribesTopicConfigs() throws Exception {
     create(7, topic("t", 1, 1), false);
-    altered(ErrorCode.NONE, "", op("retention.ms", 0, "1000"));
-    altered(ErrorCode.NONE, "", op("cleanup.policy", 2, "compact"));
-    assertEquals("delete,compact", described("t", "cleanup.policy").value());
-    altered(ErrorCode.NONE, "", op("cleanup.policy", 3, "delete"));
-    var policy = described("t", "cleanup.policy");
+    assertAlterConfigs(ErrorCode.NONE, "", op("retention.ms", 0, "1000"));
+    assertAlterConfigs(ErrorCode.NONE, "", op("cleanup.policy", 2, "compact"));
+    assertEquals("delete,compact", describeConfig("t", "cleanup.policy").value());
+    assertAlterConfigs(ErrorCode.NONE, "", op("cleanup.policy", 3, "delete"));
+    var policy = describeConfig("t", "cleanup.policy");
     assertEquals("compact", policy.value());
     assertEquals(1, policy.configSource());
     assertEquals(7, policy.configType());
@@ -302,24 +304,25 @@ final class ClusterApisTest {
         policy.synonyms().stream()
             .map(s -> s.name() + "=" + s.value() + "/" + s.source())
             .toList());
-    altered(ErrorCode.NONE, "", op("retention.ms", 1, null));
-    assertEquals("604800000", described("t", "retention.ms").value());
-    altered(
+    assertAlterConfigs(ErrorCode.NONE, "", op("retention.ms", 1, null));
+    assertEquals("604800000", describeConfig("t", "retention.ms").value());
+    assertAlterConfigs(
         ErrorCode.INVALID_CONFIG,
         "Config value append is not allowed for config key: retention.ms",
         op("retention.ms", 2, "5"));
-    altered(
+    assertAlterConfigs(
         ErrorCode.INVALID_CONFIG,
         "Invalid config value for resource ConfigResource(type=TOPIC, name='t'): Invalid value x"
             + " for configuration retention.ms: Not a number of type LONG",
         op("retention.ms", 0, "x"));
-    altered(ErrorCode.INVALID_CONFIG, "Unknown topic config name: zap", op("zap", 0, "1"));
-    altered(
+    assertAlterConfigs(
+        ErrorCode.INVALID_CONFIG, "Unknown topic config name: zap", op("zap", 0, "1"));
+    assertAlterConfigs(
         ErrorCode.INVALID_REQUEST,
         "Error due to duplicate config keys",
         op("retention.ms", 0, "1"),
         op("retention.ms", 0, "2"));
-    altered(
+    assertAlterConfigs(
         ErrorCode.INVALID_REQUEST,
         "Null value not supported for : retention.ms",
         op("retention.ms", 0, null));
@@ -373,16 +376,17 @@ final class ClusterApisTest {
   @Test
   void describesManyResourcesOnBulkExecutor() throws Exception {
     create(7, topic("t", 1, 1), false);
-    var one = new DescribeConfigs.Request.Resource(TOPIC, "t", null);
+    var topicResource = new DescribeConfigs.Request.Resource(TOPIC, "t", null);
     for (int count : List.of(10, 1000)) {
       DescribeConfigs.Response response =
           call(
               ApiKey.DESCRIBE_CONFIGS,
               4,
-              new DescribeConfigs.Request(Collections.nCopies(count, one), true, true));
+              new DescribeConfigs.Request(Collections.nCopies(count, topicResource), true, true));
       assertEquals(count, response.results().size());
       assertTrue(response.results().stream().allMatch(r -> r.configs().size() > 30));
-      assertEquals(count == 1000, calls.answeredBy.startsWith("kafka-bulk"), calls.answeredBy);
+      assertEquals(
+          count == 1000, harness.responseThread.startsWith("kafka-bulk"), harness.responseThread);
     }
   }
 
@@ -416,9 +420,9 @@ final class ClusterApisTest {
     assertEquals(joined.member().metadataCache().image().clusterId(), cluster.clusterId());
     assertEquals(0b1111110100000, cluster.clusterAuthorizedOperations());
     assertEquals("127.0.0.1", cluster.brokers().get(0).host());
-    DescribeCluster.Response wrong =
+    DescribeCluster.Response mismatched =
         call(ApiKey.DESCRIBE_CLUSTER, 1, new DescribeCluster.Request(true, (byte) 2, false));
-    assertEquals(ErrorCode.MISMATCHED_ENDPOINT_TYPE.code(), wrong.errorCode());
+    assertEquals(ErrorCode.MISMATCHED_ENDPOINT_TYPE.code(), mismatched.errorCode());
   }
 
   @Test
@@ -476,13 +480,14 @@ final class ClusterApisTest {
     }
   }
 
-  private void refused(ErrorCode error, String message, CreatableTopic topic) throws Exception {
+  private void assertCreateFails(ErrorCode error, String message, CreatableTopic topic)
+      throws Exception {
     var outcome = create(7, topic, false).topics().get(0);
     assertEquals(message, outcome.errorMessage());
     assertEquals(error.code(), outcome.errorCode());
   }
 
-  private void added(
+  private void assertCreatePartitions(
       ErrorCode error,
       @Nullable String message,
       String topic,
@@ -509,7 +514,8 @@ final class ClusterApisTest {
     assertEquals(error.code(), response.results().get(0).errorCode());
   }
 
-  private void altered(ErrorCode error, String message, AlterableConfig... ops) throws Exception {
+  private void assertAlterConfigs(ErrorCode error, String message, AlterableConfig... ops)
+      throws Exception {
     IncrementalAlterConfigs.Response response =
         call(
             ApiKey.INCREMENTAL_ALTER_CONFIGS,
@@ -520,7 +526,7 @@ final class ClusterApisTest {
     assertEquals(error.code(), outcome.errorCode());
   }
 
-  private DescribeConfigs.Response.ResourceResult described(String topic, String key)
+  private DescribeConfigs.Response.ResourceResult describeConfig(String topic, String key)
       throws Exception {
     DescribeConfigs.Response response =
         call(
@@ -565,6 +571,6 @@ final class ClusterApisTest {
 
   @SuppressWarnings("TypeParameterUnusedInFormals") // the API determines the response type
   private <R extends Record> R call(ApiKey api, int version, Record request) throws Exception {
-    return calls.call(api, version, request);
+    return harness.call(api, version, request);
   }
 }

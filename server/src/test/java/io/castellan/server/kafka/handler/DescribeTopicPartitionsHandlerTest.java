@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.handler;
 
-import static io.castellan.server.kafka.handler.ClusterCalls.topic;
+import static io.castellan.server.kafka.handler.HandlerTestHarness.topic;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ApiKey;
@@ -21,12 +21,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that page boundaries match those of an Apache Kafka 4.4.0 broker. */
 final class DescribeTopicPartitionsHandlerTest {
-  private final ClusterCalls calls = new ClusterCalls();
+  private final HandlerTestHarness harness = new HandlerTestHarness();
 
   @BeforeEach
   void start(@TempDir Path dir) throws Exception {
-    calls.join(dir, Map.of("max.request.partition.size.limit", "5"));
-    calls.call(
+    harness.join(dir, Map.of("max.request.partition.size.limit", "5"));
+    harness.call(
         ApiKey.CREATE_TOPICS,
         7,
         new CreateTopics.Request(
@@ -35,7 +35,7 @@ final class DescribeTopicPartitionsHandlerTest {
 
   @AfterEach
   void stop() {
-    calls.close();
+    harness.close();
   }
 
   @Test
@@ -52,11 +52,11 @@ final class DescribeTopicPartitionsHandlerTest {
 
   @Test
   void reportsInvalidAndUnknownTopicNames() throws Exception {
-    List<Response.Topic> told = describe(9, null, "c", "no", "a b", "c").topics();
-    assertEquals(List.of("a b", "c", "no"), told.stream().map(Response.Topic::name).toList());
-    assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION.code(), told.get(0).errorCode());
-    assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code(), told.get(2).errorCode());
-    Response.Partition partition = told.get(1).partitions().get(0);
+    List<Response.Topic> topics = describe(9, null, "c", "no", "a b", "c").topics();
+    assertEquals(List.of("a b", "c", "no"), topics.stream().map(Response.Topic::name).toList());
+    assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION.code(), topics.get(0).errorCode());
+    assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code(), topics.get(2).errorCode());
+    Response.Partition partition = topics.get(1).partitions().get(0);
     assertEquals(0, partition.leaderId());
     assertEquals(List.of(0), partition.isrNodes());
     assertEquals(List.of(), partition.eligibleLeaderReplicas());
@@ -64,9 +64,10 @@ final class DescribeTopicPartitionsHandlerTest {
 
   @Test
   void rejectsCursorOutsideRequestedTopics() throws Exception {
-    for (Request.Cursor odd : List.of(new Request.Cursor("b", 0), new Request.Cursor("a", -1))) {
-      Response refused = describe(9, odd, "a");
-      assertEquals(ErrorCode.INVALID_REQUEST.code(), refused.topics().get(0).errorCode());
+    for (Request.Cursor invalidCursor :
+        List.of(new Request.Cursor("b", 0), new Request.Cursor("a", -1))) {
+      Response response = describe(9, invalidCursor, "a");
+      assertEquals(ErrorCode.INVALID_REQUEST.code(), response.topics().get(0).errorCode());
     }
   }
 
@@ -78,7 +79,9 @@ final class DescribeTopicPartitionsHandlerTest {
       Response page = describe(limit, cursor);
       StringJoiner partitions = new StringJoiner(" ");
       for (Response.Topic topic : page.topics()) {
-        topic.partitions().forEach(one -> partitions.add(topic.name() + one.partitionIndex()));
+        topic
+            .partitions()
+            .forEach(partition -> partitions.add(topic.name() + partition.partitionIndex()));
       }
       pages.add(partitions.toString());
       Response.Cursor next = page.nextCursor();
@@ -89,7 +92,7 @@ final class DescribeTopicPartitionsHandlerTest {
 
   private Response describe(int limit, Request.@Nullable Cursor cursor, String... topics)
       throws Exception {
-    return calls.call(
+    return harness.call(
         ApiKey.DESCRIBE_TOPIC_PARTITIONS,
         0,
         new Request(Stream.of(topics).map(Request.TopicRequest::new).toList(), limit, cursor));

@@ -43,42 +43,42 @@ final class MetadataBenchmark {
     System.out.printf(
         "%-44s %10s %10s%n", PARTITIONS + " partitions, µs per response", "uncached", "cached");
     for (int topics : new int[] {100, 1000, 10_000}) {
-      ClusterImage now = image(topics);
-      WrittenTopics written = new WrittenTopics();
-      MetadataView view = new MetadataView(now, "PLAINTEXT", VERSION);
-      print("all " + topics + " topics", () -> written.all(view));
-      List<Record> all = new ArrayList<>(now.topics().values());
-      print("all topics by name", () -> written.some(view, all));
-      print("one topic", () -> written.some(view, all.subList(0, 1)));
+      ClusterImage image = image(topics);
+      EncodedTopicMetadataCache cache = new EncodedTopicMetadataCache();
+      TopicMetadataBuilder view = new TopicMetadataBuilder(image, "PLAINTEXT", VERSION);
+      print("all " + topics + " topics", () -> cache.all(view));
+      List<Record> all = new ArrayList<>(image.topics().values());
+      print("all topics by name", () -> cache.selected(view, all));
+      print("one topic", () -> cache.selected(view, all.subList(0, 1)));
     }
   }
 
-  private static void print(String what, Supplier<List<Topic>> topics) {
+  private static void print(String label, Supplier<List<Topic>> topics) {
     System.out.printf(
         Locale.ROOT,
         "%-44s %10.2f %10.2f%n",
-        what,
+        label,
         micros(() -> new ArrayList<>(topics.get())),
         micros(topics));
   }
 
   private static double micros(Supplier<List<Topic>> topics) {
-    double least = Double.MAX_VALUE;
+    double best = Double.MAX_VALUE;
     for (int round = 0; round < ROUNDS; round++) {
       long start = THREADS.getCurrentThreadCpuTime();
       int count = 0;
       long nanos;
       do {
-        answer(topics.get());
+        encodeResponse(topics.get());
         count++;
         nanos = THREADS.getCurrentThreadCpuTime() - start;
       } while (nanos < ROUND_NANOS);
-      least = Math.min(least, nanos / 1e3 / count);
+      best = Math.min(best, nanos / 1e3 / count);
     }
-    return least;
+    return best;
   }
 
-  private static void answer(List<Topic> topics) {
+  private static void encodeResponse(List<Topic> topics) {
     OutboundFrame.response(
             PooledByteBufAllocator.DEFAULT,
             ApiKey.METADATA,
@@ -86,7 +86,7 @@ final class MetadataBenchmark {
             1,
             CODEC,
             new Metadata.Response(
-                0, List.of(), "c", 1, topics, AuthorizedOperations.NOT_ASKED, (short) 0))
+                0, List.of(), "c", 1, topics, AuthorizedOperations.OMITTED, (short) 0))
         .release();
   }
 

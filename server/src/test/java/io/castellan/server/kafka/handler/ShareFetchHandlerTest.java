@@ -8,21 +8,21 @@ import io.castellan.kafka.protocol.RequestHeader;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.server.auth.Principal;
-import io.castellan.server.kafka.Answer;
 import io.castellan.server.kafka.ConnectionIdentity;
+import io.castellan.server.kafka.KafkaResponder;
 import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.log.LogSlice;
 import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.share.Acknowledgement;
-import io.castellan.server.kafka.share.AcquireWish;
-import io.castellan.server.kafka.share.ShareKey;
-import io.castellan.server.kafka.share.ShareSettings;
-import io.castellan.server.kafka.share.StoredState;
-import io.castellan.server.kafka.sharehost.FreshState;
-import io.castellan.server.kafka.sharehost.LedPartitions;
-import io.castellan.server.kafka.sharehost.ShareLeaders;
-import io.castellan.server.kafka.sharehost.ShareSessions;
-import io.castellan.server.kafka.sharehost.ShareWake;
+import io.castellan.server.kafka.share.AcknowledgementBatch;
+import io.castellan.server.kafka.share.AcquireRequest;
+import io.castellan.server.kafka.share.PersistedShareState;
+import io.castellan.server.kafka.share.SharePartitionConfig;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.sharehost.EmptyShareStatePersister;
+import io.castellan.server.kafka.sharehost.LocalLeaderPartitions;
+import io.castellan.server.kafka.sharehost.ShareFetchWaiter;
+import io.castellan.server.kafka.sharehost.SharePartitionManager;
+import io.castellan.server.kafka.sharehost.ShareSessionCache;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -58,27 +58,29 @@ class ShareFetchHandlerTest {
   @TempDir Path dir;
   private final EventLoopGroup loops =
       new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory());
-  private final BlockingQueue<Runnable> heldBack = new LinkedBlockingQueue<>();
-  private final BlockingQueue<ShareFetch.Response> answers = new LinkedBlockingQueue<>();
-  private LedPartitions broker;
-  private ShareLeaders leaders;
+  private final BlockingQueue<Runnable> delayedReads = new LinkedBlockingQueue<>();
+  private final BlockingQueue<ShareFetch.Response> responses = new LinkedBlockingQueue<>();
+  private LocalLeaderPartitions broker;
+  private SharePartitionManager sharePartitionManager;
   private ShareFetchHandler handler;
 
   /** Delays reading the state of the second partition. */
-  private final class SlowState extends FreshState {
+  private final class DelayedStateStore extends EmptyShareStatePersister {
     @Override
     public void read(
-        ShareKey key, int leaderEpoch, BiConsumer<ErrorCode, @Nullable StoredState> answer) {
+        SharePartitionKey key,
+        int leaderEpoch,
+        BiConsumer<ErrorCode, @Nullable PersistedShareState> callback) {
       if (key.partition() == 0) {
-        super.read(key, leaderEpoch, answer);
+        super.read(key, leaderEpoch, callback);
       } else {
-        heldBack.add(() -> super.read(key, leaderEpoch, answer));
+        delayedReads.add(() -> super.read(key, leaderEpoch, callback));
       }
     }
   }
 
   /** A cluster without other partitions. */
-  private static final class NothingElse implements ClusterLookup {
+  private static final class EmptyClusterLookup implements ClusterLookup {
     @Override
     public @Nullable String topicName(Uuid topicId) {
       return null;
@@ -97,29 +99,30 @@ class ShareFetchHandlerTest {
 
   @BeforeEach
   void start() {
-    broker = new LedPartitions(dir);
-    ShareSettings settings =
-        new ShareSettings(60_000, 100, 5, true, false, new ShareSettings.Reset.Earliest());
-    leaders =
-        new ShareLeaders(
-            LedPartitions.lanes("share"),
-            new SlowState(),
+    broker = new LocalLeaderPartitions(dir);
+    SharePartitionConfig settings =
+        new SharePartitionConfig(
+            60_000, 100, 5, true, false, new SharePartitionConfig.AutoOffsetReset.Earliest());
+    sharePartitionManager =
+        new SharePartitionManager(
+            LocalLeaderPartitions.lanes("share"),
+            new DelayedStateStore(),
             (key, from, records, done) -> done.run(),
             group -> settings);
     handler =
         new ShareFetchHandler(
             broker.table(),
-            new NothingElse(),
-            leaders,
-            new ShareSessions(10),
+            new EmptyClusterLookup(),
+            sharePartitionManager,
+            new ShareSessionCache(10),
             1_000_000,
-            new Traffic());
+            new BrokerTopicStats());
   }
 
   @AfterEach
   void stop() {
     loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
-    leaders.close();
+    sharePartitionManager.close();
     broker.close();
   }
 
@@ -127,19 +130,19 @@ class ShareFetchHandlerTest {
     return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
   }
 
-  private static ShareKey key(int partition) {
-    return new ShareKey(GROUP, LedPartitions.TOPIC_ID, partition);
+  private static SharePartitionKey key(int partition) {
+    return new SharePartitionKey(GROUP, LocalLeaderPartitions.TOPIC_ID, partition);
   }
 
   /** Acquires records from one partition for a member and returns their count. */
   private long fetch(String memberId, PartitionProxy partition) throws Exception {
     CompletableFuture<Long> count = new CompletableFuture<>();
-    leaders.fetch(
+    sharePartitionManager.fetch(
         key(partition.topicPartition().partition()),
         partition,
-        new AcquireWish(memberId, 10, 10, true),
+        new AcquireRequest(memberId, 10, 10, true),
         1000,
-        new ShareWake(() -> {}),
+        new ShareFetchWaiter(() -> {}),
         reading -> {
           LogSlice slice = reading.slice();
           if (slice != null) {
@@ -150,11 +153,16 @@ class ShareFetchHandlerTest {
     return await(count);
   }
 
-  private void say(String memberId, PartitionProxy partition, List<Acknowledgement> all)
+  private void acknowledge(
+      String memberId, PartitionProxy partition, List<AcknowledgementBatch> acknowledgements)
       throws Exception {
     CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
-    leaders.acknowledge(
-        key(partition.topicPartition().partition()), partition, memberId, all, outcome::complete);
+    sharePartitionManager.acknowledge(
+        key(partition.topicPartition().partition()),
+        partition,
+        memberId,
+        acknowledgements,
+        outcome::complete);
     assertEquals(ErrorCode.NONE, await(outcome));
   }
 
@@ -179,7 +187,7 @@ class ShareFetchHandlerTest {
             false,
             List.of(
                 new ShareFetch.Request.FetchTopic(
-                    LedPartitions.TOPIC_ID,
+                    LocalLeaderPartitions.TOPIC_ID,
                     Arrays.stream(partitions)
                         .mapToObj(index -> new ShareFetch.Request.FetchPartition(index, List.of()))
                         .toList())),
@@ -192,17 +200,17 @@ class ShareFetchHandlerTest {
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 50000),
                 Principal.ANONYMOUS),
             loop);
-    loop.execute(() -> handler.handle(context, request, new Answers()));
+    loop.execute(() -> handler.handle(context, request, new RecordingResponder()));
   }
 
   /** Records every response, including duplicates that a connection would ignore. */
-  private final class Answers implements Answer<ShareFetch.Response> {
+  private final class RecordingResponder implements KafkaResponder<ShareFetch.Response> {
     @Override
     public void send(ShareFetch.Response response) {
       response
           .responses()
-          .forEach(topic -> topic.partitions().forEach(one -> one.records().release()));
-      answers.add(response);
+          .forEach(topic -> topic.partitions().forEach(partition -> partition.records().release()));
+      responses.add(response);
     }
 
     @Override
@@ -211,18 +219,18 @@ class ShareFetchHandlerTest {
     }
 
     @Override
-    public void none() {
+    public void sendNoResponse() {
       throw new AssertionError("the handler sent no response");
     }
 
     @Override
-    public void close(String why) {
-      throw new AssertionError(why);
+    public void close(String reason) {
+      throw new AssertionError(reason);
     }
   }
 
   private long acquiredRecords() throws InterruptedException {
-    return Objects.requireNonNull(answers.poll(60, TimeUnit.SECONDS)).responses().stream()
+    return Objects.requireNonNull(responses.poll(60, TimeUnit.SECONDS)).responses().stream()
         .flatMap(topic -> topic.partitions().stream())
         .flatMap(partition -> partition.acquiredRecords().stream())
         .mapToLong(range -> range.lastOffset() - range.firstOffset() + 1)
@@ -245,7 +253,7 @@ class ShareFetchHandlerTest {
       int records, int minBytes, int maxBytes, int acquired) throws Exception {
     PartitionProxy partition = broker.lead(0, 1);
     for (int i = 0; i < records; i++) {
-      LedPartitions.append(partition);
+      LocalLeaderPartitions.append(partition);
     }
     request(loops.next(), minBytes, maxBytes, 0);
     assertEquals(acquired, acquiredRecords());
@@ -254,13 +262,13 @@ class ShareFetchHandlerTest {
   @Test
   void waitsForMinBytesWithoutLockingRecords() throws Exception {
     PartitionProxy partition = broker.lead(0, 1);
-    LedPartitions.append(partition);
+    LocalLeaderPartitions.append(partition);
     EventLoop loop = loops.next();
     request(loop, 100, 1000, 0);
-    settle(loop, partition);
+    drain(loop, partition);
     assertEquals(1, fetch("quick", partition));
-    LedPartitions.append(partition);
-    LedPartitions.append(partition);
+    LocalLeaderPartitions.append(partition);
+    LocalLeaderPartitions.append(partition);
     assertEquals(2, acquiredRecords());
   }
 
@@ -268,25 +276,25 @@ class ShareFetchHandlerTest {
   void recordsReleasedDuringAcquisitionPassAreNotAcquiredTwice() throws Exception {
     PartitionProxy first = broker.lead(0, 1);
     PartitionProxy second = broker.lead(1, 1);
-    LedPartitions.append(first);
-    LedPartitions.append(second);
+    LocalLeaderPartitions.append(first);
+    LocalLeaderPartitions.append(second);
     assertEquals(1, fetch("quick", first));
     EventLoop loop = loops.next();
     request(loop);
-    Runnable secondIsRead = heldBack.poll(60, TimeUnit.SECONDS);
+    Runnable secondIsRead = delayedReads.poll(60, TimeUnit.SECONDS);
 
     // The first partition had no records for the slow member; the release now wakes its request.
-    say("quick", first, List.of(new Acknowledgement(0, 0, List.of(RELEASE))));
-    settle(loop, first);
+    acknowledge("quick", first, List.of(new AcknowledgementBatch(0, 0, List.of(RELEASE))));
+    drain(loop, first);
     secondIsRead.run();
 
-    ShareFetch.Response response = answers.poll(60, TimeUnit.SECONDS);
-    settle(loop, first);
-    assertEquals(0, answers.size());
+    ShareFetch.Response response = responses.poll(60, TimeUnit.SECONDS);
+    drain(loop, first);
+    assertEquals(0, responses.size());
     assertEquals(
         List.of(0, 1),
         response.responses().get(0).partitions().stream()
-            .map(one -> one.acquiredRecords().size())
+            .map(partition -> partition.acquiredRecords().size())
             .sorted()
             .toList());
     // the record was not acquired without being sent
@@ -294,9 +302,9 @@ class ShareFetchHandlerTest {
   }
 
   /** Waits until the lane and the event loop have run the tasks in flight between them. */
-  private void settle(EventLoop loop, PartitionProxy partition) throws Exception {
+  private void drain(EventLoop loop, PartitionProxy partition) throws Exception {
     for (int i = 0; i < 4; i++) {
-      say("quick", partition, List.of());
+      acknowledge("quick", partition, List.of());
       loop.submit(() -> {}).get();
     }
   }

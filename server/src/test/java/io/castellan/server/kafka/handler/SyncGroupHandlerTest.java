@@ -6,13 +6,13 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SyncGroup;
 import io.castellan.kafka.protocol.record.Compression;
-import io.castellan.server.kafka.group.GroupShard;
-import io.castellan.server.kafka.log.Isolation;
-import io.castellan.server.kafka.shard.KeyedShards;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.log.FetchIsolation;
+import io.castellan.server.kafka.shard.CoordinatorCheckpointStore;
+import io.castellan.server.kafka.shard.CoordinatorLog;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.shard.CoordinatorRuntime;
 import io.castellan.server.kafka.shard.LogPrefix;
-import io.castellan.server.kafka.shard.ShardCheckpoints;
-import io.castellan.server.kafka.shard.ShardLog;
-import io.castellan.server.kafka.shard.ShardRuntime;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.LaneGroup;
 import io.netty.buffer.ByteBuf;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class SyncGroupHandlerTest {
 
   /** A coordinator log that has not been loaded yet. */
-  private static final class UnreadLog implements ShardLog {
+  private static final class UnloadedLog implements CoordinatorLog {
     @Override
     public void append(
         int partition, int leaderEpoch, ByteBuf batch, BiConsumer<ErrorCode, Long> whenCommitted) {
@@ -33,12 +33,12 @@ class SyncGroupHandlerTest {
     }
 
     @Override
-    public ErrorCode read(int partition, long fromOffset, Isolation until, BatchSink sink) {
+    public ErrorCode read(int partition, long fromOffset, FetchIsolation until, BatchSink sink) {
       throw new AssertionError("unexpected read");
     }
 
     @Override
-    public void settle(int partition, Consumer<ErrorCode> whenSettled) {
+    public void awaitReplication(int partition, Consumer<ErrorCode> whenSettled) {
       throw new AssertionError("unexpected call before the log was loaded");
     }
 
@@ -57,12 +57,12 @@ class SyncGroupHandlerTest {
             1,
             100,
             Clock.SYSTEM,
-            (lane, broken) -> {
-              throw new IllegalStateException(broken);
+            (lane, failure) -> {
+              throw new IllegalStateException(failure);
             });
-    ShardLog log = new UnreadLog();
-    ShardRuntime<GroupShard> runtime =
-        new ShardRuntime<>(
+    CoordinatorLog log = new UnloadedLog();
+    CoordinatorRuntime<GroupCoordinatorShard> runtime =
+        new CoordinatorRuntime<>(
             "topic",
             lanes,
             load -> {},
@@ -70,19 +70,19 @@ class SyncGroupHandlerTest {
               throw new AssertionError("unexpected shard creation");
             },
             log,
-            ShardCheckpoints.none("topic", log),
+            CoordinatorCheckpointStore.none("topic", log),
             Compression.NONE);
-    try (ClusterCalls calls = new ClusterCalls()) {
+    try (HandlerTestHarness harness = new HandlerTestHarness()) {
       lanes.start();
-      runtime.onLeading(0, 1);
-      calls.table.serve(
-          SyncGroup.Request.class, new SyncGroupHandler(new KeyedShards<>(runtime, () -> 1)));
-      SyncGroup.Response answer =
-          calls.call(
+      runtime.onElection(0, 1);
+      harness.table.register(
+          SyncGroup.Request.class, new SyncGroupHandler(new CoordinatorRouter<>(runtime, () -> 1)));
+      SyncGroup.Response response =
+          harness.call(
               ApiKey.SYNC_GROUP,
               5,
               new SyncGroup.Request("g", 1, "m", null, "consumer", "range", List.of()));
-      assertEquals(ErrorCode.REBALANCE_IN_PROGRESS.code(), answer.errorCode());
+      assertEquals(ErrorCode.REBALANCE_IN_PROGRESS.code(), response.errorCode());
     } finally {
       lanes.close();
     }

@@ -19,29 +19,29 @@ class AbortedTxnIndexTest {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long before = threads.getCurrentThreadAllocatedBytes();
     for (int i = 0; i < 5000; i++) {
-      assertEquals(i == 0, index.append(at(i)));
+      assertEquals(i == 0, index.append(abortAt(i)));
     }
-    long bytesEach = (threads.getCurrentThreadAllocatedBytes() - before) / 5000;
-    assertTrue(bytesEach < 5000, "bytes allocated per append: " + bytesEach);
+    long bytesPerAppend = (threads.getCurrentThreadAllocatedBytes() - before) / 5000;
+    assertTrue(bytesPerAppend < 5000, "bytes allocated per append: " + bytesPerAppend);
   }
 
   @Test
   void returnedListIsUnaffectedByLaterChanges() {
     AbortedTxnIndex index = new AbortedTxnIndex(root.resolve("txnindex"));
-    index.append(at(1));
-    index.append(at(2));
-    List<AbortedTxn> seen = index.all();
-    index.append(at(3));
+    index.append(abortAt(1));
+    index.append(abortAt(2));
+    List<AbortedTxn> snapshot = index.all();
+    index.append(abortAt(3));
     index.truncateTo(2);
-    index.append(at(4));
-    assertEquals(List.of(at(1), at(4)), index.all());
+    index.append(abortAt(4));
+    assertEquals(List.of(abortAt(1), abortAt(4)), index.all());
     assertTrue(index.load());
-    index.append(at(5));
-    assertEquals(List.of(at(1), at(4), at(5)), index.all());
-    assertEquals(List.of(at(1), at(2)), seen);
+    index.append(abortAt(5));
+    assertEquals(List.of(abortAt(1), abortAt(4), abortAt(5)), index.all());
+    assertEquals(List.of(abortAt(1), abortAt(2)), snapshot);
   }
 
-  private static AbortedTxn at(long offset) {
+  private static AbortedTxn abortAt(long offset) {
     return new AbortedTxn(7, offset, offset, offset + 1);
   }
 }

@@ -34,8 +34,8 @@ final class CrashWorkload {
    * @param committed the offsets visible to a read_committed consumer
    * @param sequences the last sequence number of each producer
    */
-  record Promise(
-      int moment,
+  record ExpectedState(
+      int crashPoint,
       TreeMap<Long, String> records,
       TreeSet<Long> aborted,
       TreeSet<Long> committed,
@@ -54,22 +54,23 @@ final class CrashWorkload {
     TRUNCATE,
     COMPACT,
     FLUSH_CLOSED,
-    LEAD,
-    MARK,
-    MAKE_AGAIN
+    BECOME_LEADER,
+    RECOVERY_MARK,
+    RECREATE_TOPIC
   }
 
-  private static final CleanerBench.Share SHARE = new CleanerBench.Share(1 << 16, 0.9, 1000);
+  private static final CleanerWorkspace.Limits LIMITS =
+      new CleanerWorkspace.Limits(1 << 16, 0.9, 1000);
 
   private final Random random;
   private final FileJournal journal;
   private final LogDirectory directory;
   private final LogConfig config;
   private PartitionLog log;
-  private final List<Promise> promises = new ArrayList<>();
+  private final List<ExpectedState> expectedStates = new ArrayList<>();
   private final TreeMap<Long, String> records = new TreeMap<>();
   private final TreeSet<Long> aborted = new TreeSet<>();
-  private final Map<Long, List<Long>> open = new HashMap<>();
+  private final Map<Long, List<Long>> openTxns = new HashMap<>();
   private final Map<Long, Integer> sequences = new HashMap<>();
   private long lastMarker = -1;
   private int values;
@@ -89,54 +90,54 @@ final class CrashWorkload {
         directory.openLog(
             TestLog.PARTITION,
             config,
-            new DeletionQueue(),
+            new FileDeletionQueue(),
             () -> {},
-            LogRecovery.Progress.SILENT,
+            LogRecovery.ProgressListener.NONE,
             TestLog.NOW);
     opened.becomeLeader(epoch);
     return opened;
   }
 
   /** Runs random steps, shuts down cleanly and returns the expected state after each step. */
-  List<Promise> run(int steps, List<Step> which) {
-    promise();
+  List<ExpectedState> run(int steps, List<Step> allowedSteps) {
+    recordExpectedState();
     for (int i = 0; i < steps; i++) {
-      step(which.get(random.nextInt(which.size())));
-      promise();
+      step(allowedSteps.get(random.nextInt(allowedSteps.size())));
+      recordExpectedState();
     }
     log.close();
-    checkpoint(List.of(log.positions()));
+    checkpoint(List.of(log.checkpointOffsets()));
     directory.markCleanShutdown();
     directory.close();
-    promise();
-    return promises;
+    recordExpectedState();
+    return expectedStates;
   }
 
   private void checkpoint() {
-    checkpoint(List.of(log.positions()));
+    checkpoint(List.of(log.checkpointOffsets()));
   }
 
   private void flushClosed() {
-    FlushTask task = log.pendingFlush();
+    SegmentFlushTask task = log.pendingFlush();
     if (task != null) {
       task.run();
       log.onFlushed(task);
     }
   }
 
-  private void checkpoint(List<LogPositions> positions) {
+  private void checkpoint(List<CheckpointOffsets> positions) {
     directory.writeCheckpoints(positions);
     directory.writeHighWatermarks(positions);
-    directory.writeCleaned(positions);
+    directory.writeCleanerCheckpoint(positions);
   }
 
-  private void promise() {
+  private void recordExpectedState() {
     TreeSet<Long> committed = new TreeSet<>(records.keySet());
     committed.removeAll(aborted);
     long stable = log.view().lastStableOffset();
     committed.removeIf(offset -> offset >= stable);
-    promises.add(
-        new Promise(
+    expectedStates.add(
+        new ExpectedState(
             journal.now(),
             new TreeMap<>(records),
             new TreeSet<>(aborted),
@@ -158,36 +159,38 @@ final class CrashWorkload {
       case CHECKPOINT -> checkpoint();
       case DELETE_RECORDS -> {
         long start = log.logStartOffset();
-        long most = log.highWatermark() - start;
-        log.advanceLogStart(start + (most == 0 ? 0 : random.nextLong(most) / 2), TestLog.NOW);
+        long range = log.highWatermark() - start;
+        log.advanceLogStartOffset(
+            start + (range == 0 ? 0 : random.nextLong(range) / 2), TestLog.NOW);
         records.headMap(log.logStartOffset()).clear();
       }
       case TRUNCATE -> truncate();
       case COMPACT -> compact();
       case FLUSH_CLOSED -> flushClosed();
-      case LEAD -> log.becomeLeader(++epoch);
-      case MARK -> log.mark(0);
-      case MAKE_AGAIN -> makeAgain();
+      case BECOME_LEADER -> log.becomeLeader(++epoch);
+      case RECOVERY_MARK -> log.maybeWriteRecoveryMark(0);
+      case RECREATE_TOPIC -> recreateTopic();
     }
   }
 
   /** Deletes the topic, rewrites the checkpoints and creates a new topic with the same name. */
-  private void makeAgain() {
-    directory.deleteLog(log, new DeletionQueue(), TestLog.NOW);
+  private void recreateTopic() {
+    directory.deleteLog(log, new FileDeletionQueue(), TestLog.NOW);
     checkpoint(List.of());
     log = open();
     records.clear();
     aborted.clear();
-    open.clear();
+    openTxns.clear();
     sequences.clear();
     lastMarker = -1;
   }
 
   private void transaction() {
     long producer = 100L + random.nextInt(3);
-    List<Long> offsets = open.get(producer);
+    List<Long> offsets = openTxns.get(producer);
     if (offsets == null || random.nextInt(3) > 0) {
-      open.computeIfAbsent(producer, none -> new ArrayList<>())
+      openTxns
+          .computeIfAbsent(producer, none -> new ArrayList<>())
           .addAll(append(producer, 1 + random.nextInt(2)));
       return;
     }
@@ -201,7 +204,7 @@ final class CrashWorkload {
         .finish();
     lastMarker = log.logEndOffset();
     write(marker, AppendOrigin.COORDINATOR);
-    open.remove(producer);
+    openTxns.remove(producer);
     if (abort) {
       aborted.addAll(offsets);
     }
@@ -243,14 +246,14 @@ final class CrashWorkload {
 
   /** Truncates the log as a follower does, but never into a transaction. */
   private void truncate() {
-    if (!open.isEmpty() || records.isEmpty() || random.nextInt(3) > 0) {
+    if (!openTxns.isEmpty() || records.isEmpty() || random.nextInt(3) > 0) {
       return;
     }
     long end = log.logEndOffset() - random.nextInt(4);
     if (end <= log.logStartOffset()
         || end <= lastMarker
-        || !remembersProducers()
-        || records.tailMap(end).values().stream().anyMatch(CrashWorkload::isOfTransaction)) {
+        || !allProducersHaveRecords()
+        || records.tailMap(end).values().stream().anyMatch(CrashWorkload::isTransactional)) {
       return;
     }
     log.truncateTo(end, TestLog.NOW);
@@ -261,35 +264,36 @@ final class CrashWorkload {
    * Returns true if every producer still has a data record. Otherwise truncation would lose that
    * producer's sequence number and the log would reject its next batch, as in Apache Kafka.
    */
-  private boolean remembersProducers() {
+  private boolean allProducersHaveRecords() {
     return sequences.keySet().stream()
         .allMatch(
             producer ->
                 records.values().stream().anyMatch(record -> record.startsWith(producer + ":")));
   }
 
-  private static boolean isOfTransaction(String record) {
+  private static boolean isTransactional(String record) {
     return !record.startsWith("-1:");
   }
 
   private void compact() {
-    Cleanable range = Cleanable.of(log.view(), config, TestLog.NOW);
+    CleanableRange range = CleanableRange.of(log.view(), config, TestLog.NOW);
     if (range.dirtyBytes() == 0) {
       return;
     }
     flushClosed(); // as the log cleaner does
     checkpoint();
-    try (CleanerBench bench = new CleanerBench(SHARE, bytes -> {}, () -> false);
-        Compaction compaction = Compaction.begin(log, config, range, bench, TestLog.NOW)) {
+    try (CleanerWorkspace workspace = new CleanerWorkspace(LIMITS, bytes -> {}, () -> false);
+        LogCompaction compaction =
+            LogCompaction.begin(log, config, range, workspace, TestLog.NOW)) {
       while (compaction.hasNext()) {
-        log.replace(compaction.cleanNext(log.lastRecords()), TestLog.NOW);
+        log.replaceSegments(compaction.cleanNext(log.lastRecords()), TestLog.NOW);
       }
       log.onCleaned(compaction);
-      forgetSuperseded(compaction.endOffset());
+      removeSuperseded(compaction.endOffset());
     }
   }
 
-  private void forgetSuperseded(long until) {
+  private void removeSuperseded(long until) {
     Map<String, Long> last = new HashMap<>();
     records
         .headMap(until)

@@ -49,7 +49,7 @@ class DamagedDerivedFilesTest {
           if (clean) {
             test.log.close();
           } else {
-            test.log.abandon();
+            test.log.closeWithoutFlush();
           }
           List<String> names = test.files().stream().filter(name -> name.endsWith(suffix)).toList();
           assertFalse(names.isEmpty());
@@ -58,10 +58,10 @@ class DamagedDerivedFilesTest {
           }
           test.log =
               test.open(
-                  new LogRecovery.Checkpoints(
+                  new LogRecovery.CheckpointState(
                       clean, false, recoveryPoint, 0, test.log.highWatermark(), -1));
           assertEquals(expected, observe(test), damage + ", clean=" + clean);
-          assertTrue(test.append(TestLog.produced(9, 0, 0, false, "last"), 3).duplicate());
+          assertTrue(test.append(TestLog.producerBatch(9, 0, 0, false, "last"), 3).duplicate());
         }
       }
     }
@@ -89,7 +89,7 @@ class DamagedDerivedFilesTest {
     for (int epoch = 1; epoch <= 3; epoch++) {
       test.log.roll(TestLog.NOW);
       test.log.flush();
-      test.append(TestLog.produced(epoch, 0, 0, true, "aborted"), epoch);
+      test.append(TestLog.producerBatch(epoch, 0, 0, true, "aborted"), epoch);
       ByteBuf marker = Unpooled.buffer();
       new RecordBatchBuilder(marker)
           .producer(epoch, (short) 0, -1, true)
@@ -101,28 +101,28 @@ class DamagedDerivedFilesTest {
         test.append(TestLog.batch(TestLog.NOW + 10L * epoch + i, "value"), epoch);
       }
     }
-    test.append(TestLog.produced(9, 0, 0, false, "last"), 3);
-    assertTrue(test.log.mark(0));
+    test.append(TestLog.producerBatch(9, 0, 0, false, "last"), 3);
+    assertTrue(test.log.maybeWriteRecoveryMark(0));
   }
 
   private static List<Object> observe(TestLog test) {
     LogView view = test.log.view();
-    List<Object> seen = new ArrayList<>();
-    seen.add(test.log.applyRetention(TestLog.NOW));
-    seen.add(view.abortedTxns(0, 0, view.logEndOffset()));
+    List<Object> observed = new ArrayList<>();
+    observed.add(test.log.applyRetention(TestLog.NOW));
+    observed.add(view.abortedTxns(0, 0, view.logEndOffset()));
     assertEquals(TestLog.NOW + 34, requireNonNull(view.offsetOfMaxTimestamp()).timestamp());
     for (int i = 0; i < view.logEndOffset(); i++) {
-      seen.add(test.read(i, Isolation.LOG_END));
-      seen.add(view.leaderEpochOf(i));
-      seen.add(String.valueOf(view.offsetForTimestamp(TestLog.NOW + 2L * i)));
+      observed.add(test.read(i, FetchIsolation.LOG_END));
+      observed.add(view.leaderEpochForOffset(i));
+      observed.add(String.valueOf(view.offsetForTimestamp(TestLog.NOW + 2L * i)));
     }
-    return seen;
+    return observed;
   }
 
-  private static void damage(Path file, String how) throws IOException {
-    byte[] bytes = new byte[how.equals("empty") ? 0 : (int) Files.size(file)];
-    Arrays.fill(bytes, how.equals("garbage") ? (byte) 'x' : 0);
-    if (how.equals("missing")) {
+  private static void damage(Path file, String damageKind) throws IOException {
+    byte[] bytes = new byte[damageKind.equals("empty") ? 0 : (int) Files.size(file)];
+    Arrays.fill(bytes, damageKind.equals("garbage") ? (byte) 'x' : 0);
+    if (damageKind.equals("missing")) {
       Files.delete(file);
     } else {
       Files.write(file, bytes);

@@ -36,7 +36,7 @@ class DamagedIndexTest {
       Files.write(index, entries.putInt(12, 2 * 72 + error).array());
       test.restart();
 
-      assertEquals(List.of("2:c", "3:d", "4:e"), test.read(2, Isolation.LOG_END));
+      assertEquals(List.of("2:c", "3:d", "4:e"), test.read(2, FetchIsolation.LOG_END));
     }
   }
 }

@@ -46,23 +46,23 @@ class LegacyAppendTest {
     "1, SNAPPY",
     "1, LZ4"
   })
-  void upConvertsMessageSetToOneBatchForEveryCodec(int magic, CompressionType sent)
+  void upConvertsMessageSetToOneBatchForEveryCodec(int magic, CompressionType sourceCodec)
       throws Exception {
     for (String kept : List.of("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd")) {
       try (TestLog test = TestLog.create(root.resolve(kept), "compression.type", kept)) {
         test.appendValues(TestLog.NOW, "before");
-        AppendResult result = test.append(set(magic, sent, records(7)), 3);
+        AppendResult result = test.append(messageSet(magic, sourceCodec, records(7)), 3);
         assertEquals(ErrorCode.NONE, result.error(), result.message());
         assertEquals(1, result.firstOffset());
         assertEquals(7, result.lastOffset());
-        MutableRecordBatch batch = only(read(test, 1));
+        MutableRecordBatch batch = singleBatch(read(test, 1));
         assertEquals(2, batch.magic());
         assertEquals(1, batch.baseOffset());
         assertEquals(3, batch.partitionLeaderEpoch());
         assertEquals(RecordBatch.NO_PRODUCER_ID, batch.producerId());
         assertEquals(
             kept.equals("producer")
-                ? sent
+                ? sourceCodec
                 : CompressionType.forName(kept.equals("uncompressed") ? "none" : kept),
             batch.compressionType());
         assertEquals(magic == 0 ? -1 : TestLog.NOW + 6, batch.maxTimestamp());
@@ -81,7 +81,7 @@ class LegacyAppendTest {
 
   @ParameterizedTest
   @CsvSource({"gzip, 1, 9", "lz4, 9, 17", "zstd, -5, 19"})
-  void recompressionUsesTopicCompressionLevel(String codec, String quick, String hard)
+  void recompressionUsesTopicCompressionLevel(String codec, String fastLevel, String highLevel)
       throws Exception {
     long[] sizes = new long[2];
     for (int i = 0; i < 2; i++) {
@@ -91,22 +91,22 @@ class LegacyAppendTest {
               "compression.type",
               codec,
               "compression." + codec + ".level",
-              i == 0 ? quick : hard)) {
-        test.append(set(2, CompressionType.NONE, records(2000)));
+              i == 0 ? fastLevel : highLevel)) {
+        test.append(messageSet(2, CompressionType.NONE, records(2000)));
         sizes[i] = test.log.view().sizeInBytes();
         assertEquals(2000, test.readAll().size());
       }
     }
-    assertTrue(sizes[1] < sizes[0], sizes[1] + " bytes at level " + hard + ", " + sizes[0]);
+    assertTrue(sizes[1] < sizes[0], sizes[1] + " bytes at level " + highLevel + ", " + sizes[0]);
   }
 
   @Test
   void logAppendTimeOverridesLegacyTimestamps() throws Exception {
     try (TestLog test = TestLog.create(root, "message.timestamp.type", "LogAppendTime")) {
       for (int magic = 0; magic < 2; magic++) {
-        AppendResult result = test.append(set(magic, CompressionType.GZIP, records(3)));
+        AppendResult result = test.append(messageSet(magic, CompressionType.GZIP, records(3)));
         assertEquals(TestLog.NOW, result.logAppendTimeMs());
-        MutableRecordBatch batch = only(read(test, result.firstOffset()));
+        MutableRecordBatch batch = singleBatch(read(test, result.firstOffset()));
         assertEquals(TimestampType.LOG_APPEND_TIME, batch.timestampType());
         batch.forEach(record -> assertEquals(TestLog.NOW, record.timestamp()));
       }
@@ -118,7 +118,7 @@ class LegacyAppendTest {
     try (TestLog test = TestLog.create(root, "max.message.bytes", "50")) {
       assertEquals(
           ErrorCode.MESSAGE_TOO_LARGE,
-          test.append(set(0, CompressionType.NONE, records(1))).error());
+          test.append(messageSet(0, CompressionType.NONE, records(1))).error());
       assertEquals(0, test.log.logEndOffset());
     }
   }
@@ -130,21 +130,24 @@ class LegacyAppendTest {
             root, "max.message.bytes", "2000", "message.timestamp.after.max.ms", "1000")) {
       ByteBuf two =
           Unpooled.wrappedBuffer(
-              set(1, CompressionType.GZIP, records(2)), set(1, CompressionType.GZIP, records(2)));
+              messageSet(1, CompressionType.GZIP, records(2)),
+              messageSet(1, CompressionType.GZIP, records(2)));
       assertEquals(ErrorCode.INVALID_RECORD, test.append(two).error());
-      ByteBuf damaged = set(1, CompressionType.NONE, records(2));
+      ByteBuf damaged = messageSet(1, CompressionType.NONE, records(2));
       damaged.setByte(30, damaged.getByte(30) ^ 1);
       assertEquals(ErrorCode.CORRUPT_MESSAGE, test.append(damaged).error());
-      ByteBuf large = set(0, CompressionType.NONE, new SimpleRecord(1L, null, new byte[3000]));
+      ByteBuf large =
+          messageSet(0, CompressionType.NONE, new SimpleRecord(1L, null, new byte[3000]));
       assertEquals(ErrorCode.MESSAGE_TOO_LARGE, test.append(large).error());
       ByteBuf late =
-          set(1, CompressionType.LZ4, new SimpleRecord(TestLog.NOW + 2000, null, new byte[3]));
+          messageSet(
+              1, CompressionType.LZ4, new SimpleRecord(TestLog.NOW + 2000, null, new byte[3]));
       AppendResult result = test.append(late);
       assertEquals(ErrorCode.INVALID_TIMESTAMP, result.error());
       assertEquals(0, result.recordErrors().get(0).batchIndex());
       ByteBuf mixed =
           Unpooled.wrappedBuffer(
-              set(1, CompressionType.NONE, records(1)), TestLog.batch(TestLog.NOW, "x"));
+              messageSet(1, CompressionType.NONE, records(1)), TestLog.batch(TestLog.NOW, "x"));
       assertEquals(ErrorCode.INVALID_RECORD, test.append(mixed).error());
       assertEquals(0, test.log.logEndOffset());
     }
@@ -153,7 +156,7 @@ class LegacyAppendTest {
   @Test
   void ignoresProducerOffsetsInMessageSet() throws Exception {
     try (TestLog test = TestLog.create(root)) {
-      ByteBuf set = set(0, CompressionType.NONE, records(2));
+      ByteBuf set = messageSet(0, CompressionType.NONE, records(2));
       set.setLong(0, 77);
       assertEquals(1, test.append(set).lastOffset());
       assertEquals(List.of("0:v0", "1:v1"), test.readAll());
@@ -163,7 +166,7 @@ class LegacyAppendTest {
   @Test
   void compactedTopicRejectsLegacyMessageWithoutKey() throws Exception {
     try (TestLog test = TestLog.create(root, "cleanup.policy", "compact")) {
-      ByteBuf set = set(1, CompressionType.GZIP, new SimpleRecord(1L, null, new byte[1]));
+      ByteBuf set = messageSet(1, CompressionType.GZIP, new SimpleRecord(1L, null, new byte[1]));
       assertEquals(ErrorCode.INVALID_RECORD, test.append(set).error());
     }
   }
@@ -173,10 +176,10 @@ class LegacyAppendTest {
     try (TestLog test = TestLog.create(root, "max.decompressed.message.bytes", "50000")) {
       for (int magic = 0; magic <= 2; magic++) {
         ByteBuf bomb =
-            set(magic, CompressionType.GZIP, new SimpleRecord(1L, null, new byte[60_000]));
+            messageSet(magic, CompressionType.GZIP, new SimpleRecord(1L, null, new byte[60_000]));
         assertEquals(ErrorCode.INVALID_RECORD, test.append(bomb).error());
         ByteBuf fits =
-            set(magic, CompressionType.GZIP, new SimpleRecord(1L, null, new byte[40_000]));
+            messageSet(magic, CompressionType.GZIP, new SimpleRecord(1L, null, new byte[40_000]));
         assertEquals(ErrorCode.NONE, test.append(fits).error());
       }
     }
@@ -195,8 +198,9 @@ class LegacyAppendTest {
     try (TestLog test = TestLog.create(root)) {
       int kept = 0;
       for (int i = 0; i < 3000; i++) {
-        ByteBuf set = set(random.nextInt(2), codecs.get(random.nextInt(codecs.size())), records(3));
-        garble(set, random);
+        ByteBuf set =
+            messageSet(random.nextInt(2), codecs.get(random.nextInt(codecs.size())), records(3));
+        corrupt(set, random);
         kept += test.append(set).error() == ErrorCode.NONE ? 1 : 0;
       }
       assertTrue(kept > 0, "no message set was accepted, so the test covered nothing");
@@ -209,7 +213,7 @@ class LegacyAppendTest {
   }
 
   /** Corrupts random bytes, then usually recomputes the first message's CRC. */
-  private static void garble(ByteBuf set, Random random) {
+  private static void corrupt(ByteBuf set, Random random) {
     for (int i = random.nextInt(4); i > 0; i--) {
       int index = 16 + random.nextInt(set.readableBytes() - 16);
       set.setByte(index, random.nextBoolean() ? random.nextInt() : random.nextInt(3) - 1);
@@ -225,7 +229,7 @@ class LegacyAppendTest {
     }
   }
 
-  private static ByteBuf set(int magic, CompressionType codec, SimpleRecord... records) {
+  private static ByteBuf messageSet(int magic, CompressionType codec, SimpleRecord... records) {
     MemoryRecords set =
         MemoryRecords.withRecords(
             (byte) magic, 0L, Compression.of(codec).build(), TimestampType.CREATE_TIME, records);
@@ -248,7 +252,7 @@ class LegacyAppendTest {
     return StandardCharsets.UTF_8.decode(bytes).toString();
   }
 
-  private static MutableRecordBatch only(byte[] bytes) {
+  private static MutableRecordBatch singleBatch(byte[] bytes) {
     Iterator<MutableRecordBatch> batches =
         MemoryRecords.readableRecords(ByteBuffer.wrap(bytes)).batches().iterator();
     MutableRecordBatch batch = batches.next();
@@ -258,7 +262,7 @@ class LegacyAppendTest {
   }
 
   private static byte[] read(TestLog test, long offset) {
-    LogSlice slice = test.log.view().read(offset, 1 << 20, Isolation.LOG_END, true).slice();
+    LogSlice slice = test.log.view().read(offset, 1 << 20, FetchIsolation.LOG_END, true).slice();
     assertNotNull(slice);
     return TestLog.bytes(slice);
   }

@@ -33,8 +33,8 @@ final class LogBenchmark {
       for (int round = 0; round < ROUNDS; round++) {
         try (TestLog test = TestLog.create(root.resolve(codec.codecName() + round))) {
           append(test, codec, round);
-          readThrough(test, round);
-          readAnywhere(test, round);
+          readSequentially(test, round);
+          readRandomOffsets(test, round);
           readTail(test, codec, round);
           test.log.truncateFullyAndStartAt(0, TestLog.NOW);
         }
@@ -64,14 +64,14 @@ final class LogBenchmark {
   }
 
   /** Measures sequential 1 MiB fetches, each sent with sendfile. */
-  private static void readThrough(TestLog test, int round) throws IOException {
+  private static void readSequentially(TestLog test, int round) throws IOException {
     long before = cpuNanos();
     long bytes = 0;
     int count = 0;
     try (FileChannel sink = FileChannel.open(Path.of("/dev/null"), StandardOpenOption.WRITE)) {
       for (long offset = 0; offset < test.log.logEndOffset(); count++) {
         LogSlice slice =
-            test.log.view().read(offset, 1 << 20, Isolation.HIGH_WATERMARK, true).slice();
+            test.log.view().read(offset, 1 << 20, FetchIsolation.HIGH_WATERMARK, true).slice();
         if (slice == null) {
           break;
         }
@@ -85,7 +85,7 @@ final class LogBenchmark {
     report("fetch 1 MiB", round, cpuNanos() - before, count, bytes);
   }
 
-  private static void readAnywhere(TestLog test, int round) {
+  private static void readRandomOffsets(TestLog test, int round) {
     SplittableRandom random = new SplittableRandom(7);
     long before = cpuNanos();
     for (int i = 0; i < BATCHES; i++) {
@@ -93,7 +93,10 @@ final class LogBenchmark {
           test.log
               .view()
               .read(
-                  random.nextLong(test.log.logEndOffset()), 1 << 20, Isolation.HIGH_WATERMARK, true)
+                  random.nextLong(test.log.logEndOffset()),
+                  1 << 20,
+                  FetchIsolation.HIGH_WATERMARK,
+                  true)
               .slice();
       if (slice != null) {
         slice.release();
@@ -115,7 +118,8 @@ final class LogBenchmark {
       test.log.append(batch, 0, TestLog.NOW, AppendOrigin.CLIENT);
       test.log.updateHighWatermark(test.log.logEndOffset());
       long before = System.nanoTime();
-      LogSlice slice = test.log.view().read(end, 1 << 20, Isolation.HIGH_WATERMARK, true).slice();
+      LogSlice slice =
+          test.log.view().read(end, 1 << 20, FetchIsolation.HIGH_WATERMARK, true).slice();
       nanos += System.nanoTime() - before;
       if (slice != null) {
         found += slice.sizeInBytes();
@@ -145,7 +149,7 @@ final class LogBenchmark {
     return buf;
   }
 
-  private static void report(String what, int round, long nanos, int count, long bytes) {
+  private static void report(String label, int round, long nanos, int count, long bytes) {
     String perGigabyte =
         bytes == 0
             ? ""
@@ -154,7 +158,7 @@ final class LogBenchmark {
         Locale.ROOT,
         "round %d  %-16s %8.2f us each%s%n",
         round,
-        what,
+        label,
         nanos / 1e3 / count,
         perGigabyte);
   }

@@ -29,7 +29,7 @@ public final class LogContents {
   public static LogSlice slice(Path root, int bytes) throws IOException {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(TestLog.NOW, "x".repeat(bytes));
-      return requireNonNull(test.log.view().read(0, 1 << 20, Isolation.LOG_END, true).slice());
+      return requireNonNull(test.log.view().read(0, 1 << 20, FetchIsolation.LOG_END, true).slice());
     }
   }
 
@@ -38,7 +38,7 @@ public final class LogContents {
     List<String> values = new ArrayList<>();
     long at = view.logStartOffset();
     while (true) {
-      LogRead read = view.read(at, 1 << 20, Isolation.LOG_END, true);
+      LogReadResult read = view.read(at, 1 << 20, FetchIsolation.LOG_END, true);
       assertEquals(ErrorCode.NONE, read.error());
       LogSlice slice = read.slice();
       if (slice == null) {

@@ -25,7 +25,7 @@ class LogDirectoryTest {
   private static final TopicPartition PARTITION = new TopicPartition("with-dashes-in.it", 12);
 
   private final Path root;
-  private final DeletionQueue deletions = new DeletionQueue();
+  private final FileDeletionQueue deletions = new FileDeletionQueue();
 
   LogDirectoryTest(@TempDir Path root) {
     this.root = root;
@@ -34,15 +34,15 @@ class LogDirectoryTest {
   @Test
   void restoresLogOffsetsAfterCleanShutdown() throws Exception {
     try (LogDirectory directory = LogDirectory.open(root)) {
-      assertFalse(directory.isClean());
+      assertFalse(directory.hadCleanShutdown());
       assertNull(directory.meta());
       directory.writeMeta(3, "JTTWsfOgSQCCsgFynvjQhQ", TestLog.NOW);
       PartitionLog log = open(directory);
       append(log);
-      log.advanceLogStart(1, TestLog.NOW);
+      log.advanceLogStartOffset(1, TestLog.NOW);
       log.close();
-      directory.writeCheckpoints(List.of(log.positions()));
-      directory.writeHighWatermarks(List.of(log.positions()));
+      directory.writeCheckpoints(List.of(log.checkpointOffsets()));
+      directory.writeHighWatermarks(List.of(log.checkpointOffsets()));
       directory.markCleanShutdown();
     }
     assertEquals(
@@ -55,17 +55,18 @@ class LogDirectoryTest {
         "0\n1\nwith-dashes-in.it 12 3\n",
         Files.readString(root.resolve("replication-offset-checkpoint")));
     try (LogDirectory directory = LogDirectory.open(root)) {
-      assertTrue(directory.isClean());
+      assertTrue(directory.hadCleanShutdown());
       assertEquals(new MetaProperties(3, "JTTWsfOgSQCCsgFynvjQhQ", Map.of()), directory.meta());
       assertEquals(List.of(PARTITION), directory.partitions());
       PartitionLog log = open(directory);
       assertEquals(1, log.logStartOffset());
       assertEquals(3, log.logEndOffset());
       assertEquals(3, log.highWatermark());
-      log.abandon();
+      log.closeWithoutFlush();
     }
     try (LogDirectory directory = LogDirectory.open(root)) {
-      assertFalse(directory.isClean(), "the clean shutdown file is removed once a log is opened");
+      assertFalse(
+          directory.hadCleanShutdown(), "the clean shutdown file is removed once a log is opened");
     }
   }
 
@@ -82,23 +83,23 @@ class LogDirectoryTest {
       append(log);
       log.roll(TestLog.NOW);
       append(log);
-      log.abandon();
+      log.closeWithoutFlush();
       Files.write(first, Arrays.copyOf(Files.readAllBytes(first), bytes));
     }
-    Files.writeString(root.resolve(MachineStart.MARK), "another start");
+    Files.writeString(root.resolve(BootIdFile.FILE), "another start");
     flipLastByte(first);
     try (LogDirectory directory = LogDirectory.open(root)) {
       assertThrows(StorageException.class, () -> open(directory));
-      directory.markMachineStart();
-      directory.markMachineStart();
+      directory.clearDataLossFlag();
+      directory.clearDataLossFlag();
     }
     flipLastByte(first);
     try (LogDirectory directory = LogDirectory.open(root)) {
-      assertFalse(directory.isCutShort());
+      assertFalse(directory.hadHostCrash());
       PartitionLog log = open(directory);
       assertEquals(3, log.logEndOffset());
-      log.abandon();
-      assertFalse(Files.exists(first.resolveSibling(MachineStart.MARK)));
+      log.closeWithoutFlush();
+      assertFalse(Files.exists(first.resolveSibling(BootIdFile.FILE)));
     }
   }
 
@@ -113,17 +114,17 @@ class LogDirectoryTest {
       append(log);
       log.roll(TestLog.NOW);
       append(log);
-      log.abandon();
+      log.closeWithoutFlush();
       // leaves a gap, as compaction does
       Files.write(first, Arrays.copyOf(Files.readAllBytes(first), bytes));
     }
-    Files.writeString(root.resolve(MachineStart.MARK), "another start");
+    Files.writeString(root.resolve(BootIdFile.FILE), "another start");
     Files.delete(root.resolve("recovery-point-offset-checkpoint"));
     try (LogDirectory directory = LogDirectory.open(root)) {
-      assertTrue(directory.isCutShort());
+      assertTrue(directory.hadHostCrash());
       PartitionLog log = open(directory);
       assertEquals(9, log.logEndOffset());
-      log.abandon();
+      log.closeWithoutFlush();
     }
   }
 
@@ -149,10 +150,10 @@ class LogDirectoryTest {
       PartitionLog log =
           directory.openLog(
               longest,
-              TopicLogs.DEFAULTS,
+              TestLogConfigs.DEFAULTS,
               deletions,
               () -> {},
-              LogRecovery.Progress.SILENT,
+              LogRecovery.ProgressListener.NONE,
               TestLog.NOW);
       append(log);
       directory.deleteLog(log, deletions, TestLog.NOW);
@@ -162,30 +163,30 @@ class LogDirectoryTest {
       PartitionLog again =
           directory.openLog(
               longest,
-              TopicLogs.DEFAULTS,
+              TestLogConfigs.DEFAULTS,
               deletions,
               () -> {},
-              LogRecovery.Progress.SILENT,
+              LogRecovery.ProgressListener.NONE,
               TestLog.NOW);
       assertEquals(0, again.logEndOffset());
-      again.abandon();
-      assertEquals(0, deletions.run(TestLog.NOW + 59_999));
-      assertEquals(1, deletions.run(TestLog.NOW + 60_000));
+      again.closeWithoutFlush();
+      assertEquals(0, deletions.deleteDue(TestLog.NOW + 59_999));
+      assertEquals(1, deletions.deleteDue(TestLog.NOW + 60_000));
       assertEquals(List.of(longest.toString()), names());
     }
   }
 
   @Test
   void resumesPendingDeletionsAfterRestart() throws Exception {
-    Path gone =
+    Path deleted =
         Files.createDirectories(root.resolve("topic-0.0123456789abcdef0123456789abcdef-delete"));
-    Files.writeString(gone.resolve("00000000000000000000.log"), "x");
+    Files.writeString(deleted.resolve("00000000000000000000.log"), "x");
     Files.createDirectories(root.resolve("topic-1.0123456789abcdef0123456789abcdef-stray"));
     Files.createDirectories(root.resolve("remote-log-index-cache"));
     try (LogDirectory directory = LogDirectory.open(root)) {
       assertEquals(List.of(), directory.partitions());
       directory.resumeDeletions(deletions, 5);
-      assertEquals(1, deletions.run(5));
+      assertEquals(1, deletions.deleteDue(5));
       assertEquals(
           List.of("remote-log-index-cache", "topic-1.0123456789abcdef0123456789abcdef-stray"),
           names());
@@ -197,10 +198,10 @@ class LogDirectoryTest {
     for (String text : List.of("1\n0\n", "0\n2\nt 0 1\n", "0\n1\nt 0\n", "0\n1\nt 0 x\n", "zero")) {
       Path file = root.resolve("recovery-point-offset-checkpoint");
       Files.writeString(file, text);
-      try (LogLines lines = new LogLines();
+      try (BrokerLogCapture lines = new BrokerLogCapture();
           LogDirectory directory = LogDirectory.open(root)) {
         assertEquals(1, lines.containing("WARN Checkpoint is damaged", file.toString()).size());
-        assertFalse(directory.remembers(new TopicPartition("t", 0)));
+        assertFalse(directory.hasCheckpointEntry(new TopicPartition("t", 0)));
         assertFalse(Files.exists(file));
       }
     }
@@ -234,14 +235,14 @@ class LogDirectoryTest {
   @Test
   void partitionMetadataMatchesApacheFormat() throws Exception {
     Uuid id = Uuid.parse("RW069D9JSreJgYHRQvA9zQ");
-    PartitionMetadata.write(root, id);
+    PartitionMetadataFile.write(root, id);
     assertEquals(
         "version: 0\ntopic_id: RW069D9JSreJgYHRQvA9zQ",
         Files.readString(root.resolve("partition.metadata")));
-    assertEquals(id, PartitionMetadata.read(root));
+    assertEquals(id, PartitionMetadataFile.read(root));
     Files.writeString(root.resolve("partition.metadata"), "version: 7\n");
     StorageException e =
-        assertThrows(StorageException.class, () -> assertNull(PartitionMetadata.read(root)));
+        assertThrows(StorageException.class, () -> assertNull(PartitionMetadataFile.read(root)));
     assertTrue(String.valueOf(e.getMessage()).contains("partition.metadata"));
   }
 
@@ -250,13 +251,13 @@ class LogDirectoryTest {
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog log = open(directory);
       append(log);
-      log.abandon();
+      log.closeWithoutFlush();
     }
     Files.writeString(root.resolve("cleaner-offset-checkpoint"), "0\n1\nwith-dashes-in.it 12 9\n");
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog log = open(directory);
-      assertEquals(3, log.view().cleanedUntil());
-      log.abandon();
+      assertEquals(3, log.view().cleanerOffset());
+      log.closeWithoutFlush();
     }
   }
 
@@ -266,13 +267,14 @@ class LogDirectoryTest {
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog future = openFuture(directory, null);
       append(future);
-      PartitionLog adopted =
-          directory.adopt(future, 1, 2, TopicLogs.DEFAULTS, deletions, () -> {}, TestLog.NOW);
-      assertEquals(-1, adopted.view().cleanedUntil());
-      assertEquals(1, adopted.logStartOffset());
-      assertEquals(2, adopted.highWatermark());
-      assertEquals(3, adopted.logEndOffset());
-      adopted.abandon();
+      PartitionLog promoted =
+          directory.promoteFuture(
+              future, 1, 2, TestLogConfigs.DEFAULTS, deletions, () -> {}, TestLog.NOW);
+      assertEquals(-1, promoted.view().cleanerOffset());
+      assertEquals(1, promoted.logStartOffset());
+      assertEquals(2, promoted.highWatermark());
+      assertEquals(3, promoted.logEndOffset());
+      promoted.closeWithoutFlush();
     }
   }
 
@@ -283,34 +285,34 @@ class LogDirectoryTest {
   @Test
   void futureLogIsTruncatedAtGapLeftByPowerLoss() throws Exception {
     try (LogDirectory directory = LogDirectory.open(root)) {
-      PartitionLog copy = openFuture(directory, null);
-      append(copy);
-      Path first = copy.directory().resolve("00000000000000000000.log");
+      PartitionLog futureLog = openFuture(directory, null);
+      append(futureLog);
+      Path first = futureLog.directory().resolve("00000000000000000000.log");
       int bytes = (int) Files.size(first);
-      append(copy);
-      copy.roll(TestLog.NOW);
-      append(copy);
-      copy.abandon();
+      append(futureLog);
+      futureLog.roll(TestLog.NOW);
+      append(futureLog);
+      futureLog.closeWithoutFlush();
       Files.write(first, Arrays.copyOf(Files.readAllBytes(first), bytes));
-      PartitionLog again = openFuture(directory, copy.directory());
+      PartitionLog again = openFuture(directory, futureLog.directory());
       assertEquals(3, again.logEndOffset());
-      again.abandon();
+      again.closeWithoutFlush();
     }
   }
 
-  private PartitionLog openFuture(LogDirectory directory, @Nullable Path leftover) {
+  private PartitionLog openFuture(LogDirectory directory, @Nullable Path existingDirectory) {
     return directory.openFuture(
-        PARTITION, leftover, TopicLogs.DEFAULTS, deletions, () -> {}, TestLog.NOW);
+        PARTITION, existingDirectory, TestLogConfigs.DEFAULTS, deletions, () -> {}, TestLog.NOW);
   }
 
   private PartitionLog open(LogDirectory directory) {
     directory.markInUse();
     return directory.openLog(
         PARTITION,
-        TopicLogs.DEFAULTS,
+        TestLogConfigs.DEFAULTS,
         deletions,
         () -> {},
-        LogRecovery.Progress.SILENT,
+        LogRecovery.ProgressListener.NONE,
         TestLog.NOW);
   }
 

@@ -31,14 +31,14 @@ import java.util.zip.CRC32C;
  * content.
  */
 class LogRecoveryFuzzTest implements FuzzTarget {
-  private static final String OFFSETS = "recovery-point-offset-checkpoint";
+  private static final String CHECKPOINT_FILE = "recovery-point-offset-checkpoint";
   private static final LogConfig CONFIG = TestLog.config("index.interval.bytes", "1");
-  private static final List<LogRecovery.Checkpoints> STOPS =
+  private static final List<LogRecovery.CheckpointState> SHUTDOWN_STATES =
       List.of(
-          new LogRecovery.Checkpoints(true, false, 11, 0, 11, -1),
-          new LogRecovery.Checkpoints(false, false, 6, 0, 6, -1),
-          new LogRecovery.Checkpoints(false, true, 0, 1, 3, -1),
-          LogRecovery.Checkpoints.NONE);
+          new LogRecovery.CheckpointState(true, false, 11, 0, 11, -1),
+          new LogRecovery.CheckpointState(false, false, 6, 0, 6, -1),
+          new LogRecovery.CheckpointState(false, true, 0, 1, 3, -1),
+          LogRecovery.CheckpointState.NONE);
 
   private record SavedFile(String name, byte[] content) {}
 
@@ -51,14 +51,15 @@ class LogRecoveryFuzzTest implements FuzzTarget {
       appendWorkload(test, 0);
       test.log.roll(TestLog.NOW);
       appendWorkload(test, 1);
-      test.log.mark(0);
-      test.append(TestLog.produced(9, 0, 0, true, "open transaction"), 2);
+      test.log.maybeWriteRecoveryMark(0);
+      test.append(TestLog.producerBatch(9, 0, 0, true, "open transaction"), 2);
       logEndOffset = test.log.logEndOffset();
       byte[] mark = Files.readAllBytes(test.directory.resolve(RecoveryMark.FILE));
       test.log.close();
       Files.write(test.directory.resolve(RecoveryMark.FILE), mark);
-      PartitionMetadata.write(test.directory, new Uuid(1, 2));
-      new OffsetCheckpoint(test.directory.resolve(OFFSETS)).write(Map.of(TestLog.PARTITION, 6L));
+      PartitionMetadataFile.write(test.directory, new Uuid(1, 2));
+      new OffsetCheckpointFile(test.directory.resolve(CHECKPOINT_FILE))
+          .write(Map.of(TestLog.PARTITION, 6L));
       Files.writeString(
           test.directory.resolve(MetaProperties.FILE), "version=0\nbroker.id=1\ncluster.id=abc\n");
       for (String name : test.files()) {
@@ -66,12 +67,12 @@ class LogRecoveryFuzzTest implements FuzzTarget {
       }
     }
     List<byte[]> seeds = new ArrayList<>();
-    for (int stop = 0; stop < 2; stop++) {
+    for (int shutdownState = 0; shutdownState < 2; shutdownState++) {
       for (int file = 0; file < files.size(); file++) {
         byte[] content = files.get(file).content();
         seeds.add(
             ByteBuffer.allocate(2 + content.length)
-                .put((byte) stop)
+                .put((byte) shutdownState)
                 .put((byte) file)
                 .put(content)
                 .array());
@@ -82,7 +83,7 @@ class LogRecoveryFuzzTest implements FuzzTarget {
 
   private static void appendWorkload(TestLog test, int epoch) {
     test.append(TestLog.batch(Compression.GZIP, TestLog.NOW - 9 + epoch, "a", "b"), epoch);
-    test.append(TestLog.produced(epoch, 0, 0, true, "aborted"), epoch);
+    test.append(TestLog.producerBatch(epoch, 0, 0, true, "aborted"), epoch);
     ByteBuf marker = Unpooled.buffer();
     new RecordBatchBuilder(marker)
         .producer(epoch, (short) 0, -1, true)
@@ -102,7 +103,8 @@ class LogRecoveryFuzzTest implements FuzzTarget {
     if (input.length < 2) {
       return false;
     }
-    LogRecovery.Checkpoints stop = STOPS.get(Byte.toUnsignedInt(input[0]) % STOPS.size());
+    LogRecovery.CheckpointState shutdownState =
+        SHUTDOWN_STATES.get(Byte.toUnsignedInt(input[0]) % SHUTDOWN_STATES.size());
     String damaged = files.get(Byte.toUnsignedInt(input[1]) % files.size()).name();
     byte[] content = repairChecksums(damaged, Arrays.copyOfRange(input, 2, input.length));
     for (SavedFile file : files) {
@@ -111,10 +113,10 @@ class LogRecoveryFuzzTest implements FuzzTarget {
     }
     try {
       switch (damaged) {
-        case OFFSETS -> new OffsetCheckpoint(directory.resolve(OFFSETS)).read();
+        case CHECKPOINT_FILE -> new OffsetCheckpointFile(directory.resolve(CHECKPOINT_FILE)).read();
         case MetaProperties.FILE -> MetaProperties.read(directory);
-        case PartitionMetadata.FILE -> PartitionMetadata.read(directory);
-        default -> openAndRead(directory, stop, !damaged.endsWith(".log"));
+        case PartitionMetadataFile.FILE -> PartitionMetadataFile.read(directory);
+        default -> openAndRead(directory, shutdownState, !damaged.endsWith(".log"));
       }
       return true;
     } catch (StorageException rejected) {
@@ -130,7 +132,7 @@ class LogRecoveryFuzzTest implements FuzzTarget {
 
   private static byte[] repairChecksums(String name, byte[] content) {
     if (name.endsWith(".log")) {
-      Checksums.repair(Unpooled.wrappedBuffer(content), false);
+      BatchCrcFixer.fixCrcs(Unpooled.wrappedBuffer(content), false);
     }
     int at = name.endsWith(".snapshot") ? 2 : name.equals(RecoveryMark.FILE) ? 0 : content.length;
     if (at + Integer.BYTES <= content.length) {
@@ -141,18 +143,19 @@ class LogRecoveryFuzzTest implements FuzzTarget {
     return content;
   }
 
-  private void openAndRead(Path directory, LogRecovery.Checkpoints stop, boolean segmentsIntact) {
+  private void openAndRead(
+      Path directory, LogRecovery.CheckpointState shutdownState, boolean segmentsIntact) {
     PartitionLog log =
         new PartitionLog(
             LogRecovery.open(
                 TestLog.PARTITION,
                 directory,
                 CONFIG,
-                stop,
-                LogRecovery.Progress.SILENT,
+                shutdownState,
+                LogRecovery.ProgressListener.NONE,
                 TestLog.NOW),
             CONFIG,
-            new DeletionQueue(),
+            new FileDeletionQueue(),
             () -> {});
     try {
       if (segmentsIntact) {
@@ -161,7 +164,7 @@ class LogRecoveryFuzzTest implements FuzzTarget {
       log.updateHighWatermark(log.logEndOffset());
       LogView view = log.view();
       for (long offset = view.logStartOffset(); offset < logEndOffset; offset++) {
-        LogSlice slice = view.read(offset, 100, Isolation.LOG_END, true).slice();
+        LogSlice slice = view.read(offset, 100, FetchIsolation.LOG_END, true).slice();
         if (segmentsIntact) {
           assertTrue(
               slice != null && firstOffset(slice) <= offset, "fetch skipped offset " + offset);
@@ -170,17 +173,17 @@ class LogRecoveryFuzzTest implements FuzzTarget {
           view.abortedTxns(offset, slice);
           slice.release();
         }
-        view.endOffsetForEpoch(view.leaderEpochOf(offset));
+        view.endOffsetForEpoch(view.leaderEpochForOffset(offset));
       }
       view.offsetForTimestamp(TestLog.NOW);
       view.offsetOfMaxTimestamp();
       log.activeProducers();
     } finally {
-      log.abandon();
+      log.closeWithoutFlush();
     }
   }
 
   private static long firstOffset(LogSlice slice) {
-    return ByteBuffer.wrap(TestLog.bytes(slice.retainedPart(0, Long.BYTES))).getLong();
+    return ByteBuffer.wrap(TestLog.bytes(slice.retainedSubSlice(0, Long.BYTES))).getLong();
   }
 }

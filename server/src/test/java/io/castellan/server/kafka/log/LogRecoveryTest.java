@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests log recovery after crashes and file corruption. */
 class LogRecoveryTest {
-  private static final String FIRST = "00000000000000000000";
+  private static final String FIRST_SEGMENT = "00000000000000000000";
 
   private final Path root;
 
@@ -53,7 +53,7 @@ class LogRecoveryTest {
       int batchBytes = bytes.length / ((34 - base) / 2);
       assertEquals(0, bytes.length % batchBytes);
       for (int length = bytes.length; length >= 0; length--) {
-        test.log.abandon();
+        test.log.closeWithoutFlush();
         Files.write(last, Arrays.copyOf(bytes, length));
         test.crash();
         int survivors = base + 2 * (length / batchBytes);
@@ -85,8 +85,8 @@ class LogRecoveryTest {
   @Test
   void truncatesLogAtSegmentMissingBatchesAfterPowerLoss() throws Exception {
     try (TestLog test = TestLog.create(root)) {
-      cutFirstOfTwoSegments(test);
-      test.losePower();
+      removeLastBatchOfFirstSegment(test);
+      test.crashHost();
       assertEquals(List.of("0:a", "1:b"), test.readAll());
       assertEquals(2, test.appendValues(TestLog.NOW, "on it goes"));
     }
@@ -96,11 +96,11 @@ class LogRecoveryTest {
   @Test
   void keepsOffsetGapBelowRecoveryPoint() throws Exception {
     try (TestLog test = TestLog.create(root)) {
-      cutFirstOfTwoSegments(test);
+      removeLastBatchOfFirstSegment(test);
       test.crash();
       assertEquals(List.of("0:a", "1:b", "3:d"), test.readAll());
       test.log.flush();
-      test.losePower();
+      test.crashHost();
       assertEquals(List.of("0:a", "1:b", "3:d"), test.readAll());
     }
   }
@@ -109,12 +109,12 @@ class LogRecoveryTest {
   @Test
   void keepsOffsetGapBelowCleanerOffset() throws Exception {
     try (TestLog test = TestLog.create(root)) {
-      cutFirstOfTwoSegments(test);
-      test.log.abandon();
-      test.log = test.open(new LogRecovery.Checkpoints(false, true, -1, 0, -1, 3));
+      removeLastBatchOfFirstSegment(test);
+      test.log.closeWithoutFlush();
+      test.log = test.open(new LogRecovery.CheckpointState(false, true, -1, 0, -1, 3));
       assertEquals(List.of("0:a", "1:b", "3:d"), test.readAll());
-      test.log.abandon();
-      test.log = test.open(new LogRecovery.Checkpoints(false, true, -1, 0, -1, 2));
+      test.log.closeWithoutFlush();
+      test.log = test.open(new LogRecovery.CheckpointState(false, true, -1, 0, -1, 2));
       assertEquals(List.of("0:a", "1:b"), test.readAll());
     }
   }
@@ -122,15 +122,15 @@ class LogRecoveryTest {
   @Test
   void keepsOffsetGapBelowLogStartOffset() throws Exception {
     try (TestLog test = TestLog.create(root)) {
-      cutFirstOfTwoSegments(test);
-      test.log.abandon();
-      test.log = test.open(new LogRecovery.Checkpoints(false, true, -1, 3, -1, -1));
+      removeLastBatchOfFirstSegment(test);
+      test.log.closeWithoutFlush();
+      test.log = test.open(new LogRecovery.CheckpointState(false, true, -1, 3, -1, -1));
       assertEquals(List.of("3:d"), test.readAll());
     }
   }
 
   /** Writes two segments and removes the last of the first segment's three equal-sized batches. */
-  private static void cutFirstOfTwoSegments(TestLog test) throws IOException {
+  private static void removeLastBatchOfFirstSegment(TestLog test) throws IOException {
     for (String value : List.of("a", "b", "c")) {
       test.appendValues(TestLog.NOW, value);
     }
@@ -157,9 +157,9 @@ class LogRecoveryTest {
           files.add(test.directory.resolve(name));
         }
       }
-      test.log.abandon();
+      test.log.closeWithoutFlush();
       int refused = 0;
-      int cut = 0;
+      int truncated = 0;
       for (int round = 0; round < 300; round++) {
         Path file = files.get(random.nextInt(files.size()));
         byte[] good = Files.readAllBytes(file);
@@ -169,14 +169,14 @@ class LogRecoveryTest {
         Files.write(file, bad);
         try {
           test.crash();
-          List<String> left = test.readAll();
+          List<String> remaining = test.readAll();
           // A flip outside the CRC can only change an offset, and only if the order stays valid, so
           // the remaining records are intact.
-          assertTrue(left.size() <= all.size(), "seed " + seed);
-          if (left.size() < all.size()) {
-            cut++;
+          assertTrue(remaining.size() <= all.size(), "seed " + seed);
+          if (remaining.size() < all.size()) {
+            truncated++;
           }
-          test.log.abandon();
+          test.log.closeWithoutFlush();
         } catch (StorageException e) {
           assertTrue(
               e.getMessage() != null && e.getMessage().contains(file.toString()),
@@ -189,8 +189,8 @@ class LogRecoveryTest {
         }
       }
       assertTrue(
-          refused > 100 && cut > 0,
-          "seed " + seed + " failed to open " + refused + " truncated " + cut);
+          refused > 100 && truncated > 0,
+          "seed " + seed + " failed to open " + refused + " truncated " + truncated);
       test.crash();
       assertEquals(all, test.readAll(), "seed " + seed);
     }
@@ -199,31 +199,31 @@ class LogRecoveryTest {
   @Test
   void processCrashRecoveryScansOnlyAfterRecoveryMark() throws Exception {
     try (TestLog test = TestLog.create(root, "index.interval.bytes", "50")) {
-      test.append(TestLog.produced(7, 0, 0, false, "a", "b"), 3);
+      test.append(TestLog.producerBatch(7, 0, 0, false, "a", "b"), 3);
       test.appendValues(TestLog.NOW + 9, "latest");
       // A producer that received no responses retries both of these batches.
-      test.append(TestLog.produced(7, 0, 2, false, "c"), 5);
-      test.append(TestLog.produced(7, 0, 3, false, "d"), 5);
-      test.log.mark(0);
+      test.append(TestLog.producerBatch(7, 0, 2, false, "c"), 5);
+      test.append(TestLog.producerBatch(7, 0, 3, false, "d"), 5);
+      test.log.maybeWriteRecoveryMark(0);
       test.append(TestLog.batch(TestLog.NOW, "after"), 6);
       List<String> all = test.readAll();
-      flip(test, 70); // corrupts the first record, which a full scan would detect
+      flipBit(test, 70); // corrupts the first record, which a full scan would detect
       test.crash();
       assertEquals(6, test.log.logEndOffset());
-      assertEquals(new LeaderEpochs.Entry(3, 3), test.log.view().endOffsetForEpoch(4));
-      assertEquals(new LeaderEpochs.Entry(5, 5), test.log.view().endOffsetForEpoch(5));
-      FoundOffset latest = test.log.view().offsetOfMaxTimestamp();
+      assertEquals(new LeaderEpochFileCache.Entry(3, 3), test.log.view().endOffsetForEpoch(4));
+      assertEquals(new LeaderEpochFileCache.Entry(5, 5), test.log.view().endOffsetForEpoch(5));
+      TimestampAndOffset latest = test.log.view().offsetOfMaxTimestamp();
       assertEquals(2, latest == null ? -1 : latest.offset());
-      assertTrue(test.append(TestLog.produced(7, 0, 2, false, "c")).duplicate());
-      assertTrue(test.append(TestLog.produced(7, 0, 3, false, "d")).duplicate());
-      flip(test, 70);
+      assertTrue(test.append(TestLog.producerBatch(7, 0, 2, false, "c")).duplicate());
+      assertTrue(test.append(TestLog.producerBatch(7, 0, 3, false, "d")).duplicate());
+      flipBit(test, 70);
       assertEquals(all, test.readAll());
-      flip(test, 70);
+      flipBit(test, 70);
       assertThrows(
           StorageException.class,
-          test::losePower,
+          test::crashHost,
           "a power loss forces a full scan, which detects the corruption");
-      flip(test, 70);
+      flipBit(test, 70);
       test.crash();
     }
   }
@@ -233,11 +233,11 @@ class LogRecoveryTest {
     try (TestLog test = TestLog.create(root, "segment.bytes", "100000", "preallocate", "true")) {
       test.appendValues(TestLog.NOW, "a");
       test.appendValues(TestLog.NOW, "b");
-      test.log.mark(0);
-      flip(test, 70);
+      test.log.maybeWriteRecoveryMark(0);
+      flipBit(test, 70);
       test.crash();
       assertEquals(2, test.log.logEndOffset());
-      flip(test, 70);
+      flipBit(test, 70);
       assertEquals(List.of("0:a", "1:b"), test.readAll());
       assertEquals(2, test.appendValues(TestLog.NOW, "c"));
     }
@@ -248,12 +248,12 @@ class LogRecoveryTest {
   void failureToWriteRecoveryMarkKeepsPreviousMarkValid() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(TestLog.NOW, "a");
-      assertTrue(test.log.mark(0));
+      assertTrue(test.log.maybeWriteRecoveryMark(0));
       test.appendValues(TestLog.NOW, "b");
       Files.createDirectory(test.directory.resolve(RecoveryMark.FILE + ".tmp"));
-      assertFalse(test.log.mark(0));
+      assertFalse(test.log.maybeWriteRecoveryMark(0));
       test.appendValues(TestLog.NOW, "c");
-      flip(test, 70); // corrupts a batch before the first mark
+      flipBit(test, 70); // corrupts a batch before the first mark
       test.crash();
       assertEquals(3, test.log.logEndOffset());
     }
@@ -263,13 +263,13 @@ class LogRecoveryTest {
   @Test
   void recoveryMarkKeepsStateOfProducersWithDeletedRecords() throws Exception {
     try (TestLog test = TestLog.create(root)) {
-      test.append(TestLog.produced(7, 0, 0, false, "a"));
-      test.append(TestLog.produced(8, 0, 0, false, "b"));
-      test.log.mark(0);
-      test.log.abandon();
-      test.log = test.open(new LogRecovery.Checkpoints(false, false, 0, 1, 2, -1));
+      test.append(TestLog.producerBatch(7, 0, 0, false, "a"));
+      test.append(TestLog.producerBatch(8, 0, 0, false, "b"));
+      test.log.maybeWriteRecoveryMark(0);
+      test.log.closeWithoutFlush();
+      test.log = test.open(new LogRecovery.CheckpointState(false, false, 0, 1, 2, -1));
       assertEquals(List.of("1:b"), test.readAll());
-      assertTrue(test.append(TestLog.produced(7, 0, 0, false, "a")).duplicate());
+      assertTrue(test.append(TestLog.producerBatch(7, 0, 0, false, "a")).duplicate());
     }
   }
 
@@ -277,8 +277,8 @@ class LogRecoveryTest {
   void ignoresRecoveryMarkWrittenBeforeTruncation() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.append(TestLog.batch(TestLog.NOW, "a"), 3);
-      test.append(TestLog.produced(7, 0, 0, false, "lost"), 3);
-      test.log.mark(0);
+      test.append(TestLog.producerBatch(7, 0, 0, false, "lost"), 3);
+      test.log.maybeWriteRecoveryMark(0);
       Path file = test.directory.resolve(RecoveryMark.FILE);
       byte[] mark = Files.readAllBytes(file);
       test.log.truncateTo(1, TestLog.NOW);
@@ -292,7 +292,7 @@ class LogRecoveryTest {
     }
   }
 
-  private static void flip(TestLog test, int position) throws IOException {
+  private static void flipBit(TestLog test, int position) throws IOException {
     Path file = lastSegment(test);
     byte[] bytes = Files.readAllBytes(file);
     bytes[position] ^= 1;
@@ -305,8 +305,8 @@ class LogRecoveryTest {
       for (int i = 0; i < 5; i++) {
         test.appendValues(TestLog.NOW, "value " + i);
       }
-      test.log.abandon();
-      Path file = test.directory.resolve(FIRST + ".log");
+      test.log.closeWithoutFlush();
+      Path file = test.directory.resolve(FIRST_SEGMENT + ".log");
       byte[] bytes = Files.readAllBytes(file);
       int batchBytes = bytes.length / 5;
       bytes[2 * batchBytes + 70] ^= 1;
@@ -357,12 +357,12 @@ class LogRecoveryTest {
     try (TestLog test =
         TestLog.create(disk.root(), "segment.bytes", "50000000", "preallocate", "true")) {
       test.appendValues(TestLog.NOW, "a");
-      disk.forgetOperations();
+      disk.clearOperations();
       test.crash();
       assertEquals(List.of("0:a"), test.readAll());
       long read =
           disk.operations().stream()
-              .filter(one -> one.kind() == FileOperation.Kind.READ)
+              .filter(operation -> operation.kind() == FileOperation.Kind.READ)
               .mapToLong(FileOperation::bytes)
               .sum();
       assertTrue(read < 10_000_000, () -> "bytes read: " + read);
@@ -381,10 +381,11 @@ class LogRecoveryTest {
       List<String> all = test.readAll();
       for (int round = 0; round < 40; round++) {
         test.log.close();
-        byte[] sound = Files.readAllBytes(test.directory.resolve(FIRST + ".index"));
-        byte[] soundTime = Files.readAllBytes(test.directory.resolve(FIRST + ".timeindex"));
+        byte[] validIndex = Files.readAllBytes(test.directory.resolve(FIRST_SEGMENT + ".index"));
+        byte[] validTimeIndex =
+            Files.readAllBytes(test.directory.resolve(FIRST_SEGMENT + ".timeindex"));
         String suffix = random.nextBoolean() ? ".index" : ".timeindex";
-        Path index = test.directory.resolve(FIRST + suffix);
+        Path index = test.directory.resolve(FIRST_SEGMENT + suffix);
         switch (random.nextInt(3)) {
           case 0 -> Files.delete(index);
           case 1 -> Files.write(index, new byte[10485760 / 24 * 24]);
@@ -393,15 +394,17 @@ class LogRecoveryTest {
         test.restart();
         assertEquals(all, test.readAll(), "seed " + seed);
         for (int i = 0; i < 100; i++) {
-          FoundOffset found = test.log.view().offsetForTimestamp(TestLog.NOW + i);
+          TimestampAndOffset found = test.log.view().offsetForTimestamp(TestLog.NOW + i);
           assertNotNull(found);
           assertEquals(i, found.offset(), "seed " + seed);
         }
         assertArrayEquals(
-            sound, Files.readAllBytes(test.directory.resolve(FIRST + ".index")), "seed " + seed);
+            validIndex,
+            Files.readAllBytes(test.directory.resolve(FIRST_SEGMENT + ".index")),
+            "seed " + seed);
         assertArrayEquals(
-            soundTime,
-            Files.readAllBytes(test.directory.resolve(FIRST + ".timeindex")),
+            validTimeIndex,
+            Files.readAllBytes(test.directory.resolve(FIRST_SEGMENT + ".timeindex")),
             "seed " + seed);
       }
     }
@@ -411,7 +414,7 @@ class LogRecoveryTest {
   void rebuildsLostTransactionIndex() throws Exception {
     try (TestLog test = TestLog.create(root, "segment.bytes", "400")) {
       for (int i = 0; i < 6; i++) {
-        test.append(TestLog.produced(7, 0, i, true, "t" + i));
+        test.append(TestLog.producerBatch(7, 0, i, true, "t" + i));
         ByteBuf marker = Unpooled.directBuffer();
         new RecordBatchBuilder(marker)
             .producer(7, (short) 0, -1, true)
@@ -439,7 +442,7 @@ class LogRecoveryTest {
   private static List<AbortedTxn> aborted(TestLog test) {
     List<AbortedTxn> found = new ArrayList<>();
     for (long at = 0; at < test.log.logEndOffset(); at += 2) {
-      LogSlice slice = test.log.view().read(at, 1, Isolation.COMMITTED, true).slice();
+      LogSlice slice = test.log.view().read(at, 1, FetchIsolation.TXN_COMMITTED, true).slice();
       assertNotNull(slice);
       for (AbortedTxn txn : test.log.view().abortedTxns(at, slice)) {
         if (!found.contains(txn)) {
@@ -459,20 +462,21 @@ class LogRecoveryTest {
       }
       List<String> all = test.readAll();
       test.log.close();
-      byte[] first = Files.readAllBytes(test.directory.resolve(FIRST + ".log"));
+      byte[] first = Files.readAllBytes(test.directory.resolve(FIRST_SEGMENT + ".log"));
       for (String leftover :
           List.of(
-              FIRST + ".log.deleted",
+              FIRST_SEGMENT + ".log.deleted",
               "00000000000000000002.index.deleted",
               "00000000000000000099.timeindex",
-              FIRST + ".log.cleaned",
-              FIRST + ".index.cleaned")) {
+              FIRST_SEGMENT + ".log.cleaned",
+              FIRST_SEGMENT + ".index.cleaned")) {
         Files.write(test.directory.resolve(leftover), first);
       }
       // A .swap file is discarded if a .cleaned file shows that the compaction did not finish
       // renaming.
       Files.write(
-          test.directory.resolve(FIRST + ".log.swap"), "rubbish".getBytes(StandardCharsets.UTF_8));
+          test.directory.resolve(FIRST_SEGMENT + ".log.swap"),
+          "rubbish".getBytes(StandardCharsets.UTF_8));
       test.restart();
       assertEquals(all, test.readAll());
       for (String name : test.files()) {
@@ -486,9 +490,11 @@ class LogRecoveryTest {
       // A completed .swap file replaces its source segment, whatever that contains.
       test.log.close();
       Files.move(
-          test.directory.resolve(FIRST + ".log"), test.directory.resolve(FIRST + ".log.swap"));
+          test.directory.resolve(FIRST_SEGMENT + ".log"),
+          test.directory.resolve(FIRST_SEGMENT + ".log.swap"));
       Files.write(
-          test.directory.resolve(FIRST + ".log"), "rubbish".getBytes(StandardCharsets.UTF_8));
+          test.directory.resolve(FIRST_SEGMENT + ".log"),
+          "rubbish".getBytes(StandardCharsets.UTF_8));
       test.restart();
       assertEquals(all, test.readAll());
     }
@@ -498,12 +504,12 @@ class LogRecoveryTest {
   void restoresLogStartOffsetFromCheckpoint() throws Exception {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(TestLog.NOW, "a", "b", "c");
-      test.log.advanceLogStart(2, TestLog.NOW);
-      assertEquals(2, test.log.positions().logStartOffset());
+      test.log.advanceLogStartOffset(2, TestLog.NOW);
+      assertEquals(2, test.log.checkpointOffsets().logStartOffset());
       test.restart();
       assertEquals(List.of("2:c"), test.readAll());
       test.log.close();
-      test.log = test.open(new LogRecovery.Checkpoints(true, false, 0, 50, -1, -1));
+      test.log = test.open(new LogRecovery.CheckpointState(true, false, 0, 50, -1, -1));
       assertEquals(50, test.log.logStartOffset());
       assertEquals(50, test.appendValues(TestLog.NOW, "d"));
     }
@@ -520,7 +526,7 @@ class LogRecoveryTest {
       test.append(TestLog.batch(TestLog.NOW, "two"), 6);
       test.crash();
       assertEquals(6, test.log.view().latestLeaderEpoch());
-      assertEquals(6, test.log.view().leaderEpochOf(1));
+      assertEquals(6, test.log.view().leaderEpochForOffset(1));
     }
   }
 
@@ -536,12 +542,13 @@ class LogRecoveryTest {
       test.crash();
       // Epoch 20 has no records, so it can safely be lost.
       assertEquals(7, test.log.view().latestLeaderEpoch());
-      assertEquals(new LeaderEpochs.Entry(3, 1), test.log.view().endOffsetForEpoch(4));
+      assertEquals(new LeaderEpochFileCache.Entry(3, 1), test.log.view().endOffsetForEpoch(4));
       test.restart();
-      assertEquals(new LeaderEpochs.Entry(5, 2), test.log.view().endOffsetForEpoch(6));
+      assertEquals(new LeaderEpochFileCache.Entry(5, 2), test.log.view().endOffsetForEpoch(6));
       assertEquals(
           "0\n3\n3 0\n5 1\n7 2\n",
-          Files.readString(test.directory.resolve(LeaderEpochs.FILE), StandardCharsets.UTF_8));
+          Files.readString(
+              test.directory.resolve(LeaderEpochFileCache.FILE), StandardCharsets.UTF_8));
     }
   }
 

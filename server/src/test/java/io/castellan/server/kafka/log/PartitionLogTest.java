@@ -42,7 +42,7 @@ class PartitionLogTest {
       assertEquals(TestLog.NOW, first.logAppendTimeMs());
       AppendResult second = test.append(TestLog.batch(5, "d"), 7);
       assertEquals(3, second.firstOffset());
-      LogSlice slice = test.log.view().read(0, 1000, Isolation.HIGH_WATERMARK, true).slice();
+      LogSlice slice = test.log.view().read(0, 1000, FetchIsolation.HIGH_WATERMARK, true).slice();
       assertNotNull(slice);
       Records records = new Records().wrap(Unpooled.wrappedBuffer(TestLog.bytes(slice)));
       assertTrue(records.next());
@@ -59,10 +59,10 @@ class PartitionLogTest {
     try (TestLog test = TestLog.create(root)) {
       test.appendValues(3000, "a");
       test.appendValues(1000, "b");
-      test.log.advanceLogStart(1, TestLog.NOW);
-      assertEquals(new FoundOffset(3000, 0, 0), test.log.view().offsetOfMaxTimestamp());
+      test.log.advanceLogStartOffset(1, TestLog.NOW);
+      assertEquals(new TimestampAndOffset(3000, 0, 0), test.log.view().offsetOfMaxTimestamp());
       test.appendValues(3000, "c");
-      assertEquals(new FoundOffset(3000, 2, 0), test.log.view().offsetOfMaxTimestamp());
+      assertEquals(new TimestampAndOffset(3000, 2, 0), test.log.view().offsetOfMaxTimestamp());
     }
   }
 
@@ -92,7 +92,7 @@ class PartitionLogTest {
           int from = random.nextInt(expected.size());
           assertEquals(
               expected.subList(from, expected.size()),
-              test.read(from, Isolation.HIGH_WATERMARK),
+              test.read(from, FetchIsolation.HIGH_WATERMARK),
               "seed " + seed);
         }
         if (round == 0) {
@@ -111,15 +111,15 @@ class PartitionLogTest {
       ByteBuf unreplicated = TestLog.batch(1, "c");
       test.log.append(unreplicated, 0, TestLog.NOW, AppendOrigin.CLIENT);
       unreplicated.release();
-      assertEquals(List.of("0:a", "1:b"), test.read(0, Isolation.HIGH_WATERMARK));
-      assertEquals(List.of("0:a", "1:b", "2:c"), test.read(0, Isolation.LOG_END));
+      assertEquals(List.of("0:a", "1:b"), test.read(0, FetchIsolation.HIGH_WATERMARK));
+      assertEquals(List.of("0:a", "1:b", "2:c"), test.read(0, FetchIsolation.LOG_END));
       LogView view = test.log.view();
-      assertNull(view.read(2, 1000, Isolation.HIGH_WATERMARK, true).slice());
-      assertNull(view.read(3, 1000, Isolation.LOG_END, true).slice());
+      assertNull(view.read(2, 1000, FetchIsolation.HIGH_WATERMARK, true).slice());
+      assertNull(view.read(3, 1000, FetchIsolation.LOG_END, true).slice());
       assertEquals(
-          ErrorCode.OFFSET_OUT_OF_RANGE, view.read(4, 1000, Isolation.LOG_END, true).error());
+          ErrorCode.OFFSET_OUT_OF_RANGE, view.read(4, 1000, FetchIsolation.LOG_END, true).error());
       assertEquals(
-          ErrorCode.OFFSET_OUT_OF_RANGE, view.read(-1, 1000, Isolation.LOG_END, true).error());
+          ErrorCode.OFFSET_OUT_OF_RANGE, view.read(-1, 1000, FetchIsolation.LOG_END, true).error());
     }
   }
 
@@ -130,16 +130,16 @@ class PartitionLogTest {
       test.appendValues(1, "y".repeat(700));
       test.appendValues(1, "z");
       for (long offset = 0; offset < 3; offset++) {
-        LogSlice whole = test.log.view().read(offset, 10, Isolation.LOG_END, true).slice();
+        LogSlice whole = test.log.view().read(offset, 10, FetchIsolation.LOG_END, true).slice();
         assertNotNull(whole);
         Records records = new Records().wrap(Unpooled.wrappedBuffer(TestLog.bytes(whole)));
         assertTrue(records.next());
         assertEquals(offset, records.baseOffset());
         assertFalse(records.next());
         assertEquals(0, records.trailingBytes());
-        assertNull(test.log.view().read(offset, 10, Isolation.LOG_END, false).slice());
+        assertNull(test.log.view().read(offset, 10, FetchIsolation.LOG_END, false).slice());
       }
-      assertNull(test.log.view().read(0, 0, Isolation.LOG_END, false).slice());
+      assertNull(test.log.view().read(0, 0, FetchIsolation.LOG_END, false).slice());
     }
   }
 
@@ -151,8 +151,8 @@ class PartitionLogTest {
         test.appendValues(1, large);
       }
       for (int round = 0; round < 2; round++) {
-        assertFalse(isAtHand(test, 0), "round " + round);
-        assertTrue(isAtHand(test, 3), "round " + round);
+        assertFalse(isLikelyCached(test, 0), "round " + round);
+        assertTrue(isLikelyCached(test, 3), "round " + round);
         test.log.roll(TestLog.NOW);
       }
     }
@@ -163,14 +163,14 @@ class PartitionLogTest {
     try (TestLog test = TestLog.create(root, "segment.bytes", "2000000")) {
       test.appendValues(1, "before");
       test.restart();
-      assertFalse(findsWithoutWaiting(test, 0));
+      assertFalse(readsWithoutBlocking(test, 0));
       // large enough for one index entry per batch and occasional rolls
       String large = "x".repeat(5000);
       for (int offset = 1; offset < 1000; offset++) {
         test.appendValues(1, large);
-        assertTrue(findsWithoutWaiting(test, Math.max(1, offset - 300)), "at offset " + offset);
+        assertTrue(readsWithoutBlocking(test, Math.max(1, offset - 300)), "at offset " + offset);
       }
-      assertFalse(findsWithoutWaiting(test, 0));
+      assertFalse(readsWithoutBlocking(test, 0));
     }
   }
 
@@ -180,14 +180,14 @@ class PartitionLogTest {
       test.appendValues(1, "kept");
       LogView before = test.log.view();
       test.appendValues(1, "cut");
-      assertFalse(before.isCutSince());
+      assertFalse(before.isTruncatedSince());
       test.log.truncateTo(1, TestLog.NOW);
-      assertTrue(before.isCutSince());
+      assertTrue(before.isTruncatedSince());
     }
   }
 
-  private static boolean findsWithoutWaiting(TestLog test, long offset) {
-    LogRead read = test.log.view().read(offset, 1, Isolation.LOG_END, true, false);
+  private static boolean readsWithoutBlocking(TestLog test, long offset) {
+    LogReadResult read = test.log.view().read(offset, 1, FetchIsolation.LOG_END, true, false);
     if (read == null) {
       return false;
     }
@@ -198,12 +198,12 @@ class PartitionLogTest {
     return true;
   }
 
-  private static boolean isAtHand(TestLog test, long offset) {
-    LogSlice slice = test.log.view().read(offset, 1000, Isolation.LOG_END, true).slice();
+  private static boolean isLikelyCached(TestLog test, long offset) {
+    LogSlice slice = test.log.view().read(offset, 1000, FetchIsolation.LOG_END, true).slice();
     assertNotNull(slice);
-    boolean atHand = slice.isAtHand();
+    boolean cached = slice.isLikelyCached();
     slice.release();
-    return atHand;
+    return cached;
   }
 
   @Test
@@ -211,7 +211,7 @@ class PartitionLogTest {
     try (TestLog test = TestLog.create(root, "compression.type", "zstd")) {
       test.append(TestLog.batch(Compression.GZIP, 1, "a", "b"));
       test.append(TestLog.batch(Compression.NONE, 1, "c"));
-      LogSlice slice = test.log.view().read(0, 1000, Isolation.LOG_END, true).slice();
+      LogSlice slice = test.log.view().read(0, 1000, FetchIsolation.LOG_END, true).slice();
       assertNotNull(slice);
       Records records = new Records().wrap(Unpooled.wrappedBuffer(TestLog.bytes(slice)));
       while (records.next()) {
@@ -232,13 +232,14 @@ class PartitionLogTest {
         LogView view = test.log.view();
         for (int i = 0; i < 200; i++) {
           assertEquals(
-              new FoundOffset(1000 + 10L * i, 2L * i, 0), view.offsetForTimestamp(1000 + 10L * i));
+              new TimestampAndOffset(1000 + 10L * i, 2L * i, 0),
+              view.offsetForTimestamp(1000 + 10L * i));
           assertEquals(
-              new FoundOffset(1000 + 10L * i, 2L * i, 0),
+              new TimestampAndOffset(1000 + 10L * i, 2L * i, 0),
               view.offsetForTimestamp(1000 + 10L * i - 9));
         }
         assertNull(view.offsetForTimestamp(1000 + 10L * 200));
-        assertEquals(new FoundOffset(2990, 398, 0), view.offsetOfMaxTimestamp());
+        assertEquals(new TimestampAndOffset(2990, 398, 0), view.offsetOfMaxTimestamp());
         test.restart();
       }
     }
@@ -249,28 +250,29 @@ class PartitionLogTest {
     try (TestLog test =
         TestLog.create(root, "max.message.bytes", "2000", "cleanup.policy", "compact")) {
       test.appendValues(1, "good");
-      expect(ErrorCode.CORRUPT_MESSAGE, test, flip(TestLog.batch(1, "v"), 70));
-      expect(ErrorCode.MESSAGE_TOO_LARGE, test, TestLog.batch(1, "x".repeat(2000)));
+      assertRejected(ErrorCode.CORRUPT_MESSAGE, test, flip(TestLog.batch(1, "v"), 70));
+      assertRejected(ErrorCode.MESSAGE_TOO_LARGE, test, TestLog.batch(1, "x".repeat(2000)));
       ByteBuf offset = TestLog.batch(1, "v");
       new RecordBatch().wrap(offset, 0).setBaseOffset(5);
-      expect(ErrorCode.INVALID_RECORD, test, offset);
+      assertRejected(ErrorCode.INVALID_RECORD, test, offset);
       ByteBuf two = TestLog.batch(1, "v");
       ByteBuf second = TestLog.batch(1, "w");
       two.writeBytes(second);
       second.release();
-      expect(ErrorCode.INVALID_RECORD, test, two);
-      expect(ErrorCode.INVALID_RECORD, test, Unpooled.directBuffer());
-      expect(ErrorCode.INVALID_RECORD, test, TestLog.produced(1, 0, 0, false, "no key"));
+      assertRejected(ErrorCode.INVALID_RECORD, test, two);
+      assertRejected(ErrorCode.INVALID_RECORD, test, Unpooled.directBuffer());
+      assertRejected(
+          ErrorCode.INVALID_RECORD, test, TestLog.producerBatch(1, 0, 0, false, "no key"));
       ByteBuf control = Unpooled.directBuffer();
       new RecordBatchBuilder(control)
           .producer(1, (short) 0, -1, true)
           .marker(1, new ControlRecord(ControlRecord.Type.COMMIT, 0))
           .finish();
-      expect(ErrorCode.INVALID_RECORD, test, control);
+      assertRejected(ErrorCode.INVALID_RECORD, test, control);
       ByteBuf count = TestLog.batch(1, "v", "w");
       count.setInt(57, 3);
       count.setInt(17, new RecordBatch().wrap(count, 0).computeCrc());
-      expect(ErrorCode.INVALID_RECORD, test, count);
+      assertRejected(ErrorCode.INVALID_RECORD, test, count);
       assertEquals(List.of("0:good"), test.readAll());
       assertEquals(1, test.log.logEndOffset());
     }
@@ -296,7 +298,7 @@ class PartitionLogTest {
     return buf.setByte(index, buf.getByte(index) ^ 1);
   }
 
-  private static void expect(ErrorCode error, TestLog test, ByteBuf records) {
+  private static void assertRejected(ErrorCode error, TestLog test, ByteBuf records) {
     AppendResult result = test.append(records);
     assertEquals(error, result.error(), () -> String.valueOf(result.message()));
     assertEquals(-1, result.firstOffset());
@@ -311,19 +313,19 @@ class PartitionLogTest {
         test.appendValues(TestLog.NOW + 2000L * i, "v" + i);
       }
       assertEquals(10, test.log.view().segmentCount());
-      LogSlice held = test.log.view().read(0, 1000, Isolation.LOG_END, true).slice();
-      assertNotNull(held);
+      LogSlice retainedSlice = test.log.view().read(0, 1000, FetchIsolation.LOG_END, true).slice();
+      assertNotNull(retainedSlice);
       assertEquals(7, test.log.applyRetention(TestLog.NOW + 18_001));
       assertEquals(7, test.log.logStartOffset());
       assertEquals(List.of("7:v7", "8:v8", "9:v9"), test.readAll());
       assertTrue(test.files().contains("00000000000000000000.log.deleted"));
-      test.deletions.run(TestLog.NOW + 18_000 + 60_002);
+      test.deletions.deleteDue(TestLog.NOW + 18_000 + 60_002);
       assertFalse(test.files().contains("00000000000000000000.log.deleted"));
       // The file is deleted, but the slice that retains it can still read it.
-      assertTrue(TestLog.bytes(held).length > 0);
+      assertTrue(TestLog.bytes(retainedSlice).length > 0);
       assertEquals(
           ErrorCode.OFFSET_OUT_OF_RANGE,
-          test.log.view().read(6, 1000, Isolation.LOG_END, true).error());
+          test.log.view().read(6, 1000, FetchIsolation.LOG_END, true).error());
       assertEquals(3, test.log.applyRetention(TestLog.NOW + 1_000_000));
       assertEquals(10, test.log.logStartOffset());
       assertEquals(10, test.appendValues(TestLog.NOW, "later"));
@@ -345,19 +347,20 @@ class PartitionLogTest {
       assertTrue(test.log.applyRetention(TestLog.NOW) > 2);
       // The segment was renamed for deletion. An open file stays readable, and a closed one must
       // not be recreated under its old name.
-      LogRead renamed = old.read(5, 100, Isolation.LOG_END, true);
+      LogReadResult renamed = old.read(5, 100, FetchIsolation.LOG_END, true);
       LogSlice slice = renamed.slice();
       if (slice == null) {
         assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, renamed.error());
       } else {
         assertTrue(TestLog.bytes(slice).length > 0);
       }
-      test.deletions.run(Long.MAX_VALUE);
+      test.deletions.deleteDue(Long.MAX_VALUE);
       assertEquals(
-          ErrorCode.OFFSET_OUT_OF_RANGE, old.read(6, 100, Isolation.LOG_END, true).error());
+          ErrorCode.OFFSET_OUT_OF_RANGE, old.read(6, 100, FetchIsolation.LOG_END, true).error());
       assertNull(old.offsetForTimestamp(1));
       assertFalse(
-          old.segmentOffsetsBefore(TestLog.NOW * 2, 100, Isolation.LOG_END, TestLog.NOW).isEmpty());
+          old.segmentOffsetsBefore(TestLog.NOW * 2, 100, FetchIsolation.LOG_END, TestLog.NOW)
+              .isEmpty());
       for (String name : test.files()) {
         assertFalse(name.startsWith("00000000000000000000."), name);
       }
@@ -374,18 +377,19 @@ class PartitionLogTest {
         Files.setLastModifiedTime(segment, FileTime.fromMillis(1000L * (i + 1)));
       }
       LogView view = test.log.view();
-      assertEquals(List.of(6L, 4L, 2L, 0L), listed(view, -1, 10, Isolation.LOG_END));
-      assertEquals(List.of(6L, 4L), listed(view, 9000, 2, Isolation.LOG_END));
-      assertEquals(List.of(4L, 2L, 0L), listed(view, 8999, 10, Isolation.LOG_END));
-      assertEquals(List.of(2L, 0L), listed(view, 2000, 10, Isolation.LOG_END));
-      assertEquals(List.of(), listed(view, 999, 10, Isolation.LOG_END));
-      assertEquals(List.of(0L), listed(view, -2, 10, Isolation.LOG_END));
-      assertEquals(List.of(), listed(view, -1, 0, Isolation.LOG_END));
+      assertEquals(List.of(6L, 4L, 2L, 0L), segmentOffsets(view, -1, 10, FetchIsolation.LOG_END));
+      assertEquals(List.of(6L, 4L), segmentOffsets(view, 9000, 2, FetchIsolation.LOG_END));
+      assertEquals(List.of(4L, 2L, 0L), segmentOffsets(view, 8999, 10, FetchIsolation.LOG_END));
+      assertEquals(List.of(2L, 0L), segmentOffsets(view, 2000, 10, FetchIsolation.LOG_END));
+      assertEquals(List.of(), segmentOffsets(view, 999, 10, FetchIsolation.LOG_END));
+      assertEquals(List.of(0L), segmentOffsets(view, -2, 10, FetchIsolation.LOG_END));
+      assertEquals(List.of(), segmentOffsets(view, -1, 0, FetchIsolation.LOG_END));
     }
   }
 
-  private static List<Long> listed(LogView view, long timestamp, int most, Isolation isolation) {
-    return view.segmentOffsetsBefore(timestamp, most, isolation, 9000);
+  private static List<Long> segmentOffsets(
+      LogView view, long timestamp, int maxCount, FetchIsolation isolation) {
+    return view.segmentOffsetsBefore(timestamp, maxCount, isolation, 9000);
   }
 
   @Test
@@ -396,8 +400,11 @@ class PartitionLogTest {
       ByteBuf later = TestLog.batch(1, "x".repeat(900));
       test.log.append(later, 0, TestLog.NOW, AppendOrigin.CLIENT);
       later.release();
-      assertEquals(List.of(3L, 2L, 0L), listed(test.log.view(), -1, 10, Isolation.LOG_END));
-      assertEquals(List.of(2L, 2L, 0L), listed(test.log.view(), -1, 10, Isolation.HIGH_WATERMARK));
+      assertEquals(
+          List.of(3L, 2L, 0L), segmentOffsets(test.log.view(), -1, 10, FetchIsolation.LOG_END));
+      assertEquals(
+          List.of(2L, 2L, 0L),
+          segmentOffsets(test.log.view(), -1, 10, FetchIsolation.HIGH_WATERMARK));
     }
   }
 
@@ -430,8 +437,8 @@ class PartitionLogTest {
         test.appendValues(1, "x".repeat(100));
       }
       assertEquals(0, test.log.applyRetention(TestLog.NOW));
-      assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, test.log.advanceLogStart(41, TestLog.NOW));
-      assertEquals(ErrorCode.NONE, test.log.advanceLogStart(20, TestLog.NOW));
+      assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, test.log.advanceLogStartOffset(41, TestLog.NOW));
+      assertEquals(ErrorCode.NONE, test.log.advanceLogStartOffset(20, TestLog.NOW));
       assertEquals(20, test.log.logStartOffset());
       assertEquals(20, test.readAll().size());
     }
@@ -464,7 +471,7 @@ class PartitionLogTest {
             leader
                 .log
                 .view()
-                .read(follower.log.logEndOffset(), 600, Isolation.LOG_END, true)
+                .read(follower.log.logEndOffset(), 600, FetchIsolation.LOG_END, true)
                 .slice();
         assertNotNull(slice);
         ByteBuf fetched = Unpooled.wrappedBuffer(TestLog.bytes(slice));
@@ -473,10 +480,10 @@ class PartitionLogTest {
         assertEquals(ErrorCode.NONE, result.error(), () -> String.valueOf(result.message()));
       }
       assertEquals(leader.readAll(), follower.readAll());
-      assertEquals(new LeaderEpochs.Entry(1, 10), follower.log.view().endOffsetForEpoch(1));
+      assertEquals(new LeaderEpochFileCache.Entry(1, 10), follower.log.view().endOffsetForEpoch(1));
       assertEquals(
           leader.log.view().endOffsetForEpoch(3), follower.log.view().endOffsetForEpoch(3));
-      assertEquals(2, follower.log.view().leaderEpochOf(14));
+      assertEquals(2, follower.log.view().leaderEpochForOffset(14));
     }
   }
 
@@ -486,15 +493,15 @@ class PartitionLogTest {
         TestLog follower = TestLog.create(root.resolve("b"))) {
       leader.appendValues(TestLog.NOW, "a", "b", "c");
       leader.appendValues(TestLog.NOW, "d", "e", "f");
-      assertEquals(ErrorCode.NONE, leader.log.advanceLogStart(4, TestLog.NOW));
+      assertEquals(ErrorCode.NONE, leader.log.advanceLogStartOffset(4, TestLog.NOW));
       follower.log.truncateFullyAndStartAt(4, TestLog.NOW);
-      LogSlice slice = leader.log.view().read(4, 1000, Isolation.LOG_END, true).slice();
+      LogSlice slice = leader.log.view().read(4, 1000, FetchIsolation.LOG_END, true).slice();
       assertNotNull(slice);
       ByteBuf fetched = Unpooled.wrappedBuffer(TestLog.bytes(slice));
       AppendResult result = follower.log.append(fetched, -1, TestLog.NOW, AppendOrigin.REPLICATION);
       assertEquals(ErrorCode.NONE, result.error(), () -> String.valueOf(result.message()));
       follower.log.updateHighWatermark(6);
-      assertEquals(ErrorCode.NONE, follower.log.advanceLogStart(4, TestLog.NOW));
+      assertEquals(ErrorCode.NONE, follower.log.advanceLogStartOffset(4, TestLog.NOW));
       follower.restart();
       assertEquals(List.of("4:e", "5:f"), follower.readAll());
 
@@ -512,9 +519,9 @@ class PartitionLogTest {
       test.append(TestLog.batch(TestLog.NOW, "a", "b"), 1);
       test.log.updateHighWatermark(1); // a follower's high watermark lags the leader's
       test.log.becomeLeader(2);
-      assertTrue(test.log.view().isBehindEarlierLeaders());
+      assertTrue(test.log.view().isHighWatermarkBehindEpochStart());
       test.log.updateHighWatermark(2);
-      assertFalse(test.log.view().isBehindEarlierLeaders());
+      assertFalse(test.log.view().isHighWatermarkBehindEpochStart());
     }
   }
 
@@ -535,12 +542,12 @@ class PartitionLogTest {
       for (int i = 0; i < 40; i++) {
         test.append(TestLog.batch(TestLog.NOW + i, "v" + i), i / 10);
       }
-      for (long cut : new long[] {37, 20, 19, 3}) {
-        test.log.truncateTo(cut, TestLog.NOW);
-        assertEquals(cut, test.log.logEndOffset());
-        assertEquals(cut, test.readAll().size());
-        assertEquals((int) ((cut - 1) / 10), test.log.view().latestLeaderEpoch());
-        assertNull(test.log.view().offsetForTimestamp(TestLog.NOW + cut));
+      for (long truncationOffset : new long[] {37, 20, 19, 3}) {
+        test.log.truncateTo(truncationOffset, TestLog.NOW);
+        assertEquals(truncationOffset, test.log.logEndOffset());
+        assertEquals(truncationOffset, test.readAll().size());
+        assertEquals((int) ((truncationOffset - 1) / 10), test.log.view().latestLeaderEpoch());
+        assertNull(test.log.view().offsetForTimestamp(TestLog.NOW + truncationOffset));
       }
       assertEquals(3, test.appendValues(TestLog.NOW, "again"));
       test.crash();

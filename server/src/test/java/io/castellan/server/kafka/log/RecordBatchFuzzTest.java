@@ -95,7 +95,7 @@ class RecordBatchFuzzTest implements FuzzTarget {
     ByteBuf sent = Unpooled.wrappedBuffer(input);
     LogConfig config = CONFIGS.get(sent.readUnsignedByte() % CONFIGS.size());
     Compression codec = CODECS[sent.readUnsignedByte() % CODECS.length];
-    Checksums.repair(sent, true);
+    BatchCrcFixer.fixCrcs(sent, true);
     if (codec != Compression.NONE && sent.readableBytes() >= RecordBatch.HEADER_SIZE) {
       sent = compress(sent, codec);
     }
@@ -104,13 +104,14 @@ class RecordBatchFuzzTest implements FuzzTarget {
 
     ByteBuf stored = Unpooled.buffer();
     AppendResult result =
-        new LeaderAppend(
-                new ProducerStates("topic-0"),
-                new TxnGuards(),
+        new LeaderAppender(
+                new ProducerStateManager("topic-0"),
+                new TxnVerificationState(),
                 (batches, nextOffset, largest, nowMs) -> stored.writeBytes(batches))
-            .run(
+            .appendAsLeader(
                 sent,
-                new LeaderAppend.Terms(config, AppendOrigin.CLIENT, null, 0, 0, 0, TestLog.NOW));
+                new LeaderAppender.Context(
+                    config, AppendOrigin.CLIENT, null, 0, 0, 0, TestLog.NOW));
     assertEquals(1, sent.refCnt());
     if (result.error() != ErrorCode.NONE) {
       assertEquals(0, stored.readableBytes());
@@ -146,7 +147,7 @@ class RecordBatchFuzzTest implements FuzzTarget {
       out.setInt(bodyIndex - Integer.BYTES, out.writerIndex() - bodyIndex);
     }
     out.setInt(Long.BYTES, out.writerIndex() - RecordBatch.LOG_OVERHEAD);
-    Checksums.repair(out, false);
+    BatchCrcFixer.fixCrcs(out, false);
     return out;
   }
 

@@ -28,10 +28,10 @@ final class TestLog implements AutoCloseable {
 
   final Path directory;
   final LogConfig config;
-  final DeletionQueue deletions = new DeletionQueue();
+  final FileDeletionQueue deletions = new FileDeletionQueue();
   PartitionLog log;
 
-  private TestLog(Path directory, LogConfig config, LogRecovery.Checkpoints checkpoints) {
+  private TestLog(Path directory, LogConfig config, LogRecovery.CheckpointState checkpoints) {
     this.directory = directory;
     this.config = config;
     this.log = open(checkpoints);
@@ -40,11 +40,11 @@ final class TestLog implements AutoCloseable {
   static TestLog create(Path root, String... overrides) throws IOException {
     Path directory = root.resolve(PARTITION.toString());
     Files.createDirectories(directory);
-    return new TestLog(directory, config(overrides), LogRecovery.Checkpoints.NONE);
+    return new TestLog(directory, config(overrides), LogRecovery.CheckpointState.NONE);
   }
 
   /** Recovers the log in a directory left by a crash. */
-  static TestLog recover(Path root, LogRecovery.Checkpoints checkpoints) {
+  static TestLog recover(Path root, LogRecovery.CheckpointState checkpoints) {
     return new TestLog(root.resolve(PARTITION.toString()), config(), checkpoints);
   }
 
@@ -53,13 +53,13 @@ final class TestLog implements AutoCloseable {
     for (int i = 0; i < overrides.length; i += 2) {
       map.put(overrides[i], overrides[i + 1]);
     }
-    return TopicLogs.with(map);
+    return TestLogConfigs.with(map);
   }
 
-  PartitionLog open(LogRecovery.Checkpoints checkpoints) {
+  PartitionLog open(LogRecovery.CheckpointState checkpoints) {
     return new PartitionLog(
         LogRecovery.open(
-            PARTITION, directory, config, checkpoints, LogRecovery.Progress.SILENT, NOW),
+            PARTITION, directory, config, checkpoints, LogRecovery.ProgressListener.NONE, NOW),
         config,
         deletions,
         () -> {});
@@ -74,15 +74,18 @@ final class TestLog implements AutoCloseable {
    * Simulates a host crash and reopens the log. The test itself removes the data that counts as
    * unflushed.
    */
-  void losePower() {
+  void crashHost() {
     crash(true);
   }
 
-  private void crash(boolean cutShort) {
+  private void crash(boolean hostCrashed) {
     long recoveryPoint = log.recoveryPoint();
     long highWatermark = log.highWatermark();
-    log.abandon();
-    log = open(new LogRecovery.Checkpoints(false, cutShort, recoveryPoint, 0, highWatermark, -1));
+    log.closeWithoutFlush();
+    log =
+        open(
+            new LogRecovery.CheckpointState(
+                false, hostCrashed, recoveryPoint, 0, highWatermark, -1));
   }
 
   /** Closes the log cleanly and reopens it. */
@@ -90,7 +93,7 @@ final class TestLog implements AutoCloseable {
     log.close();
     log =
         open(
-            new LogRecovery.Checkpoints(
+            new LogRecovery.CheckpointState(
                 true, false, log.recoveryPoint(), log.logStartOffset(), log.highWatermark(), -1));
   }
 
@@ -132,7 +135,7 @@ final class TestLog implements AutoCloseable {
     return buf;
   }
 
-  static ByteBuf produced(
+  static ByteBuf producerBatch(
       long producerId, int epoch, int firstSequence, boolean transactional, String... values) {
     ByteBuf buf = Unpooled.directBuffer();
     RecordBatchBuilder builder =
@@ -146,11 +149,11 @@ final class TestLog implements AutoCloseable {
   }
 
   /** Returns all records from an offset on, as {@code offset:value}. */
-  List<String> read(long offset, Isolation isolation) {
+  List<String> read(long offset, FetchIsolation isolation) {
     List<String> found = new ArrayList<>();
     long at = offset;
     while (true) {
-      LogRead read = log.view().read(at, 1 << 20, isolation, true);
+      LogReadResult read = log.view().read(at, 1 << 20, isolation, true);
       assertEquals(ErrorCode.NONE, read.error());
       LogSlice slice = read.slice();
       if (slice == null) {
@@ -161,7 +164,7 @@ final class TestLog implements AutoCloseable {
   }
 
   List<String> readAll() {
-    return read(log.logStartOffset(), Isolation.LOG_END);
+    return read(log.logStartOffset(), FetchIsolation.LOG_END);
   }
 
   static byte[] bytes(LogSlice slice) {
@@ -213,7 +216,7 @@ final class TestLog implements AutoCloseable {
 
   @Override
   public void close() {
-    log.abandon();
-    deletions.run(Long.MAX_VALUE);
+    log.closeWithoutFlush();
+    deletions.deleteDue(Long.MAX_VALUE);
   }
 }

@@ -12,23 +12,25 @@ class PartitionRoleTest {
   /** Adding replicas lag for the whole reassignment, which must not trigger an alert. */
   @Test
   void addingReplicasDoNotMakePartitionUnderReplicated() {
-    assertEquals("in sync", tell(role(List.of(1, 2), List.of(1, 2), List.of(), List.of())));
-    assertEquals("under", tell(role(List.of(1), List.of(1, 2), List.of(), List.of())));
+    assertEquals("in sync", describe(role(List.of(1, 2), List.of(1, 2), List.of(), List.of())));
+    assertEquals("under", describe(role(List.of(1), List.of(1, 2), List.of(), List.of())));
     assertEquals(
-        "in sync, moves", tell(role(List.of(1, 2), List.of(1, 2, 3), List.of(3), List.of(2))));
-    assertEquals("under, moves", tell(role(List.of(1), List.of(1, 2, 3), List.of(3), List.of(2))));
-    assertEquals("in sync, moves", tell(role(List.of(1, 2), List.of(1, 2), List.of(), List.of(2))));
+        "in sync, moves", describe(role(List.of(1, 2), List.of(1, 2, 3), List.of(3), List.of(2))));
+    assertEquals(
+        "under, moves", describe(role(List.of(1), List.of(1, 2, 3), List.of(3), List.of(2))));
+    assertEquals(
+        "in sync, moves", describe(role(List.of(1, 2), List.of(1, 2), List.of(), List.of(2))));
   }
 
-  private static String tell(PartitionRole role) {
+  private static String describe(PartitionRole role) {
     return (role.isUnderReplicated() ? "under" : "in sync")
-        + (role.isReassigned() ? ", moves" : "");
+        + (role.isReassigning() ? ", moves" : "");
   }
 
   private static PartitionRole role(
       List<Integer> isr, List<Integer> replicas, List<Integer> adding, List<Integer> removing) {
     return PartitionRole.of(
-        new LeaderAndIsr(
+        new LeaderAndIsrState(
             new TopicPartition("t", 0),
             Uuid.ZERO,
             1,

@@ -5,27 +5,28 @@ import org.jspecify.annotations.Nullable;
 /** A model of one broker's replica. Only its log survives a crash. */
 final class ModelReplica {
   final int id;
-  final ModelLog log = new ModelLog();
-  final Replicas replicas;
+  final InMemoryReplicaLog log = new InMemoryReplicaLog();
+  final ReplicaTracker tracker;
   boolean alive = true;
   int leader = -1;
   int leaderEpoch = -1;
-  @Nullable FollowerSync sync;
+  @Nullable FollowerSyncState sync;
   boolean fetching;
 
   /** Incremented on every crash, so that messages to the previous process are dropped. */
-  int life;
+  int incarnation;
 
-  ModelReplica(int id, long lagLimitMs) {
+  ModelReplica(int id, long maxLagMs) {
     this.id = id;
-    this.replicas = new Replicas(id, lagLimitMs, Membership.ALL);
+    this.tracker = new ReplicaTracker(id, maxLagMs, IsrEligibility.ALLOW_ALL);
   }
 
-  boolean leads() {
+  boolean isLeader() {
     return alive && leader == id;
   }
 
-  void onDecision(ModelController.State state, boolean truncatesOnFetch, long nowMs) {
+  void onLeaderAndIsr(
+      ReplicationModelController.State state, boolean truncatesOnFetch, long nowMs) {
     if (!alive || state.leaderEpoch() <= leaderEpoch) {
       return;
     }
@@ -34,25 +35,25 @@ final class ModelReplica {
     fetching = false;
     if (leader == id) {
       sync = null;
-      log.begin(leaderEpoch);
-      replicas.onLeadership(
-          new Leadership(
+      log.assignEpoch(leaderEpoch);
+      tracker.becomeLeader(
+          new LeaderEpochState(
               leaderEpoch, state.version(), state.isr(), state.replicas(), log.logEndOffset()),
           log.logEndOffset(),
           nowMs);
     } else {
-      replicas.onFollow();
-      sync = new FollowerSync(truncatesOnFetch, log);
+      tracker.resign();
+      sync = new FollowerSyncState(truncatesOnFetch, log);
     }
   }
 
   void crash() {
     alive = false;
-    life++;
+    incarnation++;
     leader = -1;
     leaderEpoch = -1;
     sync = null;
     fetching = false;
-    replicas.onFollow();
+    tracker.resign();
   }
 }

@@ -17,21 +17,28 @@ class SharePartitionTest {
   private static final byte RELEASE = 2;
   private static final byte RENEW = 4;
 
-  private final List<StateWrite> writes = new ArrayList<>();
-  private final List<ErrorCode> told = new ArrayList<>();
-  private boolean keepsDead;
-  private final SharePartition partition = begin(new StoredState(1, 0, List.of()));
+  private final List<ShareStateWrite> writes = new ArrayList<>();
+  private final List<ErrorCode> results = new ArrayList<>();
+  private boolean deadLettersEnabled;
+  private final SharePartition partition =
+      newSharePartition(new PersistedShareState(1, 0, List.of()));
   private long nowMs = 5_000;
 
-  private SharePartition begin(StoredState state) {
-    ShareSettings settings =
-        new ShareSettings(
-            LOCK_MS, 100, 5, true, false, keepsDead, new ShareSettings.Reset.Earliest());
+  private SharePartition newSharePartition(PersistedShareState state) {
+    SharePartitionConfig settings =
+        new SharePartitionConfig(
+            LOCK_MS,
+            100,
+            5,
+            true,
+            false,
+            deadLettersEnabled,
+            new SharePartitionConfig.AutoOffsetReset.Earliest());
     return new SharePartition(
-        new ShareKey("g", new Uuid(0, 1), 0), () -> settings, 7, state, writes::add);
+        new SharePartitionKey("g", new Uuid(0, 1), 0), () -> settings, 7, state, writes::add);
   }
 
-  private static SharePartition written(SharePartition partition, long nowMs) {
+  private static SharePartition completeWrite(SharePartition partition, long nowMs) {
     partition.onWritten(ErrorCode.NONE, nowMs);
     return partition;
   }
@@ -44,15 +51,16 @@ class SharePartitionTest {
             new FetchedBatch(10, 19, false),
             new FetchedBatch(20, 29, false));
     return partition.acquire(
-        new AcquireWish(member, maxRecords, 10, exact), partition.fetchOffset(), log, nowMs);
+        new AcquireRequest(member, maxRecords, 10, exact), partition.fetchOffset(), log, nowMs);
   }
 
-  private void say(String member, long first, long last, byte... types) {
+  private void acknowledge(String member, long first, long last, byte... types) {
     List<Byte> all = new ArrayList<>();
     for (byte type : types) {
       all.add(type);
     }
-    partition.acknowledge(member, List.of(new Acknowledgement(first, last, all)), told::add, nowMs);
+    partition.acknowledge(
+        member, List.of(new AcknowledgementBatch(first, last, all)), results::add, nowMs);
   }
 
   private static AcquiredRecords records(long first, long last, int count) {
@@ -69,28 +77,28 @@ class SharePartitionTest {
   @Test
   void acknowledgementTakesEffectOnceWritten() {
     acquire("a", 10, true);
-    say("a", 0, 9, ACCEPT);
-    assertEquals(List.of(), told);
+    acknowledge("a", 0, 9, ACCEPT);
+    assertEquals(List.of(), results);
     assertEquals(0, partition.startOffset());
 
     partition.onWritten(ErrorCode.NONE, nowMs);
 
-    assertEquals(List.of(ErrorCode.NONE), told);
+    assertEquals(List.of(ErrorCode.NONE), results);
     assertEquals(10, partition.startOffset());
-    StateBatch batch = new StateBatch(0, 9, RecordState.ACKNOWLEDGED, (short) 1);
+    ShareStateBatch batch = new ShareStateBatch(0, 9, RecordState.ACKNOWLEDGED, (short) 1);
     assertEquals(List.of(batch), writes.get(0).batches());
-    assertEquals(10, writes.get(0).completeCount());
+    assertEquals(10, writes.get(0).deliveryCompleteCount());
   }
 
   @Test
   void memberKeepsRecordsWhenStateWriteFails() {
     acquire("a", 10, true);
-    say("a", 0, 9, ACCEPT);
+    acknowledge("a", 0, 9, ACCEPT);
     partition.onWritten(ErrorCode.UNKNOWN_SERVER_ERROR, nowMs);
 
-    assertEquals(List.of(ErrorCode.UNKNOWN_SERVER_ERROR), told);
+    assertEquals(List.of(ErrorCode.UNKNOWN_SERVER_ERROR), results);
     assertEquals(10, partition.fetchOffset());
-    say("a", 0, 9, ACCEPT);
+    acknowledge("a", 0, 9, ACCEPT);
     partition.onWritten(ErrorCode.NONE, nowMs);
     assertEquals(10, partition.startOffset());
   }
@@ -98,26 +106,26 @@ class SharePartitionTest {
   @Test
   void retriesStateWriteAfterTransientError() {
     acquire("a", 10, true);
-    say("a", 0, 9, ACCEPT);
+    acknowledge("a", 0, 9, ACCEPT);
     assertFalse(partition.onWritten(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, nowMs));
     nowMs = partition.wakeAtMs();
     partition.onTime(nowMs);
 
     assertEquals(2, writes.size());
     assertTrue(partition.onWritten(ErrorCode.NONE, nowMs));
-    assertEquals(List.of(ErrorCode.NONE), told);
+    assertEquals(List.of(ErrorCode.NONE), results);
   }
 
   @Test
   void rejectsAcknowledgementOfRecordsNotAcquiredByMember() {
     acquire("a", 5, true);
     acquire("b", 5, true);
-    say("a", 0, 9, ACCEPT);
-    say("b", 0, 4, ACCEPT);
-    say("b", 20, 21, ACCEPT);
+    acknowledge("a", 0, 9, ACCEPT);
+    acknowledge("b", 0, 4, ACCEPT);
+    acknowledge("b", 20, 21, ACCEPT);
 
-    ErrorCode no = ErrorCode.INVALID_RECORD_STATE;
-    assertEquals(List.of(no, no, no), told);
+    ErrorCode invalid = ErrorCode.INVALID_RECORD_STATE;
+    assertEquals(List.of(invalid, invalid, invalid), results);
     assertEquals(List.of(), writes);
   }
 
@@ -126,8 +134,8 @@ class SharePartitionTest {
     acquire("a", 10, true);
     nowMs += LOCK_MS;
     partition.onTime(nowMs);
-    say("a", 0, 9, ACCEPT);
-    assertEquals(List.of(ErrorCode.INVALID_RECORD_STATE), told);
+    acknowledge("a", 0, 9, ACCEPT);
+    assertEquals(List.of(ErrorCode.INVALID_RECORD_STATE), results);
     assertTrue(partition.onWritten(ErrorCode.NONE, nowMs));
 
     assertEquals(List.of(records(0, 9, 2)), acquire("b", 10, true));
@@ -137,18 +145,18 @@ class SharePartitionTest {
   void renewExtendsAcquisitionLock() {
     acquire("a", 10, true);
     nowMs += LOCK_MS - 1;
-    say("a", 0, 9, RENEW);
+    acknowledge("a", 0, 9, RENEW);
     nowMs += LOCK_MS - 1;
     partition.onTime(nowMs);
 
-    assertEquals(List.of(ErrorCode.NONE), told);
+    assertEquals(List.of(ErrorCode.NONE), results);
     assertEquals(10, partition.fetchOffset());
   }
 
   @Test
   void appliesPerOffsetAcknowledgeTypes() {
     acquire("a", 4, true);
-    say("a", 0, 3, ACCEPT, RELEASE, (byte) 3, ACCEPT);
+    acknowledge("a", 0, 3, ACCEPT, RELEASE, (byte) 3, ACCEPT);
     partition.onWritten(ErrorCode.NONE, nowMs);
 
     assertEquals(1, partition.startOffset());
@@ -162,7 +170,7 @@ class SharePartitionTest {
       List<AcquiredRecords> acquired = acquire("a", 10, true);
       all.add(acquired);
       for (AcquiredRecords range : acquired) {
-        say("a", range.firstOffset(), range.lastOffset(), RELEASE);
+        acknowledge("a", range.firstOffset(), range.lastOffset(), RELEASE);
         partition.onWritten(ErrorCode.NONE, nowMs);
       }
     }
@@ -180,52 +188,57 @@ class SharePartitionTest {
 
   @Test
   void deadLettersRejectedRecordsAndRepeatsAfterLeaderChange() {
-    keepsDead = true;
-    SharePartition leader = begin(new StoredState(1, 0, List.of()));
+    deadLettersEnabled = true;
+    SharePartition leader = newSharePartition(new PersistedShareState(1, 0, List.of()));
     List<FetchedBatch> log = List.of(new FetchedBatch(0, 9, false));
-    leader.acquire(new AcquireWish("a", 10, 10, true), 0, log, nowMs);
+    leader.acquire(new AcquireRequest("a", 10, 10, true), 0, log, nowMs);
     leader.acknowledge(
-        "a", List.of(new Acknowledgement(0, 9, List.of((byte) 3))), told::add, nowMs);
+        "a", List.of(new AcknowledgementBatch(0, 9, List.of((byte) 3))), results::add, nowMs);
     assertEquals(
-        List.of(), leader.takeGivenUp(), "no dead letters before the ARCHIVING state is persisted");
+        List.of(),
+        leader.pollDeadLetters(),
+        "no dead letters before the ARCHIVING state is persisted");
 
-    GivenUp all = new GivenUp(0, 9, (short) 1, true);
-    assertEquals(List.of(all), written(leader, nowMs).takeGivenUp());
-    assertEquals(List.of(), leader.takeGivenUp(), "once");
-    assertEquals(List.of(ErrorCode.NONE), told);
+    DeadLetterRange all = new DeadLetterRange(0, 9, (short) 1, true);
+    assertEquals(List.of(all), completeWrite(leader, nowMs).pollDeadLetters());
+    assertEquals(List.of(), leader.pollDeadLetters(), "once");
+    assertEquals(List.of(ErrorCode.NONE), results);
     assertEquals(0, leader.startOffset());
     assertFalse(leader.isIdle());
 
-    SharePartition next = begin(new StoredState(1, 0, writes.get(0).batches()));
-    assertEquals(10, next.takeGivenUp().get(0).lastOffset() + 1);
-    next.onKept(all, nowMs);
-    assertEquals(10, written(next, nowMs).startOffset());
+    SharePartition next = newSharePartition(new PersistedShareState(1, 0, writes.get(0).batches()));
+    assertEquals(10, next.pollDeadLetters().get(0).lastOffset() + 1);
+    next.onDeadLettersWritten(all, nowMs);
+    assertEquals(10, completeWrite(next, nowMs).startOffset());
     assertTrue(next.isIdle());
   }
 
   @Test
   void doesNotDeadLetterGaps() {
-    keepsDead = true;
-    SharePartition leader = begin(new StoredState(1, 0, List.of()));
+    deadLettersEnabled = true;
+    SharePartition leader = newSharePartition(new PersistedShareState(1, 0, List.of()));
     List<FetchedBatch> log = List.of(new FetchedBatch(0, 9, false));
-    leader.acquire(new AcquireWish("a", 10, 10, true), 0, log, nowMs);
+    leader.acquire(new AcquireRequest("a", 10, 10, true), 0, log, nowMs);
     leader.acknowledge(
-        "a", List.of(new Acknowledgement(0, 9, List.of(Acknowledgement.GAP))), told::add, nowMs);
-    assertEquals(List.of(), written(leader, nowMs).takeGivenUp());
+        "a",
+        List.of(new AcknowledgementBatch(0, 9, List.of(AcknowledgementBatch.GAP))),
+        results::add,
+        nowMs);
+    assertEquals(List.of(), completeWrite(leader, nowMs).pollDeadLetters());
     assertEquals(10, leader.startOffset());
   }
 
   @Test
   void newLeaderResumesFromPersistedState() {
     SharePartition next =
-        begin(
-            new StoredState(
-                1, 3, List.of(new StateBatch(5, 8, RecordState.ACKNOWLEDGED, (short) 1))));
+        newSharePartition(
+            new PersistedShareState(
+                1, 3, List.of(new ShareStateBatch(5, 8, RecordState.ACKNOWLEDGED, (short) 1))));
     List<FetchedBatch> log = List.of(new FetchedBatch(0, 9, false));
 
     assertEquals(3, next.fetchOffset());
     assertEquals(
         List.of(records(3, 4, 1), records(9, 9, 1)),
-        next.acquire(new AcquireWish("a", 10, 10, true), 3, log, nowMs));
+        next.acquire(new AcquireRequest("a", 10, 10, true), 3, log, nowMs));
   }
 }

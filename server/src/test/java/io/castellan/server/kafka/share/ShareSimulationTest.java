@@ -13,8 +13,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Randomized simulation of share partitions. Leaders and coordinators fail over at any time, state
  * writes are lost, repeated and delayed, locks expire during acknowledgements, and members come and
- * go. {@link ShareWorld} checks that no record is held by two members and that completed records
- * are not redelivered; every record must be delivered.
+ * go. {@link SharePartitionSimulator} checks that no record is held by two members and that
+ * completed records are not redelivered; every record must be delivered.
  */
 class ShareSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.seeds", 100);
@@ -27,40 +27,41 @@ class ShareSimulationTest {
 
   /** A simulated member and its acquired records. */
   private static final class Member {
-    final ShareWorld world;
+    final SharePartitionSimulator world;
     final String id;
-    final List<AcquiredRecords> has = new ArrayList<>();
+    final List<AcquiredRecords> acquired = new ArrayList<>();
 
-    Member(ShareWorld world, String id) {
+    Member(SharePartitionSimulator world, String id) {
       this.world = world;
       this.id = id;
     }
 
     void step() {
-      if (has.isEmpty()) {
-        has.addAll(world.fetch(id));
-      } else if (!world.calm && world.random.nextInt(60) == 0) {
-        has.clear();
+      if (acquired.isEmpty()) {
+        acquired.addAll(world.fetch(id));
+      } else if (!world.faultsDisabled && world.random.nextInt(60) == 0) {
+        acquired.clear();
         world.leave(id);
       } else {
-        speak(has.remove(world.random.nextInt(has.size())));
+        acknowledge(acquired.remove(world.random.nextInt(acquired.size())));
       }
     }
 
-    private void speak(AcquiredRecords records) {
+    private void acknowledge(AcquiredRecords records) {
       long first = records.firstOffset();
       long last = records.lastOffset();
       if (world.random.nextBoolean() && first < last) {
         long middle = first + world.random.nextInt((int) (last - first));
-        has.add(new AcquiredRecords(middle + 1, last, records.deliveryCount()));
+        acquired.add(new AcquiredRecords(middle + 1, last, records.deliveryCount()));
         last = middle;
       }
-      byte type = world.calm ? Acknowledgement.ACCEPT : (byte) (1 + world.random.nextInt(4));
-      if (type == Acknowledgement.RENEW) {
-        has.add(new AcquiredRecords(first, last, records.deliveryCount()));
+      byte type =
+          world.faultsDisabled ? AcknowledgementBatch.ACCEPT : (byte) (1 + world.random.nextInt(4));
+      if (type == AcknowledgementBatch.RENEW) {
+        acquired.add(new AcquiredRecords(first, last, records.deliveryCount()));
       }
       if (world.random.nextInt(8) != 0) { // otherwise the member never acknowledges them
-        world.say(id, first, last, type, error -> {});
+        world.acknowledge(id, first, last, type, error -> {});
       }
     }
   }
@@ -68,23 +69,23 @@ class ShareSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void eachRecordIsHeldByOneMemberAtATimeUntilComplete(long seed) {
-    live(seed, ShareMutation.NONE);
+    runSimulation(seed, ShareInjectedBug.NONE);
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void simulationDetectsInjectedBug(ShareMutation mutation) {
+  void simulationDetectsInjectedBug(ShareInjectedBug mutation) {
     assertThrows(
         AssertionError.class,
         () -> {
           for (long seed = 0; seed < 200; seed++) {
-            live(seed, mutation);
+            runSimulation(seed, mutation);
           }
         });
   }
 
-  private static void live(long seed, ShareMutation mutation) {
-    ShareWorld world = new ShareWorld(seed, mutation);
+  private static void runSimulation(long seed, ShareInjectedBug mutation) {
+    SharePartitionSimulator world = new SharePartitionSimulator(seed, mutation);
     List<Member> members = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
       members.add(new Member(world, "m" + i));
@@ -93,12 +94,12 @@ class ShareSimulationTest {
       members.get(world.random.nextInt(MEMBERS)).step();
       world.step();
     }
-    world.calm = true;
-    for (int step = 0; step < 20 * STEPS && !world.isOver(); step++) {
+    world.faultsDisabled = true;
+    for (int step = 0; step < 20 * STEPS && !world.isFullyConsumed(); step++) {
       members.get(world.random.nextInt(MEMBERS)).step();
       world.step();
     }
-    assertTrue(world.isOver(), () -> "the partition was never fully consumed: " + world);
+    assertTrue(world.isFullyConsumed(), () -> "the partition was never fully consumed: " + world);
     assertTrue(
         world.deliveries.keySet().containsAll(world.log.records),
         () -> "some records were never delivered: " + world);

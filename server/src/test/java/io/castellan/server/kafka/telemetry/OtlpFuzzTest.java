@@ -88,7 +88,7 @@ class OtlpFuzzTest implements FuzzTarget {
 
   private static List<Point> read(byte[] payload) {
     List<Point> points = new ArrayList<>();
-    OtlpMetrics.read(
+    OtlpMetricsDecoder.read(
         Unpooled.wrappedBuffer(payload),
         (name, labels, kind, value) -> points.add(new Point(name, value)));
     return points;

@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.telemetry;
 
-import static io.castellan.server.kafka.telemetry.Pushes.counter;
-import static io.castellan.server.kafka.telemetry.Pushes.gauge;
-import static io.castellan.server.kafka.telemetry.Pushes.push;
-import static io.castellan.server.kafka.telemetry.Pushes.subscribe;
+import static io.castellan.server.kafka.telemetry.TelemetryTestUtils.counter;
+import static io.castellan.server.kafka.telemetry.TelemetryTestUtils.gauge;
+import static io.castellan.server.kafka.telemetry.TelemetryTestUtils.push;
+import static io.castellan.server.kafka.telemetry.TelemetryTestUtils.subscribe;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.Uuid;
@@ -21,12 +21,12 @@ class TelemetryLimitsTest {
   private static final int PLAIN_BYTES = 206;
 
   private final ManualClock clock = new ManualClock();
-  private final Telemetry telemetry =
-      new Telemetry(1 << 20, 25 * PLAIN_BYTES, 10 * PLAIN_BYTES, clock);
+  private final ClientTelemetryManager telemetry =
+      new ClientTelemetryManager(1 << 20, 25 * PLAIN_BYTES, 10 * PLAIN_BYTES, clock);
 
   private List<String> stored() {
     List<String> names = new ArrayList<>();
-    telemetry.read((id, name, labels, total, value) -> names.add(name));
+    telemetry.forEachSample((id, name, labels, total, value) -> names.add(name));
     names.sort(null);
     return names;
   }
@@ -74,12 +74,15 @@ class TelemetryLimitsTest {
 
   @Test
   void dropsSeriesWithTooManyLabels() {
-    Telemetry roomy = new Telemetry(1 << 20, clock);
-    subscribe(roomy, "*");
+    ClientTelemetryManager unconstrained = new ClientTelemetryManager(1 << 20, clock);
+    subscribe(unconstrained, "*");
     push(
-        roomy, new Uuid(1, 1), List.of(gauge("most", 1, labels(32)), gauge("more", 1, labels(33))));
+        unconstrained,
+        new Uuid(1, 1),
+        List.of(gauge("most", 1, labels(32)), gauge("more", 1, labels(33))));
     Map<String, Integer> labelCounts = new HashMap<>();
-    roomy.read((id, name, labels, total, value) -> labelCounts.put(name, labels.size()));
+    unconstrained.forEachSample(
+        (id, name, labels, total, value) -> labelCounts.put(name, labels.size()));
     assertEquals(Map.of("most", 32), labelCounts);
   }
 

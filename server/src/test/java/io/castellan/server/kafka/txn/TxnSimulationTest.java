@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.txn.SimulatedProducer.Fate;
+import io.castellan.server.kafka.txn.SimulatedTxnProducer.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -32,51 +32,51 @@ class TxnSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void everyTransactionIsAtomic(long seed) {
-    live(seed, TxnMutation.NONE);
+    runSimulation(seed, TxnInjectedBug.NONE);
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void simulationDetectsInjectedBug(TxnMutation mutation) {
+  void simulationDetectsInjectedBug(TxnInjectedBug mutation) {
     assertThrows(
         AssertionError.class,
         () -> {
           for (long seed = 0; seed < 100; seed++) {
-            live(seed, mutation);
+            runSimulation(seed, mutation);
           }
         });
   }
 
-  private static void live(long seed, TxnMutation mutation) {
+  private static void runSimulation(long seed, TxnInjectedBug mutation) {
     List<String> ids = IntStream.range(0, IDS).mapToObj(number -> "id-" + number).toList();
-    TxnWorld world = new TxnWorld(seed, 4, ids, mutation);
-    List<SimulatedProducer> all = new ArrayList<>();
-    List<SimulatedProducer> live = new ArrayList<>();
+    TxnCoordinatorSimulator world = new TxnCoordinatorSimulator(seed, 4, ids, mutation);
+    List<SimulatedTxnProducer> all = new ArrayList<>();
+    List<SimulatedTxnProducer> live = new ArrayList<>();
     for (int step = 0; step < STEPS; step++) {
       if (live.size() < IDS || world.random.nextInt(200) == 0) {
         // The previous producer with this id does not know yet that it is a zombie.
         int number = all.size();
-        SimulatedProducer next =
-            new SimulatedProducer(
+        SimulatedTxnProducer next =
+            new SimulatedTxnProducer(
                 world, ids.get(number % IDS), "producer-" + number, world.random.nextInt(3) > 0);
         all.add(next);
         live.add(next);
       }
       live.get(world.random.nextInt(live.size())).step();
-      live.removeIf(SimulatedProducer::isOver);
+      live.removeIf(SimulatedTxnProducer::isFenced);
       world.step();
     }
-    world.calm = true;
-    for (int step = 0; step < 10 * STEPS && !isOver(world, live); step++) {
-      live.forEach(SimulatedProducer::step);
+    world.faultsDisabled = true;
+    for (int step = 0; step < 10 * STEPS && !isFinished(world, live); step++) {
+      live.forEach(SimulatedTxnProducer::step);
       world.step();
     }
-    assertTrue(isOver(world, live), () -> "transactions did not complete: " + world + live);
+    assertTrue(isFinished(world, live), () -> "transactions did not complete: " + world + live);
     world.partitions.forEach(
-        (name, partition) -> assertFalse(partition.isHeldUp(), name::toString));
+        (name, partition) -> assertFalse(partition.hasOpenTransaction(), name::toString));
     world.checkOffsets();
     int committed = 0;
-    for (SimulatedProducer producer : all) {
+    for (SimulatedTxnProducer producer : all) {
       for (String value : producer.written.keySet()) {
         committed += check(world, producer, value);
       }
@@ -84,23 +84,25 @@ class TxnSimulationTest {
     assertTrue(committed > 0, "no transaction was committed");
   }
 
-  private static boolean isOver(TxnWorld world, List<SimulatedProducer> live) {
-    return world.isQuiet() && live.stream().allMatch(SimulatedProducer::isBetweenTransactions);
+  private static boolean isFinished(
+      TxnCoordinatorSimulator world, List<SimulatedTxnProducer> live) {
+    return world.isIdle() && live.stream().allMatch(SimulatedTxnProducer::isBetweenTransactions);
   }
 
   /** Checks that a transaction is atomic; returns 1 if it is visible to consumers, otherwise 0. */
-  private static int check(TxnWorld world, SimulatedProducer producer, String value) {
+  private static int check(
+      TxnCoordinatorSimulator world, SimulatedTxnProducer producer, String value) {
     var written = producer.written.get(value);
     var visible =
         world.partitions.entrySet().stream()
             .flatMap(
                 e -> e.getValue().committed().stream().filter(value::equals).map(v -> e.getKey()))
             .toList();
-    Fate fate = producer.fates.get(value);
-    if (fate == Fate.COMMITTED || !visible.isEmpty()) {
+    Outcome outcome = producer.outcomes.get(value);
+    if (outcome == Outcome.COMMITTED || !visible.isEmpty()) {
       assertEquals(written, visible, value);
     }
-    if (fate == Fate.ABORTED) {
+    if (outcome == Outcome.ABORTED) {
       assertEquals(List.of(), visible, value);
     }
     return visible.isEmpty() ? 0 : 1;

@@ -25,12 +25,12 @@ import java.util.random.RandomGenerator;
  * }</pre>
  */
 public final class CrashReplay {
-  private final List<Change> changes;
-  private final Map<Integer, FileImage> files = new HashMap<>();
-  private final Names names = new Names();
-  private final Names forcedNames = new Names();
-  private final List<Change.OfNames> unforced = new ArrayList<>();
-  private int moment;
+  private final List<DiskChange> changes;
+  private final Map<Integer, SimulatedFileContent> files = new HashMap<>();
+  private final DirectoryTree tree = new DirectoryTree();
+  private final DirectoryTree syncedTree = new DirectoryTree();
+  private final List<DiskChange.DirectoryChange> unsynced = new ArrayList<>();
+  private int crashPoint;
 
   /** Creates a replay of the changes recorded so far, positioned at the journal's beginning. */
   public CrashReplay(FileJournal journal) {
@@ -39,8 +39,8 @@ public final class CrashReplay {
   }
 
   /** Returns the current crash point, which is the number of changes applied. */
-  public int moment() {
-    return moment;
+  public int crashPoint() {
+    return crashPoint;
   }
 
   /** Returns the last crash point. */
@@ -54,49 +54,51 @@ public final class CrashReplay {
    * @param to the target, which must not be before the current crash point
    */
   public void advanceTo(int to) {
-    if (to < moment) {
-      throw new IllegalArgumentException("crash point: " + to + " (expected: >= " + moment + ")");
+    if (to < crashPoint) {
+      throw new IllegalArgumentException(
+          "crash point: " + to + " (expected: >= " + crashPoint + ")");
     }
-    while (moment < to) {
-      apply(changes.get(moment++));
+    while (crashPoint < to) {
+      apply(changes.get(crashPoint++));
     }
   }
 
-  private void apply(Change change) {
-    if (change instanceof Change.Write write) {
+  private void apply(DiskChange change) {
+    if (change instanceof DiskChange.Write write) {
       image(write.file()).write(write.position(), write.bytes());
-    } else if (change instanceof Change.Truncate truncate) {
+    } else if (change instanceof DiskChange.Truncate truncate) {
       image(truncate.file()).truncate(truncate.size());
-    } else if (change instanceof Change.Force force) {
-      image(force.file()).force();
-    } else if (change instanceof Change.FailedForce force) {
-      image(force.file()).failForce();
-    } else if (change instanceof Change.ForceDirectory force) {
-      forceNames(force.directory());
-    } else if (change instanceof Change.OfNames ofNames) {
-      names.apply(ofNames);
-      unforced.add(ofNames);
+    } else if (change instanceof DiskChange.Fsync fsync) {
+      image(fsync.file()).fsync();
+    } else if (change instanceof DiskChange.FailedFsync fsync) {
+      image(fsync.file()).failFsync();
+    } else if (change instanceof DiskChange.FsyncDirectory fsync) {
+      syncDirectory(fsync.directory());
+    } else if (change instanceof DiskChange.DirectoryChange directoryChange) {
+      tree.apply(directoryChange);
+      unsynced.add(directoryChange);
     }
   }
 
-  private void forceNames(int directory) {
-    for (Iterator<Change.OfNames> each = unforced.iterator(); each.hasNext(); ) {
-      Change.OfNames change = each.next();
+  private void syncDirectory(int directory) {
+    for (Iterator<DiskChange.DirectoryChange> iterator = unsynced.iterator();
+        iterator.hasNext(); ) {
+      DiskChange.DirectoryChange change = iterator.next();
       if (change.touches(directory)) {
-        forcedNames.apply(change);
-        each.remove();
+        syncedTree.apply(change);
+        iterator.remove();
       }
     }
   }
 
-  private FileImage image(int file) {
-    return files.computeIfAbsent(file, unknown -> new FileImage());
+  private SimulatedFileContent image(int file) {
+    return files.computeIfAbsent(file, unknown -> new SimulatedFileContent());
   }
 
   /** Writes a file image to a real file. */
   @FunctionalInterface
   private interface Copier {
-    void copy(FileImage image, Path target) throws IOException;
+    void copy(SimulatedFileContent image, Path target) throws IOException;
   }
 
   /**
@@ -105,12 +107,12 @@ public final class CrashReplay {
    * @param target an empty directory
    */
   public void afterKill(Path target) throws IOException {
-    restore(names, 0, target, FileImage::copyTo);
+    restore(tree, 0, target, SimulatedFileContent::copyTo);
   }
 
   /** Reconstructs the directory after a power loss that preserves only fsynced data. */
-  public void afterPowerCut(Path target) throws IOException {
-    restore(forcedNames, 0, target, FileImage::copyForcedTo);
+  public void afterPowerLoss(Path target) throws IOException {
+    restore(syncedTree, 0, target, SimulatedFileContent::copySyncedTo);
   }
 
   /**
@@ -119,19 +121,20 @@ public final class CrashReplay {
    *
    * @param seed the seed for those choices
    */
-  public void afterPowerCut(long seed, Path target) throws IOException {
+  public void afterPowerLoss(long seed, Path target) throws IOException {
     RandomGenerator random = new Random(seed);
-    Names torn = new Names(forcedNames);
-    int kept = random.nextInt(unforced.size() + 1);
-    unforced.subList(0, kept).forEach(torn::apply);
+    DirectoryTree torn = new DirectoryTree(syncedTree);
+    int kept = random.nextInt(unsynced.size() + 1);
+    unsynced.subList(0, kept).forEach(torn::apply);
     restore(torn, 0, target, (image, file) -> image.copyTornTo(file, random));
   }
 
-  private void restore(Names from, int directory, Path target, Copier copier) throws IOException {
-    for (Map.Entry<String, Integer> entry : from.in(directory).entrySet()) {
+  private void restore(DirectoryTree from, int directory, Path target, Copier copier)
+      throws IOException {
+    for (Map.Entry<String, Integer> entry : from.entriesOf(directory).entrySet()) {
       Path path = target.resolve(entry.getKey());
       int node = entry.getValue();
-      if (names.isDirectory(node)) {
+      if (tree.isDirectory(node)) {
         Files.createDirectory(path);
         restore(from, node, path, copier);
       } else {

@@ -24,8 +24,8 @@ final class FaultyDirectoryChannel extends FileChannel {
 
   @Override
   public void force(boolean metaData) throws IOException {
-    disk.onOperation(Kind.FORCE_DIRECTORY, path, 0);
-    disk.journal().onForceDirectory(path);
+    disk.onOperation(Kind.FSYNC_DIRECTORY, path, 0);
+    disk.journal().onFsyncDirectory(path);
   }
 
   @Override
@@ -33,82 +33,82 @@ final class FaultyDirectoryChannel extends FileChannel {
     real.close();
   }
 
-  private IOException isDirectory() {
+  private IOException isDirectoryError() {
     return new IOException("Is a directory");
   }
 
   @Override
   public int read(ByteBuffer dst) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public long read(ByteBuffer[] dsts, int offset, int length) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public int read(ByteBuffer dst, long position) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public int write(ByteBuffer src) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public long write(ByteBuffer[] srcs, int offset, int length) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public int write(ByteBuffer src, long position) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public long position() throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public FileChannel position(long newPosition) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public long size() throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public FileChannel truncate(long size) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public long transferTo(long position, long count, WritableByteChannel target) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public long transferFrom(ReadableByteChannel src, long position, long count) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public MappedByteBuffer map(MapMode mode, long position, long size) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public FileLock lock(long position, long size, boolean shared) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 
   @Override
   public FileLock tryLock(long position, long size, boolean shared) throws IOException {
-    throw isDirectory();
+    throw isDirectoryError();
   }
 }

@@ -28,16 +28,16 @@ public final class FaultyDisk {
    * An injected fault; {@code remaining} is the number of matching operations that succeed first.
    */
   private static final class Fault {
-    final Predicate<FileOperation> which;
+    final Predicate<FileOperation> matcher;
     final String reason;
     final boolean once;
-    int left;
+    int remaining;
 
-    Fault(Predicate<FileOperation> which, String reason, boolean once, int left) {
-      this.which = which;
+    Fault(Predicate<FileOperation> matcher, String reason, boolean once, int remaining) {
+      this.matcher = matcher;
       this.reason = reason;
       this.once = once;
-      this.left = left;
+      this.remaining = remaining;
     }
   }
 
@@ -46,7 +46,7 @@ public final class FaultyDisk {
   private final FileJournal journal;
   private final List<Fault> faults = new ArrayList<>();
   private final List<FileOperation> operations = new ArrayList<>();
-  private long room = Long.MAX_VALUE;
+  private long freeBytes = Long.MAX_VALUE;
   private Predicate<FileOperation> hanging = operation -> false;
 
   private FaultyDisk(Path directory) throws IOException {
@@ -79,8 +79,8 @@ public final class FaultyDisk {
    *
    * @param reason the message of the {@link IOException}
    */
-  public synchronized void failWhen(Predicate<FileOperation> which, String reason) {
-    faults.add(new Fault(which, reason, false, 0));
+  public synchronized void failWhen(Predicate<FileOperation> matcher, String reason) {
+    faults.add(new Fault(matcher, reason, false, 0));
   }
 
   /**
@@ -88,27 +88,27 @@ public final class FaultyDisk {
    *
    * @param n which match to fail, counting from 1
    */
-  public synchronized void failNth(int n, Predicate<FileOperation> which, String reason) {
-    faults.add(new Fault(which, reason, true, n - 1));
+  public synchronized void failNth(int n, Predicate<FileOperation> matcher, String reason) {
+    faults.add(new Fault(matcher, reason, true, n - 1));
   }
 
   /** Blocks every matching operation until {@link #heal}, like an unresponsive disk. */
-  public synchronized void hangWhen(Predicate<FileOperation> which) {
-    hanging = which;
+  public synchronized void hangWhen(Predicate<FileOperation> matcher) {
+    hanging = matcher;
   }
 
   /**
    * Limits the free space. A write that exceeds it writes what fits and then fails with ENOSPC.
    * Deleting or truncating files frees space.
    */
-  public synchronized void leaveRoom(long bytes) {
-    room = bytes;
+  public synchronized void setFreeSpace(long bytes) {
+    freeBytes = bytes;
   }
 
   /** Removes all faults, hangs and space limits. */
   public synchronized void heal() {
     faults.clear();
-    room = Long.MAX_VALUE;
+    freeBytes = Long.MAX_VALUE;
     hanging = operation -> false;
     notifyAll();
   }
@@ -119,12 +119,12 @@ public final class FaultyDisk {
   }
 
   /** Returns the number of matching operations so far. */
-  public synchronized long count(Predicate<FileOperation> which) {
-    return operations.stream().filter(which).count();
+  public synchronized long count(Predicate<FileOperation> matcher) {
+    return operations.stream().filter(matcher).count();
   }
 
   /** Clears the recorded operations, but not the journal. */
-  public synchronized void forgetOperations() {
+  public synchronized void clearOperations() {
     operations.clear();
   }
 
@@ -145,7 +145,7 @@ public final class FaultyDisk {
       }
     }
     for (Fault fault : List.copyOf(faults)) {
-      if (fault.which.test(operation) && fault.left-- <= 0) {
+      if (fault.matcher.test(operation) && fault.remaining-- <= 0) {
         if (fault.once) {
           faults.remove(fault);
         }
@@ -155,17 +155,17 @@ public final class FaultyDisk {
   }
 
   /** Allocates space for a growing file and returns the number of bytes granted, possibly 0. */
-  synchronized long takeRoom(long bytes) {
-    long taken = Math.min(bytes, room);
-    if (room != Long.MAX_VALUE) {
-      room -= taken;
+  synchronized long allocateSpace(long bytes) {
+    long allocated = Math.min(bytes, freeBytes);
+    if (freeBytes != Long.MAX_VALUE) {
+      freeBytes -= allocated;
     }
-    return taken;
+    return allocated;
   }
 
-  synchronized void giveRoom(long bytes) {
-    if (room != Long.MAX_VALUE) {
-      room += bytes;
+  synchronized void releaseSpace(long bytes) {
+    if (freeBytes != Long.MAX_VALUE) {
+      freeBytes += bytes;
     }
   }
 }

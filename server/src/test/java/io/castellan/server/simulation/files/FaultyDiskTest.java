@@ -31,7 +31,7 @@ class FaultyDiskTest {
     return FaultyDisk.over(real);
   }
 
-  private static void forceDirectory(Path directory) throws IOException {
+  private static void fsyncDirectory(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }
@@ -71,7 +71,7 @@ class FaultyDiskTest {
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       channel.write(ByteBuffer.wrap("forced".getBytes(StandardCharsets.UTF_8)));
       channel.force(false);
-      forceDirectory(disk.root());
+      fsyncDirectory(disk.root());
       channel.write(ByteBuffer.wrap(" and not".getBytes(StandardCharsets.UTF_8)));
     }
     CrashReplay replay = new CrashReplay(disk.journal());
@@ -79,12 +79,12 @@ class FaultyDiskTest {
     Path killed = restored("killed");
     replay.afterKill(killed);
     assertEquals("forced and not", Files.readString(killed.resolve("log")));
-    Path cut = restored("cut");
-    replay.afterPowerCut(cut);
-    assertEquals("forced", Files.readString(cut.resolve("log")));
+    Path afterPowerLoss = restored("cut");
+    replay.afterPowerLoss(afterPowerLoss);
+    assertEquals("forced", Files.readString(afterPowerLoss.resolve("log")));
     for (long seed = 0; seed < 50; seed++) {
       Path torn = restored("torn-" + seed);
-      replay.afterPowerCut(seed, torn);
+      replay.afterPowerLoss(seed, torn);
       assertTrue(Files.readString(torn.resolve("log")).startsWith("forced"), "seed " + seed);
     }
   }
@@ -93,26 +93,26 @@ class FaultyDiskTest {
   void powerLossRevertsRenameWithoutDirectoryFsync() throws IOException {
     FaultyDisk disk = disk();
     Files.writeString(disk.root().resolve("old"), "content");
-    forceDirectory(disk.root());
+    fsyncDirectory(disk.root());
     int before = disk.journal().now();
     Files.move(
         disk.root().resolve("old"), disk.root().resolve("new"), StandardCopyOption.ATOMIC_MOVE);
     CrashReplay replay = new CrashReplay(disk.journal());
     replay.advanceTo(replay.end());
     assertTrue(replay.end() > before);
-    Path cut = restored("cut");
-    replay.afterPowerCut(cut);
-    assertEquals(new TreeSet<>(List.of("old")), names(cut));
+    Path afterPowerLoss = restored("cut");
+    replay.afterPowerLoss(afterPowerLoss);
+    assertEquals(new TreeSet<>(List.of("old")), names(afterPowerLoss));
     for (long seed = 0; seed < 50; seed++) {
       Path torn = restored("torn-" + seed);
-      replay.afterPowerCut(seed, torn);
+      replay.afterPowerLoss(seed, torn);
       assertEquals(1, names(torn).size(), "a rename must be atomic, seed " + seed);
     }
-    forceDirectory(disk.root());
+    fsyncDirectory(disk.root());
     replay = new CrashReplay(disk.journal());
     replay.advanceTo(replay.end());
     Path after = restored("after");
-    replay.afterPowerCut(after);
+    replay.afterPowerLoss(after);
     assertEquals(new TreeSet<>(List.of("new")), names(after));
   }
 
@@ -133,7 +133,7 @@ class FaultyDiskTest {
   void failsWritesWhenFullUntilSpaceIsFreed() throws IOException {
     FaultyDisk disk = disk();
     Path file = disk.root().resolve("file");
-    disk.leaveRoom(4);
+    disk.setFreeSpace(4);
     IOException failed = assertThrows(IOException.class, () -> Files.writeString(file, "123456"));
     assertEquals(FaultyDisk.NO_SPACE, failed.getMessage());
     assertEquals("1234", Files.readString(file));
@@ -149,8 +149,8 @@ class FaultyDiskTest {
     FaultyDisk disk = disk();
     Files.writeString(disk.root().resolve("d/file"), "after");
     CrashReplay replay = new CrashReplay(disk.journal());
-    Path cut = restored("cut");
-    replay.afterPowerCut(cut);
-    assertEquals("before", Files.readString(cut.resolve("d/file")));
+    Path afterPowerLoss = restored("cut");
+    replay.afterPowerLoss(afterPowerLoss);
+    assertEquals("before", Files.readString(afterPowerLoss.resolve("d/file")));
   }
 }

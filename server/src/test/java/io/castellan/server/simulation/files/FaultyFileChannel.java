@@ -37,26 +37,26 @@ final class FaultyFileChannel extends FileChannel {
    * Returns the file's current path for matching faults, or its original path if it has been
    * deleted.
    */
-  private Path name() {
-    Path now = disk.journal().pathOf(file);
-    return now == null ? path : now;
+  private Path currentPath() {
+    Path current = disk.journal().pathOf(file);
+    return current == null ? path : current;
   }
 
   @Override
   public int read(ByteBuffer dst) throws IOException {
-    disk.onOperation(Kind.READ, name(), dst.remaining());
+    disk.onOperation(Kind.READ, currentPath(), dst.remaining());
     return real.read(dst);
   }
 
   @Override
   public long read(ByteBuffer[] dsts, int offset, int length) throws IOException {
-    disk.onOperation(Kind.READ, name(), 0);
+    disk.onOperation(Kind.READ, currentPath(), 0);
     return real.read(dsts, offset, length);
   }
 
   @Override
   public int read(ByteBuffer dst, long position) throws IOException {
-    disk.onOperation(Kind.READ, name(), dst.remaining());
+    disk.onOperation(Kind.READ, currentPath(), dst.remaining());
     return real.read(dst, position);
   }
 
@@ -73,9 +73,9 @@ final class FaultyFileChannel extends FileChannel {
     for (int i = offset; i < offset + length; i++) {
       int remaining = srcs[i].remaining();
       if (remaining > 0) {
-        int one = write(srcs[i]);
-        written += one;
-        if (one < remaining) {
+        int count = write(srcs[i]);
+        written += count;
+        if (count < remaining) {
           break;
         }
       }
@@ -85,11 +85,11 @@ final class FaultyFileChannel extends FileChannel {
 
   @Override
   public synchronized int write(ByteBuffer src, long position) throws IOException {
-    int asked = src.remaining();
-    disk.onOperation(Kind.WRITE, name(), asked);
-    long growth = Math.max(0, position + asked - real.size());
-    int fits = asked - (int) Math.min(asked, growth - disk.takeRoom(growth));
-    if (fits == 0 && asked > 0) {
+    int requested = src.remaining();
+    disk.onOperation(Kind.WRITE, currentPath(), requested);
+    long growth = Math.max(0, position + requested - real.size());
+    int fits = requested - (int) Math.min(requested, growth - disk.allocateSpace(growth));
+    if (fits == 0 && requested > 0) {
       throw new IOException(FaultyDisk.NO_SPACE);
     }
     byte[] bytes = new byte[fits];
@@ -104,11 +104,11 @@ final class FaultyFileChannel extends FileChannel {
 
   @Override
   public synchronized FileChannel truncate(long size) throws IOException {
-    disk.onOperation(Kind.TRUNCATE, name(), size);
+    disk.onOperation(Kind.TRUNCATE, currentPath(), size);
     long before = real.size();
     real.truncate(size);
     if (size < before) {
-      disk.giveRoom(before - size);
+      disk.releaseSpace(before - size);
       disk.journal().onTruncate(file, size);
     }
     return this;
@@ -117,34 +117,34 @@ final class FaultyFileChannel extends FileChannel {
   @Override
   public synchronized void force(boolean metaData) throws IOException {
     try {
-      disk.onOperation(Kind.FORCE, name(), 0);
-    } catch (IOException failed) {
-      disk.journal().onFailedForce(file);
-      throw failed;
+      disk.onOperation(Kind.FSYNC, currentPath(), 0);
+    } catch (IOException e) {
+      disk.journal().onFailedFsync(file);
+      throw e;
     }
-    disk.journal().onForce(file);
+    disk.journal().onFsync(file);
   }
 
   @Override
   public long transferTo(long position, long count, WritableByteChannel target) throws IOException {
-    disk.onOperation(Kind.READ, name(), count);
+    disk.onOperation(Kind.READ, currentPath(), count);
     return real.transferTo(position, count, target);
   }
 
   @Override
   public long transferFrom(ReadableByteChannel src, long position, long count) throws IOException {
-    long moved = 0;
-    while (moved < count) {
-      ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(TRANSFER_BYTES, count - moved));
+    long transferred = 0;
+    while (transferred < count) {
+      ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(TRANSFER_BYTES, count - transferred));
       if (src.read(buffer) <= 0) {
         break;
       }
       buffer.flip();
       while (buffer.hasRemaining()) {
-        moved += write(buffer, position + moved);
+        transferred += write(buffer, position + transferred);
       }
     }
-    return moved;
+    return transferred;
   }
 
   @Override
@@ -160,7 +160,7 @@ final class FaultyFileChannel extends FileChannel {
 
   @Override
   public long size() throws IOException {
-    disk.onOperation(Kind.LOOK, name(), 0);
+    disk.onOperation(Kind.STAT, currentPath(), 0);
     return real.size();
   }
 

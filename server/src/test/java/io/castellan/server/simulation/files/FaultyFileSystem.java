@@ -15,10 +15,10 @@ import java.util.Set;
 /** A wrapper around the default file system that routes operations through a {@link FaultyDisk}. */
 final class FaultyFileSystem extends FileSystem {
   private final FileSystem real = FileSystems.getDefault();
-  private final FaultyProvider provider;
+  private final FaultyFileSystemProvider provider;
 
   FaultyFileSystem(FaultyDisk disk) {
-    this.provider = new FaultyProvider(this, disk);
+    this.provider = new FaultyFileSystemProvider(this, disk);
   }
 
   Path wrap(Path path) {

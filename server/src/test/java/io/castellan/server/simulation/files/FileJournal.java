@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FileJournal {
   private final Path root;
-  private final List<Change> changes = new ArrayList<>();
-  private final Names names = new Names();
+  private final List<DiskChange> changes = new ArrayList<>();
+  private final DirectoryTree tree = new DirectoryTree();
   private final Map<Integer, Path> paths = new HashMap<>();
   private int nodes = 1;
   private final int beginning;
@@ -25,27 +25,27 @@ public final class FileJournal {
   FileJournal(Path root) throws IOException {
     this.root = root;
     paths.put(0, root);
-    enterExisting(root);
+    addExisting(root);
     beginning = changes.size();
   }
 
-  private void enterExisting(Path directory) throws IOException {
+  private void addExisting(Path directory) throws IOException {
     List<Path> entries;
     try (Stream<Path> found = Files.list(directory)) {
       entries = found.sorted().toList();
     }
     for (Path entry : entries) {
       boolean isDirectory = Files.isDirectory(entry);
-      enter(entry, isDirectory);
+      addEntry(entry, isDirectory);
       if (isDirectory) {
-        enterExisting(entry);
+        addExisting(entry);
       } else {
         int file = fileAt(entry);
         onWrite(file, 0, Files.readAllBytes(entry));
-        onForce(file);
+        onFsync(file);
       }
     }
-    onForceDirectory(directory);
+    onFsyncDirectory(directory);
   }
 
   /** Returns the current crash point, which is the number of changes so far. */
@@ -59,7 +59,7 @@ public final class FileJournal {
   }
 
   /** Returns a copy of the changes so far. */
-  synchronized List<Change> changes() {
+  synchronized List<DiskChange> changes() {
     return List.copyOf(changes);
   }
 
@@ -70,7 +70,7 @@ public final class FileJournal {
       if (name.toString().isEmpty()) {
         continue;
       }
-      Integer next = names.find(node, name.toString());
+      Integer next = tree.find(node, name.toString());
       if (next == null) {
         throw new IllegalArgumentException(path + ": not found in the journal of " + root);
       }
@@ -85,26 +85,26 @@ public final class FileJournal {
   }
 
   synchronized void onCreate(Path path) {
-    enter(path, false);
+    addEntry(path, false);
   }
 
   synchronized void onCreateDirectory(Path path) {
-    enter(path, true);
+    addEntry(path, true);
   }
 
-  private void enter(Path path, boolean isDirectory) {
+  private void addEntry(Path path, boolean isDirectory) {
     int node = nodes++;
     paths.put(node, path);
-    note(new Change.Enter(parent(path), name(path), node, isDirectory));
+    record(new DiskChange.CreateEntry(parent(path), name(path), node, isDirectory));
   }
 
   synchronized void onDelete(Path path) {
     paths.remove(fileAt(path));
-    note(new Change.Remove(parent(path), name(path)));
+    record(new DiskChange.RemoveEntry(parent(path), name(path)));
   }
 
   synchronized void onRename(Path from, Path to) {
-    note(new Change.Rename(parent(from), name(from), parent(to), name(to)));
+    record(new DiskChange.Rename(parent(from), name(from), parent(to), name(to)));
     paths.values().removeIf(to::equals);
     paths.replaceAll(
         (node, path) ->
@@ -112,27 +112,27 @@ public final class FileJournal {
   }
 
   synchronized void onWrite(int file, long position, byte[] bytes) {
-    changes.add(new Change.Write(file, position, bytes));
+    changes.add(new DiskChange.Write(file, position, bytes));
   }
 
   synchronized void onTruncate(int file, long size) {
-    changes.add(new Change.Truncate(file, size));
+    changes.add(new DiskChange.Truncate(file, size));
   }
 
-  synchronized void onForce(int file) {
-    changes.add(new Change.Force(file));
+  synchronized void onFsync(int file) {
+    changes.add(new DiskChange.Fsync(file));
   }
 
-  synchronized void onFailedForce(int file) {
-    changes.add(new Change.FailedForce(file));
+  synchronized void onFailedFsync(int file) {
+    changes.add(new DiskChange.FailedFsync(file));
   }
 
-  synchronized void onForceDirectory(Path directory) {
-    changes.add(new Change.ForceDirectory(fileAt(directory)));
+  synchronized void onFsyncDirectory(Path directory) {
+    changes.add(new DiskChange.FsyncDirectory(fileAt(directory)));
   }
 
-  private void note(Change.OfNames change) {
-    names.apply(change);
+  private void record(DiskChange.DirectoryChange change) {
+    tree.apply(change);
     changes.add(change);
   }
 

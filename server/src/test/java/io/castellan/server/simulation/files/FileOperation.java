@@ -22,7 +22,7 @@ public record FileOperation(Kind kind, Path path, long bytes) {
     /** Writing to a file. */
     WRITE,
     /** An fsync of a file. */
-    FORCE,
+    FSYNC,
     /** Truncating a file. */
     TRUNCATE,
     /** Renaming a file or directory. */
@@ -32,18 +32,18 @@ public record FileOperation(Kind kind, Path path, long bytes) {
     /** Creating a directory. */
     CREATE_DIRECTORY,
     /** An fsync of a directory. */
-    FORCE_DIRECTORY,
+    FSYNC_DIRECTORY,
     /** Listing a directory. */
     LIST,
     /** Reading attributes such as the size or modification time. */
-    LOOK;
+    STAT;
 
     /** Returns true for operations that modify the disk or fsync it. */
     public boolean isChange() {
       return switch (this) {
-        case CREATE, WRITE, FORCE, TRUNCATE, RENAME, DELETE, CREATE_DIRECTORY, FORCE_DIRECTORY ->
+        case CREATE, WRITE, FSYNC, TRUNCATE, RENAME, DELETE, CREATE_DIRECTORY, FSYNC_DIRECTORY ->
             true;
-        case OPEN, READ, LIST, LOOK -> false;
+        case OPEN, READ, LIST, STAT -> false;
       };
     }
   }
@@ -59,8 +59,8 @@ public record FileOperation(Kind kind, Path path, long bytes) {
   }
 
   /** Matches every operation of a kind on a path with the given suffix. */
-  public static Predicate<FileOperation> of(Kind kind, String nameEnd) {
-    return operation -> operation.kind() == kind && operation.path().toString().endsWith(nameEnd);
+  public static Predicate<FileOperation> of(Kind kind, String suffix) {
+    return operation -> operation.kind() == kind && operation.path().toString().endsWith(suffix);
   }
 
   /** Matches every operation on a directory or anything below it. */

@@ -3,7 +3,7 @@ package io.castellan.server.zk.ensemble;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.simulation.Nemesis;
+import io.castellan.server.simulation.FaultInjector;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Checks that the Zab invariants also hold while the ensemble is continually reconfigured. */
 class ReconfigSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.simulation.seeds", 50);
-  private static final long TROUBLE_MS = 20_000;
+  private static final long FAULT_PHASE_MS = 20_000;
 
   @ParameterizedTest
   @CsvSource({"3, 0", "3, 2", "5, 0"})
@@ -20,10 +20,10 @@ class ReconfigSimulationTest {
     int configurations = 0;
     int handovers = 0;
     for (long seed = 1; seed <= SEEDS; seed++) {
-      ZabLedger ledger = run(seed, voters, observers, Mutation.NONE).ledger;
-      acknowledged += ledger.acknowledgedCount();
-      configurations += ledger.configurations.size();
-      handovers += ledger.handovers;
+      ZabInvariantChecker checker = run(seed, voters, observers, InjectedZabBug.NONE).checker;
+      acknowledged += checker.acknowledgedCount();
+      configurations += checker.configurations.size();
+      handovers += checker.handovers;
     }
     assertTrue(
         acknowledged > 5 * SEEDS,
@@ -38,7 +38,7 @@ class ReconfigSimulationTest {
     AssertionError found = null;
     for (long seed = 1; seed <= 20L * SEEDS && found == null; seed++) {
       try {
-        run(seed, 3, 0, Mutation.FORGETS_ITS_CONFIGURATION);
+        run(seed, 3, 0, InjectedZabBug.SKIPS_CONFIG_FSYNC);
       } catch (AssertionError e) {
         found = e;
       }
@@ -46,14 +46,15 @@ class ReconfigSimulationTest {
     assertNotNull(found, "no seed detected the lost config");
   }
 
-  private static ZabWorld run(long seed, int voters, int observers, Mutation mutation) {
-    ZabWorld world = new ZabWorld(seed, voters, observers, mutation, true);
-    Nemesis nemesis = world.nemesis();
-    world.startAll();
+  private static SimulatedEnsemble run(
+      long seed, int voters, int observers, InjectedZabBug mutation) {
+    SimulatedEnsemble cluster = new SimulatedEnsemble(seed, voters, observers, mutation, true);
+    FaultInjector nemesis = cluster.nemesis();
+    cluster.startAll();
     nemesis.start();
-    world.simulation.runFor(TROUBLE_MS);
-    nemesis.end();
-    world.awaitAgreement();
-    return world;
+    cluster.simulation.runFor(FAULT_PHASE_MS);
+    nemesis.stop();
+    cluster.awaitConvergence();
+    return cluster;
   }
 }

@@ -16,7 +16,7 @@ final class SessionOwnersTest {
   /** With local sessions enabled, an unknown session is assumed to be local to another server. */
   private final SessionOwners owners =
       new SessionOwners(
-          new LiveSessions() {
+          new LeaderSessionTracker() {
             @Override
             public KeeperError check(long sessionId) {
               return KeeperError.OK;
@@ -38,16 +38,16 @@ final class SessionOwnersTest {
 
   @Test
   void noEphemeralNodeOutlivesItsSession() {
-    owners.set(ENDED, FOLLOWER);
-    owners.asking(FOLLOWER);
+    owners.setOwner(ENDED, FOLLOWER);
+    owners.setRequestConnection(FOLLOWER);
     // The createSession is proposed but not yet committed.
-    assertEquals(KeeperError.OK, owners.checkOwner(ENDED));
+    assertEquals(KeeperError.OK, owners.checkGlobal(ENDED));
     global.add(ENDED);
-    assertEquals(KeeperError.OK, owners.checkOwner(ENDED));
+    assertEquals(KeeperError.OK, owners.checkGlobal(ENDED));
     global.remove(ENDED);
     owners.remove(ENDED);
     // A write that was in flight when the session closed.
     assertEquals(KeeperError.OK, owners.check(ENDED));
-    assertEquals(KeeperError.SESSION_EXPIRED, owners.checkOwner(ENDED));
+    assertEquals(KeeperError.SESSION_EXPIRED, owners.checkGlobal(ENDED));
   }
 }

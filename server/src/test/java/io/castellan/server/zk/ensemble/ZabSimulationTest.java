@@ -3,7 +3,7 @@ package io.castellan.server.zk.ensemble;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.simulation.Nemesis;
+import io.castellan.server.simulation.FaultInjector;
 import java.util.EnumMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class ZabSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.simulation.seeds", 50);
-  private static final long TROUBLE_MS = 20_000;
+  private static final long FAULT_PHASE_MS = 20_000;
 
   @ParameterizedTest
   @CsvSource({"3, 0", "3, 1", "5, 0", "5, 2", "1, 1"})
@@ -21,9 +21,9 @@ class ZabSimulationTest {
     int acknowledged = 0;
     int epochs = 0;
     for (long seed = 1; seed <= SEEDS; seed++) {
-      ZabWorld world = run(seed, voters, observers, Mutation.NONE);
-      acknowledged += world.ledger.acknowledgedCount();
-      epochs += world.ledger.epochCount();
+      SimulatedEnsemble cluster = run(seed, voters, observers, InjectedZabBug.NONE);
+      acknowledged += cluster.checker.acknowledgedCount();
+      epochs += cluster.checker.epochCount();
     }
     assertTrue(
         acknowledged > 10 * SEEDS,
@@ -33,18 +33,18 @@ class ZabSimulationTest {
 
   @Test
   void simulationCoversDiffTruncAndSnapSync() {
-    Map<SyncPlan.Kind, Integer> syncs = new EnumMap<>(SyncPlan.Kind.class);
-    int fromDisk = 0;
-    int ledByFollowers = 0;
+    Map<LearnerSyncPlan.Kind, Integer> syncs = new EnumMap<>(LearnerSyncPlan.Kind.class);
+    int txnLogSyncs = 0;
+    int observerMasterConnections = 0;
     for (long seed = 1; seed <= SEEDS; seed++) {
-      ZabLedger ledger = run(seed, 3, 1, Mutation.NONE).ledger;
-      ledger.syncs.forEach((kind, count) -> syncs.merge(kind, count, Integer::sum));
-      fromDisk += ledger.fromDisk;
-      ledByFollowers += ledger.ledByFollowers;
+      ZabInvariantChecker checker = run(seed, 3, 1, InjectedZabBug.NONE).checker;
+      checker.syncs.forEach((kind, count) -> syncs.merge(kind, count, Integer::sum));
+      txnLogSyncs += checker.txnLogSyncs;
+      observerMasterConnections += checker.observerMasterConnections;
     }
-    assertTrue(fromDisk > 0, "no learner was synced from the transaction log");
-    assertTrue(ledByFollowers > 0, "no observer connected to an observer master");
-    for (SyncPlan.Kind kind : SyncPlan.Kind.values()) {
+    assertTrue(txnLogSyncs > 0, "no learner was synced from the transaction log");
+    assertTrue(observerMasterConnections > 0, "no observer connected to an observer master");
+    for (LearnerSyncPlan.Kind kind : LearnerSyncPlan.Kind.values()) {
       assertTrue(syncs.getOrDefault(kind, 0) > 0, () -> kind + " sync never happened: " + syncs);
     }
   }
@@ -54,7 +54,7 @@ class ZabSimulationTest {
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"NONE", "SKIPS_CONFIG_FSYNC"}) // that bug needs reconfigs
-  void detectsEveryInjectedBug(Mutation mutation) {
+  void detectsEveryInjectedBug(InjectedZabBug mutation) {
     AssertionError found = null;
     for (long seed = 1; seed <= 5L * SEEDS && found == null; seed++) {
       try {
@@ -66,14 +66,15 @@ class ZabSimulationTest {
     assertNotNull(found, () -> mutation + " was not detected");
   }
 
-  private static ZabWorld run(long seed, int voters, int observers, Mutation mutation) {
-    ZabWorld world = new ZabWorld(seed, voters, observers, mutation);
-    Nemesis nemesis = world.nemesis();
-    world.startAll();
+  private static SimulatedEnsemble run(
+      long seed, int voters, int observers, InjectedZabBug mutation) {
+    SimulatedEnsemble cluster = new SimulatedEnsemble(seed, voters, observers, mutation);
+    FaultInjector nemesis = cluster.nemesis();
+    cluster.startAll();
     nemesis.start();
-    world.simulation.runFor(TROUBLE_MS);
-    nemesis.end();
-    world.awaitAgreement();
-    return world;
+    cluster.simulation.runFor(FAULT_PHASE_MS);
+    nemesis.stop();
+    cluster.awaitConvergence();
+    return cluster;
   }
 }

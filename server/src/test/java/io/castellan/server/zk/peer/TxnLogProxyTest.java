@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import io.castellan.server.config.ZooFlush;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ManualClock;
-import io.castellan.server.zk.ensemble.Step;
+import io.castellan.server.zk.ensemble.ZabStep;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
@@ -26,27 +26,27 @@ import org.junit.jupiter.api.Test;
 /** Tests which thread fsyncs the transaction log when the disk has zero latency. */
 class TxnLogProxyTest {
   private static final int WRITES = 500;
-  private static final long PATIENCE_S = 60;
+  private static final long TIMEOUT_SECONDS = 60;
 
   private final ManualClock clock = new ManualClock();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private final Lane ensemble =
       new Lane("ensemble", 8, clock, (lane, broken) -> failure.set(broken));
   private final Lane txnlog = new Lane("txnlog", 8, clock, (lane, broken) -> failure.set(broken));
-  private final BlockingQueue<Thread> forcedBy = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Thread> fsyncThreads = new LinkedBlockingQueue<>();
 
   private final TxnLogProxy proxy =
       new TxnLogProxy(
           ensemble,
           txnlog,
-          new QuickLog(),
+          new InstantTxnLog(),
           new SnapshotTrigger(Integer.MAX_VALUE, 0, limit -> 0),
-          new Company(ZooFlush.STOCK),
+          new GroupCommitPolicy(ZooFlush.STOCK),
           new ZooKeeperMetrics().log(),
           zxid -> {},
           () -> {});
 
-  private final Outbound outbound = new Outbound(ensemble, proxy);
+  private final OutboundBatcher outbound = new OutboundBatcher(ensemble, proxy);
   private long zxid;
 
   private void start() {
@@ -66,15 +66,15 @@ class TxnLogProxyTest {
     ErrorTxn txn = ErrorTxn.of(KeeperError.NO_NODE);
     TxnHeader header = new TxnHeader(1, 1, ++zxid, 0, OpCode.ERROR.code());
     Deque<Runnable> later = new ArrayDeque<>();
-    ensemble.executeHere(() -> proxy.append(new LoggedTxn(header, txn, null)), later::add);
+    ensemble.executeInline(() -> proxy.append(new LoggedTxn(header, txn, null)), later::add);
     later.forEach(Runnable::run);
-    return forcedBy.poll(PATIENCE_S, TimeUnit.SECONDS);
+    return fsyncThreads.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Test
   void standaloneServerFsyncsOnCallingThread() throws Exception {
     start();
-    long untilNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
+    long untilNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
     Thread last = write();
     while (last != Thread.currentThread() && System.nanoTime() - untilNanos < 0) {
       last = write();
@@ -85,7 +85,7 @@ class TxnLogProxyTest {
   /** The next fsync could take seconds, during which an event loop would read no heartbeats. */
   @Test
   void quorumMemberAlwaysFsyncsOnTxnLogThread() throws Exception {
-    outbound.join(new NobodyElse());
+    outbound.join(new NoOpStepExecutor());
     start();
     for (int i = 0; i < WRITES; i++) {
       Thread last = write();
@@ -93,15 +93,15 @@ class TxnLogProxyTest {
     }
   }
 
-  private final class QuickLog implements TxnLogWriter {
+  private final class InstantTxnLog implements TxnLogWriter {
     @Override
     public int append(LoggedTxn txn) {
       return 1;
     }
 
     @Override
-    public void force() {
-      forcedBy.add(Thread.currentThread());
+    public void fsync() {
+      fsyncThreads.add(Thread.currentThread());
     }
 
     @Override
@@ -112,19 +112,19 @@ class TxnLogProxyTest {
   }
 
   /** A step executor that puts the server in quorum mode and does nothing. */
-  private static final class NobodyElse implements MemberSteps {
+  private static final class NoOpStepExecutor implements QuorumStepExecutor {
     @Override
-    public boolean begin(Step step, Runnable next) {
+    public boolean begin(ZabStep step, Runnable next) {
       return true;
     }
 
     @Override
-    public void onDiffering(long zxid) {}
+    public void onDigestMismatch(long zxid) {}
 
     @Override
     public void flush(boolean all) {}
 
     @Override
-    public void later(long nanos, Runnable task) {}
+    public void schedule(long nanos, Runnable task) {}
   }
 }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.fuzz.FuzzTarget;
-import io.castellan.server.zk.tree.TreeRules;
+import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
@@ -62,7 +62,7 @@ import java.util.function.Consumer;
  * <p>The input is a stream of request frames, sent in an open session.
  */
 class ClientWireFuzzTest implements FuzzTarget {
-  private static final RequestTable REQUESTS = new RequestTable();
+  private static final ZkHandlerRegistry REQUESTS = new ZkHandlerRegistry();
 
   /** Decoders that no request handler uses. The broker's ZooKeeper client uses most of them. */
   private static final List<Consumer<JuteReader>> OTHER_DECODERS =
@@ -156,11 +156,11 @@ class ClientWireFuzzTest implements FuzzTarget {
 
   @Override
   public boolean fuzz(byte[] input, Path directory) {
-    DrivenServer server = new DrivenServer();
-    DrivenServer.TestClient client = server.connect().open(10_000);
-    server.settle();
-    client.ask(1, OpCode.CREATE, new Create.Request("/a", null, Acl.OPEN, 0)::write);
-    server.settle();
+    DeterministicZkServer server = new DeterministicZkServer();
+    DeterministicZkServer.TestClient client = server.connect().open(10_000);
+    server.runUntilIdle();
+    client.send(1, OpCode.CREATE, new Create.Request("/a", null, Acl.OPEN, 0)::write);
+    server.runUntilIdle();
 
     boolean accepted = true;
     EmbeddedChannel channel = new EmbeddedChannel(ZkFrameDecoder.forServer(1 << 20));
@@ -177,7 +177,7 @@ class ClientWireFuzzTest implements FuzzTarget {
     }
     channel.finishAndReleaseAll();
 
-    ZnodeTree replica = new ZnodeTree(TreeRules.DEFAULT);
+    ZnodeTree replica = new ZnodeTree(DataTreeOptions.DEFAULT);
     for (LoggedTxn txn : server.log) {
       ByteBuf bytes = Unpooled.buffer();
       txn.write(new JuteWriter(bytes));
@@ -197,7 +197,8 @@ class ClientWireFuzzTest implements FuzzTarget {
     }
   }
 
-  private static boolean send(ByteBuf frame, DrivenServer.TestClient client, DrivenServer server) {
+  private static boolean send(
+      ByteBuf frame, DeterministicZkServer.TestClient client, DeterministicZkServer server) {
     int responses = client.replies.size();
     try {
       RequestHeader header = RequestHeader.read(new JuteReader(frame));
@@ -205,11 +206,11 @@ class ClientWireFuzzTest implements FuzzTarget {
       if (op == null || REQUESTS.find(op) == null) {
         return false;
       }
-      client.ask(header.xid(), op, writer -> writer.buffer().writeBytes(frame));
+      client.send(header.xid(), op, writer -> writer.buffer().writeBytes(frame));
     } catch (JuteException rejected) {
       return false;
     }
-    server.settle();
+    server.runUntilIdle();
     assertEquals(responses + 1, client.replies.size(), "responses");
     return true;
   }

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that an unexpected exception in a request handler does not stop the ensemble lane. */
 class FailingHandlerTest {
-  private final DrivenServer server = new DrivenServer();
+  private final DeterministicZkServer server = new DeterministicZkServer();
 
   @Test
   void failingReadReturnsErrorAndKeepsConnectionOpen() {
-    DrivenServer.TestClient client = server.connect().open(10_000);
-    client.ask(1, OpCode.SYNC, new FailingRead(), new Sync.Request("/")::write);
+    DeterministicZkServer.TestClient client = server.connect().open(10_000);
+    client.send(1, OpCode.SYNC, new FailingRead(), new Sync.Request("/")::write);
     client.ping();
-    server.settle();
+    server.runUntilIdle();
     assertEquals(
         List.of(KeeperError.MARSHALLING_ERROR.code(), KeeperError.OK.code()), client.errors());
     assertFalse(client.closed);
@@ -32,20 +32,20 @@ class FailingHandlerTest {
 
   @Test
   void committedWriteIsNotReportedAsFailed() {
-    DrivenServer.TestClient client = server.connect().open(10_000);
-    DrivenServer.TestClient other = server.connect().open(10_000);
-    client.ask(
+    DeterministicZkServer.TestClient client = server.connect().open(10_000);
+    DeterministicZkServer.TestClient other = server.connect().open(10_000);
+    client.send(
         1,
         OpCode.CREATE,
         new FailingWrite(),
         new Create.Request("/node", null, Acl.OPEN, 0)::write);
-    server.settle();
+    server.runUntilIdle();
     assertEquals(List.of(), client.errors());
     assertTrue(client.closed);
     assertNotNull(server.ensemble.tree().image().find("/node"));
 
     other.ping();
-    server.settle();
+    server.runUntilIdle();
     assertEquals(List.of(KeeperError.OK.code()), other.errors());
   }
 
@@ -61,7 +61,7 @@ class FailingHandlerTest {
     }
 
     @Override
-    public ResponseBody answer(Sync.Request request, Client client) {
+    public ResponseBody handle(Sync.Request request, ZkClientState client) {
       throw new IllegalStateException("injected failure");
     }
   }
@@ -78,7 +78,7 @@ class FailingHandlerTest {
     }
 
     @Override
-    public ResponseBody answer(Create.Request request, PlannedTxn planned) {
+    public ResponseBody buildResponse(Create.Request request, PlannedTxn planned) {
       throw new IllegalStateException("injected failure");
     }
   }

@@ -2,7 +2,7 @@ package io.castellan.server.zk.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.zk.tree.TreeRules;
+import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,15 +21,16 @@ class CorruptSnapshotTest {
   @ParameterizedTest
   @ValueSource(strings = {"8000000000", "7f00000000", "00000005f0ffffff07", "00000005ffffffff0f"})
   void recoverySkipsSnappySnapshotWithBadBlockLength(String block) throws IOException {
-    StoreLayout layout = new StoreLayout(directory, directory);
-    Path older = SnapshotWriter.write(layout, LogFiles.treeOfRoot(1), SnapshotSettings.STOCK);
+    ZkDataLayout layout = new ZkDataLayout(directory, directory);
+    Path older =
+        SnapshotFileWriter.write(layout, TxnLogFixtures.rootOnlyTree(1), ZkSnapshotConfig.DEFAULT);
     Files.write(
         layout.snapshot(2, SnapshotCompression.SNAPPY),
         HexFormat.of().parseHex(SNAPPY_HEADER + block));
 
-    Recovery.Recovered recovered =
-        new Recovery(layout, StoreSettings.STOCK, () -> 0)
-            .recover(new TreeLoading(new ZnodeTree(TreeRules.DEFAULT)));
+    ZkDataRecovery.Result recovered =
+        new ZkDataRecovery(layout, ZkRecoveryConfig.DEFAULT, () -> 0)
+            .recover(new DigestCheckingTreeSink(new ZnodeTree(DataTreeOptions.DEFAULT)));
 
     assertEquals(older, recovered.snapshot());
   }

@@ -46,11 +46,13 @@ class EpochFilesTest {
   void completesEpochUpdateInterruptedByCrash() throws IOException {
     write("currentEpoch", "6");
     write("acceptedEpoch", "6");
-    assertTrue(refusal().contains("currentEpoch: currentEpoch 6 is lower than epoch 7"), refusal());
+    assertTrue(
+        recoveryError().contains("currentEpoch: currentEpoch 6 is lower than epoch 7"),
+        recoveryError());
 
     write("currentEpoch.tmp", "6");
     assertTrue(
-        refusal().contains("is lower than epoch 7"),
+        recoveryError().contains("is lower than epoch 7"),
         "a stale temporary file does not explain the mismatch");
     write("currentEpoch.tmp", "7");
     write("acceptedEpoch", "7");
@@ -59,9 +61,9 @@ class EpochFilesTest {
 
     write("currentEpoch", "6");
     Files.deleteIfExists(directory.resolve("currentEpoch.tmp"));
-    Path mark = write("updatingEpoch", "");
+    Path marker = write("updatingEpoch", "");
     assertEquals(new EpochFiles.Epochs(7, 7), recover(ZXID_OF_7));
-    assertFalse(Files.exists(mark));
+    assertFalse(Files.exists(marker));
   }
 
   @Test
@@ -80,14 +82,16 @@ class EpochFilesTest {
     write("currentEpoch", "8");
     write("acceptedEpoch", "7");
     assertTrue(
-        refusal().contains("acceptedEpoch: acceptedEpoch 7 is lower than currentEpoch 8"),
-        refusal());
+        recoveryError().contains("acceptedEpoch: acceptedEpoch 7 is lower than currentEpoch 8"),
+        recoveryError());
   }
 
   @Test
   void rejectsNonNumericEpochFile() throws IOException {
     write("currentEpoch", "seven");
-    assertTrue(refusal().contains("currentEpoch: the epoch \"seven\" is not a number"), refusal());
+    assertTrue(
+        recoveryError().contains("currentEpoch: the epoch \"seven\" is not a number"),
+        recoveryError());
   }
 
   @Test
@@ -114,7 +118,7 @@ class EpochFilesTest {
     return new EpochFiles(directory).recover(lastZxid);
   }
 
-  private String refusal() {
+  private String recoveryError() {
     return String.valueOf(
         assertThrows(StorageException.class, () -> recover(ZXID_OF_7)).getMessage());
   }

@@ -2,7 +2,7 @@ package io.castellan.server.zk.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.castellan.server.zk.tree.TreeRules;
+import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
@@ -27,7 +27,7 @@ import java.util.List;
 
 /** A short history with every type of transaction, as seeds for fuzzing. */
 public final class SampleTxns {
-  static final TreeRules RULES = new TreeRules(true, true, false);
+  static final DataTreeOptions RULES = new DataTreeOptions(true, true, false);
 
   private final ZnodeTree tree = new ZnodeTree(RULES);
   private final List<LoggedTxn> txns = new ArrayList<>();

@@ -37,7 +37,7 @@ class SnapshotFuzzTest implements FuzzTarget {
       for (boolean tail : new boolean[] {true, false}) {
         byte[] file =
             Files.readAllBytes(
-                write(tree, directory, new SnapshotSettings(tail, tail, COMPRESSIONS[i])));
+                write(tree, directory, new ZkSnapshotConfig(tail, tail, COMPRESSIONS[i])));
         seeds.add(ByteBuffer.allocate(1 + file.length).put((byte) i).put(file).array());
       }
     }
@@ -65,14 +65,14 @@ class SnapshotFuzzTest implements FuzzTarget {
     } catch (JuteException rejected) {
       return false;
     }
-    ZnodeTree again = read(write(tree, directory, SnapshotSettings.STOCK));
+    ZnodeTree again = read(write(tree, directory, ZkSnapshotConfig.DEFAULT));
     assertEquals(tree.sessions(), again.sessions());
     List<String> nodes = nodes(tree);
     // As in Apache ZooKeeper, text outside the Basic Multilingual Plane does not survive Jute.
     if (nodes.toString().codePoints().allMatch(Character::isBmpCodePoint)) {
       assertEquals(nodes, nodes(again));
     }
-    tree.deleteOrphans();
+    tree.deleteOrphanedEphemerals();
     return true;
   }
 
@@ -95,15 +95,18 @@ class SnapshotFuzzTest implements FuzzTarget {
   private static ZnodeTree read(Path file) {
     ZnodeTree tree = new ZnodeTree(SampleTxns.RULES);
     SnapshotReader.read(
-        new StoreLayout.ZxidFile(file, 1), new TreeLoading(tree), LogFiles.MAX, () -> 0);
+        new ZkDataLayout.ZxidFile(file, 1),
+        new DigestCheckingTreeSink(tree),
+        TxnLogFixtures.MAX_LENGTH_BYTES,
+        () -> 0);
     return tree;
   }
 
-  private static Path write(ZnodeTree tree, Path directory, SnapshotSettings settings) {
-    return SnapshotWriter.write(
-        new StoreLayout(directory, directory),
-        new ImageSource(new SnapshotImage(1, tree.sessions(), tree.image())),
-        settings);
+  private static Path write(ZnodeTree tree, Path directory, ZkSnapshotConfig config) {
+    return SnapshotFileWriter.write(
+        new ZkDataLayout(directory, directory),
+        new TreeImageSnapshotSource(new SnapshotImage(1, tree.sessions(), tree.image())),
+        config);
   }
 
   private static List<String> nodes(ZnodeTree tree) {

@@ -24,12 +24,12 @@ import java.util.List;
 class TxnLogFuzzTest implements FuzzTarget {
   @Override
   public List<byte[]> seeds(Path directory) throws IOException {
-    StoreLayout layout = new StoreLayout(directory, directory);
+    ZkDataLayout layout = new ZkDataLayout(directory, directory);
     List<LoggedTxn> history = SampleTxns.history();
     List<byte[]> seeds = new ArrayList<>();
     for (int count : new int[] {3, history.size()}) {
-      TxnLogSettings settings = new TxnLogSettings(0, 0, true, 1000);
-      try (TxnLog log = new TxnLog(layout, settings, () -> 0, new ZooKeeperMetrics().log())) {
+      ZkTxnLogConfig config = new ZkTxnLogConfig(0, 0, true, 1000);
+      try (TxnLog log = new TxnLog(layout, config, () -> 0, new ZooKeeperMetrics().log())) {
         history.subList(0, count).forEach(log::append);
       }
       seeds.add(Files.readAllBytes(layout.log(1)));
@@ -46,7 +46,7 @@ class TxnLogFuzzTest implements FuzzTarget {
   @Override
   public boolean fuzz(byte[] input, Path directory) throws IOException {
     repairChecksums(Unpooled.wrappedBuffer(input));
-    StoreLayout layout = new StoreLayout(directory, directory);
+    ZkDataLayout layout = new ZkDataLayout(directory, directory);
     Files.write(layout.log(1), input);
     ZnodeTree tree;
     try {
@@ -61,25 +61,25 @@ class TxnLogFuzzTest implements FuzzTarget {
   }
 
   private static void repairChecksums(ByteBuf log) {
-    int at = LogFormat.HEADER_BYTES;
-    while (at + LogFormat.OVERHEAD_BYTES <= log.capacity()) {
+    int at = TxnLogFormat.HEADER_BYTES;
+    while (at + TxnLogFormat.OVERHEAD_BYTES <= log.capacity()) {
       int length = log.getInt(at + Long.BYTES);
-      if (length < 0 || length > log.capacity() - at - LogFormat.OVERHEAD_BYTES) {
+      if (length < 0 || length > log.capacity() - at - TxnLogFormat.OVERHEAD_BYTES) {
         return;
       }
       // An Adler-32 has 32 bits, so a mutation in the upper half of the field is left as a bad
       // checksum.
       if (length > 0 && log.getInt(at) == 0) {
-        log.setLong(at, LogFormat.checksum(log.slice(at + LogFormat.PREFIX_BYTES, length)));
+        log.setLong(at, TxnLogFormat.checksum(log.slice(at + TxnLogFormat.PREFIX_BYTES, length)));
       }
-      at += LogFormat.OVERHEAD_BYTES + length;
+      at += TxnLogFormat.OVERHEAD_BYTES + length;
     }
   }
 
-  private static ZnodeTree recover(StoreLayout layout) {
+  private static ZnodeTree recover(ZkDataLayout layout) {
     ZnodeTree tree = new ZnodeTree(SampleTxns.RULES);
-    new Recovery(layout, new StoreSettings(LogFiles.MAX, true), () -> 0)
-        .recover(new TreeLoading(tree));
+    new ZkDataRecovery(layout, new ZkRecoveryConfig(TxnLogFixtures.MAX_LENGTH_BYTES, true), () -> 0)
+        .recover(new DigestCheckingTreeSink(tree));
     return tree;
   }
 }

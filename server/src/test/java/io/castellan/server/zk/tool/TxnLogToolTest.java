@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
-import io.castellan.server.zk.store.StoreLayout;
 import io.castellan.server.zk.store.TxnLog;
-import io.castellan.server.zk.store.TxnLogSettings;
+import io.castellan.server.zk.store.ZkDataLayout;
+import io.castellan.server.zk.store.ZkTxnLogConfig;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class TxnLogToolTest {
   private static final byte[] DATA = "d\u0001\u00e9,x".getBytes(StandardCharsets.UTF_8);
-  private static final List<Acl> TWO =
+  private static final List<Acl> TWO_ACLS =
       List.of(Acl.OPEN.get(0), new Acl(1, new Id("di%gest", "a,b}c\n")));
 
   @TempDir Path directory;
@@ -53,25 +53,25 @@ class TxnLogToolTest {
 
   @BeforeEach
   void writeLog() {
-    StoreLayout layout = StoreLayout.open(directory, directory);
+    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
     try (TxnLog written =
         new TxnLog(
             layout,
-            new TxnLogSettings(8192, 0, true, 1000),
+            new ZkTxnLogConfig(8192, 0, true, 1000),
             System::nanoTime,
             new ZooKeeperMetrics().log())) {
       List.of(
               txn(OpCode.CREATE_SESSION, new CreateSessionTxn(30_000)),
-              txn(OpCode.CREATE, new CreateTxn("/p'%,\n}", DATA, TWO, false, -3)),
+              txn(OpCode.CREATE, new CreateTxn("/p'%,\n}", DATA, TWO_ACLS, false, -3)),
               txn(OpCode.CREATE2, new CreateTxn("/p", null, List.of(), true, 3)),
-              txn(OpCode.CREATE_CONTAINER, new CreateContainerTxn("/p", DATA, TWO, 3)),
-              txn(OpCode.CREATE_TTL, new CreateTtlTxn("/p", DATA, TWO, 3, 99)),
+              txn(OpCode.CREATE_CONTAINER, new CreateContainerTxn("/p", DATA, TWO_ACLS, 3)),
+              txn(OpCode.CREATE_TTL, new CreateTtlTxn("/p", DATA, TWO_ACLS, 3, 99)),
               txn(OpCode.DELETE, new DeleteTxn("/p'%,\n}")),
               txn(OpCode.DELETE_CONTAINER, new DeleteTxn("/p")),
               txn(OpCode.SET_DATA, new SetDataTxn("/p", DATA, 4)),
               txn(OpCode.SET_DATA, new SetDataTxn("/p", new byte[] {-1, 0, -61}, 4)),
               txn(OpCode.RECONFIG, new SetDataTxn("/zookeeper/config", DATA, -1)),
-              txn(OpCode.SET_ACL, new SetAclTxn("/p%'", TWO, 4)),
+              txn(OpCode.SET_ACL, new SetAclTxn("/p%'", TWO_ACLS, 4)),
               txn(OpCode.CLOSE_SESSION, new CloseSessionTxn(List.of("/a", "/b,'"))),
               txn(OpCode.CLOSE_SESSION, new CloseSessionTxn(null)),
               txn(OpCode.ERROR, new ErrorTxn(-101)),
@@ -79,7 +79,7 @@ class TxnLogToolTest {
                   OpCode.MULTI,
                   new MultiTxn(
                       List.of(
-                          part(OpCode.CREATE, new CreateTxn("/p", DATA, TWO, false, 3)),
+                          part(OpCode.CREATE, new CreateTxn("/p", DATA, TWO_ACLS, false, 3)),
                           part(OpCode.DELETE, new DeleteTxn("/p")),
                           part(OpCode.CHECK, new CheckVersionTxn("/p", 4)),
                           part(OpCode.ERROR, new ErrorTxn(-2))))),
@@ -101,19 +101,19 @@ class TxnLogToolTest {
 
   @Test
   void printsEveryTransactionTypeLikeApache() throws IOException {
-    String ours = run(0, "", log.toString()).out();
-    assertEquals(stock("dump"), undated(ours));
-    assertEquals(ours, run(0, "", "-d", log.toString()).out());
-    assertEquals(stock("dump-broken"), undated(run(0, "", broken().toString()).out()));
+    String castellan = run(0, "", log.toString()).out();
+    assertEquals(apacheOutput("dump"), undated(castellan));
+    assertEquals(castellan, run(0, "", "-d", log.toString()).out());
+    assertEquals(apacheOutput("dump-broken"), undated(run(0, "", broken().toString()).out()));
   }
 
   @Test
   void fixesChecksums() throws IOException {
     Path broken = broken();
     Path fixed = sibling(broken, ".fixed");
-    for (String how : List.of("ry", "rvy")) {
-      String ours = run(0, "", "-" + how, broken.toString()).out();
-      assertEquals(stock(how), undated(ours));
+    for (String flags : List.of("ry", "rvy")) {
+      String castellan = run(0, "", "-" + flags, broken.toString()).out();
+      assertEquals(apacheOutput(flags), undated(castellan));
       assertFalse(run(0, "", fixed.toString()).out().contains("CRC"));
       assertEquals(-1, mismatch(broken, fixed, 65, 73), "only the checksum changed");
       Files.delete(fixed);
@@ -124,14 +124,15 @@ class TxnLogToolTest {
   void promptsBeforeFixingChecksum() throws IOException {
     Path broken = broken();
     Path fixed = sibling(broken, ".fixed");
-    for (String answers : List.of("y\n", "what\nYES\n", "n\n")) {
-      String ours = run(0, answers, "-r", broken.toString()).out();
+    for (String input : List.of("y\n", "what\nYES\n", "n\n")) {
+      String castellan = run(0, input, "-r", broken.toString()).out();
       assertEquals(
-          answers.lines().count(),
-          ours.split("Would you like to fix it \\(Yes/No/Abort\\) \\? ", -1).length - 1);
-      boolean corrected = !answers.equals("n\n");
+          input.lines().count(),
+          castellan.split("Would you like to fix it \\(Yes/No/Abort\\) \\? ", -1).length - 1);
+      boolean corrected = !input.equals("n\n");
       assertEquals(corrected, !run(0, "", fixed.toString()).out().contains("CRC ERROR"));
-      assertTrue(ours.contains("with " + (corrected ? 1 : 0) + " fixed CRC error(s)"), ours);
+      assertTrue(
+          castellan.contains("with " + (corrected ? 1 : 0) + " fixed CRC error(s)"), castellan);
       Files.delete(fixed);
     }
     assertEquals("Recovery aborted.\n", run(0, "a\n", "-r", broken.toString()).err());
@@ -142,10 +143,10 @@ class TxnLogToolTest {
 
   @Test
   void doesNotOverwriteExistingRecoveryFile() throws IOException {
-    Path there = Files.writeString(sibling(log, ".fixed"), "keep");
-    Output refused = run(1, "", "-r", log.toString());
-    assertEquals("Recovery file " + there + " already exists or not writable\n", refused.err());
-    assertEquals("keep", Files.readString(there));
+    Path existing = Files.writeString(sibling(log, ".fixed"), "keep");
+    CapturedToolOutput error = run(1, "", "-r", log.toString());
+    assertEquals("Recovery file " + existing + " already exists or not writable\n", error.err());
+    assertEquals("keep", Files.readString(existing));
   }
 
   @Test
@@ -166,8 +167,8 @@ class TxnLogToolTest {
 
   @Test
   void chopFailsWhenZxidIsNotInLog() {
-    Output refused = run(1, "", "-c", "-z", "99", log.toString());
-    assertTrue(refused.err().contains("no transaction 0x63 in it"), refused.err());
+    CapturedToolOutput error = run(1, "", "-c", "-z", "99", log.toString());
+    assertTrue(error.err().contains("no transaction 0x63 in it"), error.err());
     assertFalse(Files.exists(sibling(log, ".chopped99")));
   }
 
@@ -187,33 +188,34 @@ class TxnLogToolTest {
 
   @Test
   void readsLogTruncatedAtAnyLength() throws IOException {
-    byte[] whole = Files.readAllBytes(log);
+    byte[] original = Files.readAllBytes(log);
     Path cut = directory.resolve("cut");
     for (int size = 16; size < 400; size++) {
-      Files.write(cut, Arrays.copyOf(whole, size));
+      Files.write(cut, Arrays.copyOf(original, size));
       assertTrue(run(0, "", cut.toString()).out().contains("EOF reached after "), "size " + size);
     }
   }
 
   @Test
   void doesNotMistakeCorruptLengthForEndOfLog() throws IOException {
-    byte[] whole = Files.readAllBytes(log);
+    byte[] original = Files.readAllBytes(log);
     Path damaged = directory.resolve("damaged");
     for (int bit : new int[] {7, 6, 0}) {
-      byte[] flipped = whole.clone();
+      byte[] flipped = original.clone();
       flipped[16 + Long.BYTES] ^= (byte) (1 << bit); // the first entry's length
       Files.write(damaged, flipped);
-      for (String how : List.of("-d", "-ry")) {
-        Output refused = run(1, "", how, damaged.toString());
-        assertTrue(refused.err().startsWith("Damaged at position 16 of "), refused.err());
+      for (String flags : List.of("-d", "-ry")) {
+        CapturedToolOutput error = run(1, "", flags, damaged.toString());
+        assertTrue(error.err().startsWith("Damaged at position 16 of "), error.err());
         assertFalse(Files.exists(sibling(damaged, ".fixed")));
       }
     }
   }
 
-  private static Output run(int exitCode, String input, String... arguments) {
-    Output output = new Output();
-    int code = TxnLogTool.run(List.of(arguments), Output.input(input), output.out, output.err);
+  private static CapturedToolOutput run(int exitCode, String input, String... arguments) {
+    CapturedToolOutput output = new CapturedToolOutput();
+    int code =
+        TxnLogTool.run(List.of(arguments), CapturedToolOutput.input(input), output.out, output.err);
     assertEquals(exitCode, code, output.err());
     return output;
   }
@@ -226,7 +228,7 @@ class TxnLogToolTest {
     return Files.write(directory.resolve("broken"), bytes);
   }
 
-  private static String stock(String name) throws IOException {
+  private static String apacheOutput(String name) throws IOException {
     try (InputStream in = TxnLogToolTest.class.getResourceAsStream("stock-" + name + ".txt")) {
       return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
     }

@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Test;
 class TreeImageTest {
   @Test
   void emptyTreeHasWellKnownDigest() {
-    assertEquals(0x51c6d660L, TreeImage.empty(TreeRules.DEFAULT).digest());
+    assertEquals(0x51c6d660L, TreeImage.empty(DataTreeOptions.DEFAULT).digest());
   }
 
   @Test
   void editsDoNotChangeOriginalImage() {
-    TreeImage before = with(TreeImage.empty(TreeRules.DEFAULT), "/a", "/a/b");
-    TreeEdit edit = new TreeEdit(before);
+    TreeImage before = with(TreeImage.empty(DataTreeOptions.DEFAULT), "/a", "/a/b");
+    TreeEditor edit = new TreeEditor(before);
     edit.setData("/a/b", new byte[1], 1, 9, 9);
     edit.delete("/a/b", 10);
     edit.create("/c", null, Acl.OPEN, 0, 5, 11, 11);
@@ -36,7 +36,7 @@ class TreeImageTest {
 
   @Test
   void findReturnsNullForInvalidPaths() {
-    TreeImage image = with(TreeImage.empty(TreeRules.DEFAULT), "/a");
+    TreeImage image = with(TreeImage.empty(DataTreeOptions.DEFAULT), "/a");
     for (String text : List.of("a", "/a/", "//a", "/a//", "/a/b", "x/a", "//", "/\0")) {
       assertNull(image.find(text), text);
     }
@@ -51,7 +51,7 @@ class TreeImageTest {
     Random random = new Random(seed);
     // "Aa" and "BB" have the same hash code, so names built from them collide heavily.
     Set<String> expected = new HashSet<>();
-    Children children = Children.NONE;
+    ZnodeChildren children = ZnodeChildren.NONE;
     for (int i = 0; i < 20_000; i++) {
       StringBuilder name = new StringBuilder();
       for (int j = random.nextInt(7); j >= 0; j--) {
@@ -80,13 +80,15 @@ class TreeImageTest {
   void collidingNamesStayInBalancedTree() {
     int bits = 17;
     int count = 100_000;
-    Children children = Children.NONE;
-    SameHash order = null;
+    ZnodeChildren children = ZnodeChildren.NONE;
+    HashCollisionTree collisionTree = null;
     for (int i = 0; i < count; i++) {
       Znode node = node(colliding(i, bits));
       children = children.with(node);
-      order = SameHash.with(order, node);
-      assertTrue(order.height() <= avlHeight(i + 1), "height " + order.height() + " of " + (i + 1));
+      collisionTree = HashCollisionTree.with(collisionTree, node);
+      assertTrue(
+          collisionTree.height() <= avlHeight(i + 1),
+          "height " + collisionTree.height() + " of " + (i + 1));
     }
     assertEquals(count, children.count());
     for (int i = 0; i < count; i++) {
@@ -95,9 +97,9 @@ class TreeImageTest {
     for (int i = 0; i < count - 1; i++) {
       Znode node = node(colliding(i, bits));
       children = children.without(node);
-      order = SameHash.without(order, node.nameBytes());
-      assertNotNull(order);
-      assertTrue(order.height() <= avlHeight(count - i - 1));
+      collisionTree = HashCollisionTree.without(collisionTree, node.nameBytes());
+      assertNotNull(collisionTree);
+      assertTrue(collisionTree.height() <= avlHeight(count - i - 1));
     }
     assertEquals(List.of(colliding(count - 1, bits)), children.names());
   }
@@ -123,29 +125,30 @@ class TreeImageTest {
   }
 
   private static Znode node(String name) {
-    return Znode.draft(NodeName.of(name, 0, name.length())).done("/", TreeRules.DEFAULT);
+    return Znode.builder(ZnodeNameCodec.of(name, 0, name.length()))
+        .build("/", DataTreeOptions.DEFAULT);
   }
 
   @Test
   void shortChildListsUseHashSetOrder() {
-    Children children = Children.NONE;
-    Set<String> stock = new HashSet<>(8);
+    ZnodeChildren children = ZnodeChildren.NONE;
+    Set<String> hashSet = new HashSet<>(8);
     for (int i = 0; i < 60; i++) {
       String name = "node-" + i * 7919;
-      Znode.Draft draft = Znode.draft(NodeName.of(name, 0, name.length()));
+      Znode.Builder draft = Znode.builder(ZnodeNameCodec.of(name, 0, name.length()));
       draft.czxid = i;
-      children = children.with(draft.done("/", TreeRules.DEFAULT));
-      stock.add(name);
-      assertEquals(List.copyOf(stock), children.names());
+      children = children.with(draft.build("/", DataTreeOptions.DEFAULT));
+      hashSet.add(name);
+      assertEquals(List.copyOf(hashSet), children.names());
     }
   }
 
   @Test
   void validatesPathsLikeApacheZooKeeper() {
-    for (String good : List.of("/", "/a", "/a/b", "/.a", "/a.", "/...", "/a b", "/ä")) {
-      assertTrue(PathRules.isValid(good), good);
+    for (String valid : List.of("/", "/a", "/a/b", "/.a", "/a.", "/...", "/a b", "/ä")) {
+      assertTrue(ZnodePathValidator.isValid(valid), valid);
     }
-    for (String bad :
+    for (String invalid :
         List.of(
             "",
             "a",
@@ -164,13 +167,13 @@ class TreeImageTest {
             "/\uf8ff",
             "/\ufff0",
             "/\uffff")) {
-      assertFalse(PathRules.isValid(bad), bad);
+      assertFalse(ZnodePathValidator.isValid(invalid), invalid);
     }
   }
 
   @Test
   void traversesDeepTreeWithoutStackOverflow() {
-    TreeImage image = TreeImage.empty(TreeRules.DEFAULT);
+    TreeImage image = TreeImage.empty(DataTreeOptions.DEFAULT);
     StringBuilder path = new StringBuilder();
     for (int i = 0; i < 3000; i++) {
       path.append("/d");
@@ -179,11 +182,11 @@ class TreeImageTest {
     int[] seen = {0};
     image.forEach((at, node) -> seen[0]++);
     assertEquals(image.count(), seen[0]);
-    assertEquals(image.count() - 1, TreeImage.countBelow(image.root()));
+    assertEquals(image.count() - 1, TreeImage.descendantCount(image.root()));
   }
 
   private static TreeImage with(TreeImage image, String... paths) {
-    TreeEdit edit = new TreeEdit(image);
+    TreeEditor edit = new TreeEditor(image);
     for (String path : paths) {
       assertTrue(edit.create(path, null, Acl.OPEN, 0, 1, 1, 1), path);
     }

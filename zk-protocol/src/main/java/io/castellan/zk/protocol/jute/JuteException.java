@@ -17,10 +17,10 @@ public final class JuteException extends RuntimeException {
   /**
    * Returns an exception for an invalid value.
    *
-   * @param what the field, or a property of it such as {@code path length}
+   * @param field the field, or a property of it such as {@code path length}
    * @param expected the violated condition, such as {@code <= 8}
    */
-  public static JuteException of(String what, long value, String expected) {
-    return new JuteException(what + ": " + value + " (expected: " + expected + ")");
+  public static JuteException of(String field, long value, String expected) {
+    return new JuteException(field + ": " + value + " (expected: " + expected + ")");
   }
 }

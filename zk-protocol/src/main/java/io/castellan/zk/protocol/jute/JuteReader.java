@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class JuteReader {
   private static final byte[] NO_BYTES = {};
   private static final int NULL_LENGTH = -1;
-  private static final int FIRST_LIST_CAPACITY = 16;
+  private static final int INITIAL_LIST_CAPACITY = 16;
 
   private final ByteBuf buf;
   private final int maxLengthBytes;
@@ -52,28 +52,28 @@ public final class JuteReader {
 
   /** Reads a one-byte boolean; any nonzero value is true. */
   public boolean readBoolean(String field) {
-    need(field, Byte.BYTES);
+    requireReadable(field, Byte.BYTES);
     return buf.readByte() != 0;
   }
 
   public byte readByte(String field) {
-    need(field, Byte.BYTES);
+    requireReadable(field, Byte.BYTES);
     return buf.readByte();
   }
 
   public int readInt(String field) {
-    need(field, Integer.BYTES);
+    requireReadable(field, Integer.BYTES);
     return buf.readInt();
   }
 
   public long readLong(String field) {
-    need(field, Long.BYTES);
+    requireReadable(field, Long.BYTES);
     return buf.readLong();
   }
 
   /** Returns the next int without advancing the reader index. */
   public int peekInt(String field) {
-    need(field, Integer.BYTES);
+    requireReadable(field, Integer.BYTES);
     return buf.getInt(buf.readerIndex());
   }
 
@@ -150,9 +150,9 @@ public final class JuteReader {
     if (count == NULL_LENGTH) {
       return null;
     }
-    int mostPossible = buf.readableBytes() / minElementBytes;
-    if (count < 0 || count > mostPossible) {
-      throw JuteException.of(field + " count", count, "0.." + mostPossible);
+    int maxCount = buf.readableBytes() / minElementBytes;
+    if (count < 0 || count > maxCount) {
+      throw JuteException.of(field + " count", count, "0.." + maxCount);
     }
     if (count == 0) {
       return List.of();
@@ -160,7 +160,7 @@ public final class JuteReader {
     if (count == 1) {
       return List.of(element.read(this));
     }
-    List<T> list = new ArrayList<>(Math.min(count, FIRST_LIST_CAPACITY));
+    List<T> list = new ArrayList<>(Math.min(count, INITIAL_LIST_CAPACITY));
     for (int i = 0; i < count; i++) {
       list.add(element.read(this));
     }
@@ -173,19 +173,19 @@ public final class JuteReader {
   }
 
   private int readLength(String field) {
-    need(field, Integer.BYTES);
+    requireReadable(field, Integer.BYTES);
     int length = buf.readInt();
     if (length == NULL_LENGTH) {
       return length;
     }
-    int most = Math.min(maxLengthBytes, buf.readableBytes());
-    if (length < 0 || length > most) {
-      throw JuteException.of(field + " length", length, "<= " + most);
+    int maxLength = Math.min(maxLengthBytes, buf.readableBytes());
+    if (length < 0 || length > maxLength) {
+      throw JuteException.of(field + " length", length, "<= " + maxLength);
     }
     return length;
   }
 
-  private void need(String field, int bytes) {
+  private void requireReadable(String field, int bytes) {
     if (buf.readableBytes() < bytes) {
       throw JuteException.of(field + " bytes left", buf.readableBytes(), ">= " + bytes);
     }

@@ -27,7 +27,7 @@ public final class ZkFrameDecoder extends ByteToMessageDecoder {
     FIRST_FRAME,
     FRAMES,
     TRACE_MASK,
-    DEAD
+    DISCARDING
   }
 
   private final int maxFrameBytes;
@@ -60,13 +60,13 @@ public final class ZkFrameDecoder extends ByteToMessageDecoder {
 
   @Override
   protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-    if (state == State.DEAD) {
+    if (state == State.DISCARDING) {
       in.skipBytes(in.readableBytes());
       return;
     }
     if (state == State.TRACE_MASK) {
       if (in.readableBytes() >= Long.BYTES) {
-        state = State.DEAD;
+        state = State.DISCARDING;
         out.add(new SetTraceMask(in.readLong()));
       }
       return;
@@ -83,12 +83,12 @@ public final class ZkFrameDecoder extends ByteToMessageDecoder {
         return;
       }
       if (word != null) {
-        state = State.DEAD;
+        state = State.DISCARDING;
         out.add(word);
         return;
       }
       if (first < 0 || first > maxFrameBytes) {
-        state = State.DEAD;
+        state = State.DISCARDING;
         throw new CorruptedFrameException(
             "Len error: "
                 + first

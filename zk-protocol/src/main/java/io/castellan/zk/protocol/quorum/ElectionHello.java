@@ -65,7 +65,8 @@ public record ElectionHello(@Nullable Version version, long serverId, List<Strin
     if (buf.readableBytes() < FIXED_BYTES) {
       return FIXED_BYTES;
     }
-    return FIXED_BYTES + checked(buf.getInt(buf.readerIndex() + FIXED_BYTES - Integer.BYTES));
+    return FIXED_BYTES
+        + checkAddressLength(buf.getInt(buf.readerIndex() + FIXED_BYTES - Integer.BYTES));
   }
 
   public static ElectionHello read(JuteReader reader) {
@@ -75,7 +76,7 @@ public record ElectionHello(@Nullable Version version, long serverId, List<Strin
     }
     Version version = Version.fromCode(first);
     long serverId = reader.readLong("sid");
-    checked(reader.peekInt("address length"));
+    checkAddressLength(reader.peekInt("address length"));
     String text = reader.readString("address");
     return new ElectionHello(
         version, serverId, version == Version.V1 ? List.of(text) : List.of(text.split("\\|", -1)));
@@ -91,7 +92,7 @@ public record ElectionHello(@Nullable Version version, long serverId, List<Strin
     }
   }
 
-  private static int checked(int addressLength) {
+  private static int checkAddressLength(int addressLength) {
     if (addressLength <= 0 || addressLength > MAX_ADDRESS_BYTES) {
       throw JuteException.of("address length", addressLength, "1.." + MAX_ADDRESS_BYTES);
     }

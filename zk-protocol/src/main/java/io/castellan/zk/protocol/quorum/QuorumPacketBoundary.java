@@ -34,30 +34,30 @@ public final class QuorumPacketBoundary {
    */
   public static int find(ByteBuf buf, int maxBytes) {
     QuorumPacketBoundary boundary = new QuorumPacketBoundary(buf, maxBytes);
-    return boundary.passBytes("data") && boundary.passIdentities()
+    return boundary.skipBuffer("data") && boundary.skipAuthInfo()
         ? boundary.position - buf.readerIndex()
         : INCOMPLETE;
   }
 
-  private boolean passIdentities() {
-    if (!has(Integer.BYTES)) {
+  private boolean skipAuthInfo() {
+    if (!isAvailable(Integer.BYTES)) {
       return false;
     }
     int count = nextLength("authinfo count");
     for (int i = 0; i < count; i++) {
-      if (!passBytes("scheme") || !passBytes("id")) {
+      if (!skipBuffer("scheme") || !skipBuffer("id")) {
         return false;
       }
     }
     return true;
   }
 
-  private boolean passBytes(String field) {
-    if (!has(Integer.BYTES)) {
+  private boolean skipBuffer(String field) {
+    if (!isAvailable(Integer.BYTES)) {
       return false;
     }
     int length = nextLength(field + " length");
-    if (!has(length)) {
+    if (!isAvailable(length)) {
       return false;
     }
     position += length;
@@ -65,17 +65,17 @@ public final class QuorumPacketBoundary {
   }
 
   /** Consumes a length field and returns its value, or 0 for a null field. */
-  private int nextLength(String what) {
+  private int nextLength(String description) {
     int length = buf.getInt(position);
     position += Integer.BYTES;
-    int most = maxBytes - (position - buf.readerIndex());
-    if (length < NULL_LENGTH || length > most) {
-      throw JuteException.of(what, length, "<= " + most);
+    int maxLength = maxBytes - (position - buf.readerIndex());
+    if (length < NULL_LENGTH || length > maxLength) {
+      throw JuteException.of(description, length, "<= " + maxLength);
     }
     return Math.max(length, 0);
   }
 
-  private boolean has(int bytes) {
+  private boolean isAvailable(int bytes) {
     return buf.writerIndex() - position >= bytes;
   }
 }

@@ -23,21 +23,22 @@ import java.util.Set;
  * shifts at its ends instead of moving as a whole.
  *
  * <p>When rack locality matters, a member gets the same number of partitions, and the same
- * partitions of each co-partitioned topic, but they need not be contiguous; see {@link RackDeal}.
+ * partitions of each co-partitioned topic, but they need not be contiguous; see {@link
+ * RackAwareRangeBuilder}.
  */
-public final class RangeAssignor implements Assignor {
-  private record Place(int lowestPartition, Subscriber member) {
-    static Place of(Subscriber member) {
+public final class RangeAssignor implements ServerSideAssignor {
+  private record MemberPosition(int lowestPartition, AssignorMemberSpec member) {
+    static MemberPosition of(AssignorMemberSpec member) {
       int lowest = Integer.MAX_VALUE;
-      for (TopicIdPartition partition : member.has()) {
+      for (TopicIdPartition partition : member.currentAssignment()) {
         lowest = Math.min(lowest, partition.partition());
       }
-      return new Place(lowest, member);
+      return new MemberPosition(lowest, member);
     }
   }
 
   /** Identifies co-partitioned topics, which are assigned together. */
-  private record Likeness(int partitionCount, List<String> readerIds) {}
+  private record CopartitionKey(int partitionCount, List<String> memberIds) {}
 
   @Override
   public String name() {
@@ -45,55 +46,61 @@ public final class RangeAssignor implements Assignor {
   }
 
   @Override
-  public Map<String, Set<TopicIdPartition>> assign(List<Subscriber> subscribers, Topics topics) {
+  public Map<String, Set<TopicIdPartition>> assign(
+      List<AssignorMemberSpec> subscribers, SubscribedTopicMetadata topics) {
     Map<String, Set<TopicIdPartition>> assigned = new HashMap<>();
-    Map<Uuid, List<Subscriber>> readers = new HashMap<>();
+    Map<Uuid, List<AssignorMemberSpec>> subscribersOfTopic = new HashMap<>();
     Map<TopicIdPartition, String> owners = new HashMap<>();
-    for (Subscriber member : inOrder(subscribers)) {
+    for (AssignorMemberSpec member : sortByCurrentAssignment(subscribers)) {
       assigned.put(member.memberId(), new HashSet<>());
-      member.has().forEach(partition -> owners.put(partition, member.memberId()));
+      member.currentAssignment().forEach(partition -> owners.put(partition, member.memberId()));
       for (Uuid topic : member.topics()) {
-        readers.computeIfAbsent(topic, id -> new ArrayList<>()).add(member);
+        subscribersOfTopic.computeIfAbsent(topic, id -> new ArrayList<>()).add(member);
       }
     }
-    for (List<Uuid> alike : alike(topics, readers)) {
-      List<Subscriber> members = requireNonNull(readers.get(alike.get(0)));
-      List<Set<String>> near = topics.nearestRacks(alike);
-      List<String> dealt =
-          RackDeal.makesADifference(members, near)
-              ? new RackDeal(members, near).deal(ownerIds(alike, near.size(), owners))
-              : runs(members, near.size());
-      for (int number = 0; number < dealt.size(); number++) {
-        for (Uuid topic : alike) {
-          requireNonNull(assigned.get(dealt.get(number))).add(new TopicIdPartition(topic, number));
+    for (List<Uuid> copartitioned : groupCopartitionedTopics(topics, subscribersOfTopic)) {
+      List<AssignorMemberSpec> members =
+          requireNonNull(subscribersOfTopic.get(copartitioned.get(0)));
+      List<Set<String>> preferredRacks = topics.preferredRacks(copartitioned);
+      List<String> assignees =
+          RackAwareRangeBuilder.isRackAwarenessUseful(members, preferredRacks)
+              ? new RackAwareRangeBuilder(members, preferredRacks)
+                  .build(ownerIds(copartitioned, preferredRacks.size(), owners))
+              : contiguousRanges(members, preferredRacks.size());
+      for (int number = 0; number < assignees.size(); number++) {
+        for (Uuid topic : copartitioned) {
+          requireNonNull(assigned.get(assignees.get(number)))
+              .add(new TopicIdPartition(topic, number));
         }
       }
     }
     return assigned;
   }
 
-  private static List<Subscriber> inOrder(List<Subscriber> subscribers) {
+  private static List<AssignorMemberSpec> sortByCurrentAssignment(
+      List<AssignorMemberSpec> subscribers) {
     return subscribers.stream()
-        .map(Place::of)
+        .map(MemberPosition::of)
         .sorted(
-            Comparator.comparingInt(Place::lowestPartition)
-                .thenComparing(place -> place.member.rank()))
-        .map(Place::member)
+            Comparator.comparingInt(MemberPosition::lowestPartition)
+                .thenComparing(position -> position.member.sortKey()))
+        .map(MemberPosition::member)
         .toList();
   }
 
-  /** Returns the subscribed topics, grouped by {@link Likeness}. */
-  private static Collection<List<Uuid>> alike(Topics topics, Map<Uuid, List<Subscriber>> readers) {
-    Map<Likeness, List<Uuid>> alike = new HashMap<>();
+  /** Returns the subscribed topics, grouped by {@link CopartitionKey}. */
+  private static Collection<List<Uuid>> groupCopartitionedTopics(
+      SubscribedTopicMetadata topics, Map<Uuid, List<AssignorMemberSpec>> subscribersOfTopic) {
+    Map<CopartitionKey, List<Uuid>> copartitioned = new HashMap<>();
     for (Uuid topic : topics.ids()) {
-      List<Subscriber> members = readers.get(topic);
+      List<AssignorMemberSpec> members = subscribersOfTopic.get(topic);
       if (members != null) {
-        List<String> ids = members.stream().map(Subscriber::memberId).toList();
-        Likeness likeness = new Likeness(topics.partitionCount(topic), ids);
-        alike.computeIfAbsent(likeness, same -> new ArrayList<>()).add(topic);
+        List<String> ids = members.stream().map(AssignorMemberSpec::memberId).toList();
+        CopartitionKey key = new CopartitionKey(topics.partitionCount(topic), ids);
+        copartitioned.computeIfAbsent(key, same -> new ArrayList<>()).add(topic);
       }
     }
-    return alike.values();
+    return copartitioned.values();
   }
 
   /**
@@ -101,9 +108,9 @@ public final class RangeAssignor implements Assignor {
    * disagree.
    */
   private static Map<Integer, String> ownerIds(
-      List<Uuid> alike, int count, Map<TopicIdPartition, String> owners) {
+      List<Uuid> copartitioned, int count, Map<TopicIdPartition, String> owners) {
     Map<Integer, String> ids = new HashMap<>();
-    for (Uuid topic : alike) {
+    for (Uuid topic : copartitioned) {
       for (int number = 0; number < count; number++) {
         String owner = owners.get(new TopicIdPartition(topic, number));
         if (owner != null) {
@@ -115,12 +122,14 @@ public final class RangeAssignor implements Assignor {
   }
 
   /** Returns the assigned member id for each partition number, in contiguous ranges. */
-  private static List<String> runs(List<Subscriber> readers, int count) {
-    List<String> dealt = new ArrayList<>(count);
-    for (int i = 0; dealt.size() < count; i++) {
-      int length = count / readers.size() + (i < count % readers.size() ? 1 : 0);
-      dealt.addAll(Collections.nCopies(length, readers.get(i).memberId()));
+  private static List<String> contiguousRanges(
+      List<AssignorMemberSpec> subscribersOfTopic, int count) {
+    List<String> assignees = new ArrayList<>(count);
+    for (int i = 0; assignees.size() < count; i++) {
+      int length =
+          count / subscribersOfTopic.size() + (i < count % subscribersOfTopic.size() ? 1 : 0);
+      assignees.addAll(Collections.nCopies(length, subscribersOfTopic.get(i).memberId()));
     }
-    return dealt;
+    return assignees;
   }
 }

@@ -18,27 +18,28 @@ import java.util.Set;
  * <p>For p partitions and m members with the same subscription it runs in O(p log m). Each
  * additional distinct subscription adds one lookup per partition.
  */
-public final class UniformAssignor implements Assignor {
+public final class UniformAssignor implements ServerSideAssignor {
   @Override
   public String name() {
     return "uniform";
   }
 
   @Override
-  public Map<String, Set<TopicIdPartition>> assign(List<Subscriber> subscribers, Topics topics) {
-    Scales scales = new Scales(subscribers);
-    List<TopicIdPartition> free = keepWhatStands(scales, topics);
-    int fairShare = scales.areAlike() ? partitionCount(topics) / Math.max(scales.count(), 1) : 0;
-    free.forEach(partition -> give(partition, scales, topics, fairShare));
+  public Map<String, Set<TopicIdPartition>> assign(
+      List<AssignorMemberSpec> subscribers, SubscribedTopicMetadata topics) {
+    MemberLoadTracker loads = new MemberLoadTracker(subscribers);
+    List<TopicIdPartition> unassigned = keepValidAssignments(loads, topics);
+    int minQuota = loads.isHomogeneous() ? partitionCount(topics) / Math.max(loads.count(), 1) : 0;
+    unassigned.forEach(partition -> assignPartition(partition, loads, topics, minQuota));
     // The first pass moves only partitions above the average load, so none has to be moved back.
-    level(scales, topics, partitionCount(topics) / Math.max(scales.count(), 1) + 1);
-    while (level(scales, topics, 0)) {
+    balance(loads, topics, partitionCount(topics) / Math.max(loads.count(), 1) + 1);
+    while (balance(loads, topics, 0)) {
       // Each move reduces the imbalance, so the loop terminates.
     }
-    return scales.result();
+    return loads.result();
   }
 
-  private static int partitionCount(Topics topics) {
+  private static int partitionCount(SubscribedTopicMetadata topics) {
     return topics.ids().stream().mapToInt(topics::partitionCount).sum();
   }
 
@@ -46,65 +47,74 @@ public final class UniformAssignor implements Assignor {
    * Keeps the current assignments that are still valid and returns the unassigned partitions, those
    * with the fewest subscribers first.
    */
-  private static List<TopicIdPartition> keepWhatStands(Scales scales, Topics topics) {
+  private static List<TopicIdPartition> keepValidAssignments(
+      MemberLoadTracker loads, SubscribedTopicMetadata topics) {
     Set<TopicIdPartition> taken = new HashSet<>();
-    for (Scales.Reader reader : scales.readers()) {
-      for (TopicIdPartition partition : reader.member().has()) {
-        boolean stands =
-            reader.member().topics().contains(partition.topicId())
+    for (MemberLoadTracker.MemberLoad memberLoad : loads.memberLoads()) {
+      for (TopicIdPartition partition : memberLoad.member().currentAssignment()) {
+        boolean isValid =
+            memberLoad.member().topics().contains(partition.topicId())
                 && partition.partition() < topics.partitionCount(partition.topicId());
-        if (stands && taken.add(partition)) {
-          scales.add(reader, partition);
+        if (isValid && taken.add(partition)) {
+          loads.add(memberLoad, partition);
         }
       }
     }
-    Map<Uuid, Integer> readerCounts = new HashMap<>();
-    topics.ids().forEach(topic -> readerCounts.put(topic, scales.readerCount(topic)));
+    Map<Uuid, Integer> subscriberCounts = new HashMap<>();
+    topics.ids().forEach(topic -> subscriberCounts.put(topic, loads.subscriberCount(topic)));
     List<Uuid> ordered = new ArrayList<>(topics.ids());
-    ordered.sort(Comparator.comparing(topic -> readerCounts.getOrDefault(topic, 0)));
-    List<TopicIdPartition> free = new ArrayList<>();
+    ordered.sort(Comparator.comparing(topic -> subscriberCounts.getOrDefault(topic, 0)));
+    List<TopicIdPartition> unassigned = new ArrayList<>();
     for (Uuid topic : ordered) {
       for (int i = 0; i < topics.partitionCount(topic); i++) {
         TopicIdPartition partition = new TopicIdPartition(topic, i);
         if (!taken.contains(partition)) {
-          free.add(partition);
+          unassigned.add(partition);
         }
       }
     }
-    return free;
+    return unassigned;
   }
 
-  private static void give(
-      TopicIdPartition partition, Scales scales, Topics topics, int fairShare) {
-    Scales.Reader lightest = scales.lightest(partition.topicId());
-    if (lightest == null) {
+  private static void assignPartition(
+      TopicIdPartition partition,
+      MemberLoadTracker loads,
+      SubscribedTopicMetadata topics,
+      int minQuota) {
+    MemberLoadTracker.MemberLoad leastLoaded = loads.leastLoaded(partition.topicId());
+    if (leastLoaded == null) {
       return; // the topic has no subscribers any more
     }
-    Scales.Reader near =
-        scales.lightest(
+    MemberLoadTracker.MemberLoad rackLocal =
+        loads.leastLoaded(
             partition.topicId(), topics.racks(partition.topicId(), partition.partition()));
-    boolean fair = near != null && (near.load() <= lightest.load() || near.load() < fairShare);
-    scales.add(near != null && fair ? near : lightest, partition);
+    boolean keepsBalance =
+        rackLocal != null
+            && (rackLocal.load() <= leastLoaded.load() || rackLocal.load() < minQuota);
+    loads.add(rackLocal != null && keepsBalance ? rackLocal : leastLoaded, partition);
   }
 
   /**
    * Moves partitions to members that have at least two fewer than the current owner.
    *
-   * @param atLeast the load below which no member is reduced
+   * @param minLoad the load below which no member is reduced
    * @return whether any partition moved
    */
-  private static boolean level(Scales scales, Topics topics, int atLeast) {
+  private static boolean balance(
+      MemberLoadTracker loads, SubscribedTopicMetadata topics, int minLoad) {
     boolean moved = false;
-    int lowest = scales.lowestLoad();
-    for (Scales.Reader reader : scales.heaviestFirst()) {
-      if (reader.load() <= lowest + 1) {
+    int lowest = loads.lowestLoad();
+    for (MemberLoadTracker.MemberLoad memberLoad : loads.mostLoadedFirst()) {
+      if (memberLoad.load() <= lowest + 1) {
         break;
       }
-      for (TopicIdPartition partition : distantFirst(reader, topics)) {
-        Scales.Reader lighter = scales.lightest(partition.topicId());
-        if (lighter != null && reader.load() > atLeast && lighter.load() + 1 < reader.load()) {
-          scales.remove(reader, partition);
-          give(partition, scales, topics, 0);
+      for (TopicIdPartition partition : remoteRacksFirst(memberLoad, topics)) {
+        MemberLoadTracker.MemberLoad lessLoaded = loads.leastLoaded(partition.topicId());
+        if (lessLoaded != null
+            && memberLoad.load() > minLoad
+            && lessLoaded.load() + 1 < memberLoad.load()) {
+          loads.remove(memberLoad, partition);
+          assignPartition(partition, loads, topics, 0);
           moved = true;
         }
       }
@@ -112,9 +122,10 @@ public final class UniformAssignor implements Assignor {
     return moved;
   }
 
-  private static List<TopicIdPartition> distantFirst(Scales.Reader reader, Topics topics) {
-    String rack = reader.member().rack();
-    return reader.has().stream()
+  private static List<TopicIdPartition> remoteRacksFirst(
+      MemberLoadTracker.MemberLoad memberLoad, SubscribedTopicMetadata topics) {
+    String rack = memberLoad.member().rack();
+    return memberLoad.assigned().stream()
         .sorted(
             Comparator.comparing(
                     (TopicIdPartition partition) ->

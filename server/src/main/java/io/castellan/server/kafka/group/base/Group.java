@@ -2,8 +2,8 @@ package io.castellan.server.kafka.group.base;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
 import io.castellan.server.kafka.shard.CoordinatorRecord;
-import io.castellan.server.kafka.shard.Effects;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 public interface Group {
 
   /** Determines when the retention period of a committed offset starts. */
-  interface Retention {
+  interface OffsetRetention {
     /** Returns the start of the retention period, or -1 while the topic is in use. */
-    long sinceMs(String topic, long commitTimeMs);
+    long retentionStartMs(String topic, long commitTimeMs);
   }
 
   /** Returns the group id. */
@@ -33,41 +33,42 @@ public interface Group {
   String protocolType();
 
   /** Returns the group state as reported to clients, such as "Stable". */
-  String stateText();
+  String stateAsString();
 
   /** Returns whether the group has no members. */
   boolean isEmpty();
 
   /** Returns whether a client is in the process of becoming a member. */
-  boolean expectsMembers();
+  boolean hasPendingMembers();
 
   /** Returns the topics that the members subscribe to, or null if they cannot be determined. */
   @Nullable Set<String> subscribedTopics();
 
   /** Returns the retention rule for the group's offsets. */
-  Retention retention();
+  OffsetRetention retention();
 
   /**
    * Validates an offset commit. In a classic group, a valid non-transactional commit also renews
    * the member's session.
    */
-  CommitCheck checkCommit(Committer by, long nowMs);
+  CommitPartitionValidator validateOffsetCommit(CommitterIdentity committer, long nowMs);
 
   /** Validates the member id and epoch of an offset fetch. */
-  ErrorCode checkFetch(@Nullable String memberId, int memberEpoch);
+  ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch);
 
   /**
    * Releases any state that other components hold for this group, before the group is deleted.
    *
-   * @param then receives {@code NONE} once all state is released, or the error that prevents
+   * @param callback receives {@code NONE} once all state is released, or the error that prevents
    *     deletion
    */
-  default void release(Effects.Committed then, long nowMs, Effects out) {
-    then.onCommitted(ErrorCode.NONE, nowMs, out);
+  default void prepareDeletion(
+      CoordinatorEffects.CommitCallback callback, long nowMs, CoordinatorEffects out) {
+    callback.onCommitted(ErrorCode.NONE, nowMs, out);
   }
 
   /** Called when topics are deleted. The shard deletes their committed offsets separately. */
-  default void onTopicsGone(Set<Uuid> topics, long nowMs, Effects out) {}
+  default void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorEffects out) {}
 
   /** Returns the tombstones that delete the group from the log; empty if it was never written. */
   List<CoordinatorRecord> tombstones();
@@ -79,11 +80,11 @@ public interface Group {
   long wakeAtMs();
 
   /** Processes the deadlines that have passed. */
-  void onTime(long nowMs, Effects out);
+  void onTime(long nowMs, CoordinatorEffects out);
 
   /**
    * Fails all waiting requests with the error, because the group was deleted or has moved to
    * another coordinator.
    */
-  void abandon(ErrorCode error, long nowMs, Effects out);
+  void close(ErrorCode error, long nowMs, CoordinatorEffects out);
 }

@@ -1,35 +1,35 @@
 package io.castellan.server.kafka.group.base;
 
+import io.castellan.server.kafka.shard.CoordinatorEffects;
 import io.castellan.server.kafka.shard.CoordinatorRecord;
-import io.castellan.server.kafka.shard.Effects;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A group with server-side assignment: a consumer (KIP-848), share or streams group. Its whole
- * state is in {@link RecordTable}s whose rows are log records, so loading and live updates use the
- * same code. A new group type implements this interface and provides a {@link Factory} to the
+ * state is in {@link GroupRecordTable}s whose rows are log records, so loading and live updates use
+ * the same code. A new group type implements this interface and provides a {@link Factory} to the
  * shard.
  */
 public interface ModernGroup extends Group {
 
   /** Lets a group call back into the shard that holds it. */
-  interface Seat {
+  interface ShardHandle {
     /**
      * Reschedules the group's timer because its next deadline may have moved earlier. Not needed
      * during a request, after which the shard checks {@link Group#wakeAtMs} anyway.
      */
-    void rearm();
+    void rescheduleTimer();
 
     /** Replaces this group with a group of another type that has the same id. */
-    void leaveTo(Group successor);
+    void replaceWith(Group successor);
   }
 
   /** Creates groups of one type. */
   interface Factory {
     /** Creates an empty group. */
-    ModernGroup create(String groupId, Seat seat);
+    ModernGroup create(String groupId, ShardHandle shardHandle);
   }
 
   /**
@@ -56,13 +56,13 @@ public interface ModernGroup extends Group {
    *
    * @return whether the upgrade started, in which case the other group is closed
    */
-  default boolean adopt(Group before, long nowMs, Effects out) {
+  default boolean upgradeFrom(Group before, long nowMs, CoordinatorEffects out) {
     return false;
   }
 
   /** Returns whether any of the group's tables has a row. */
-  boolean isStored();
+  boolean hasRecords();
 
   /** Called once the log is loaded. Starts a full session timeout for every member. */
-  void onLoaded(long nowMs, Effects out);
+  void onLoaded(long nowMs, CoordinatorEffects out);
 }

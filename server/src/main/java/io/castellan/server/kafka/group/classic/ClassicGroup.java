@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.CommitCheck;
-import io.castellan.server.kafka.group.base.Committer;
+import io.castellan.server.kafka.group.base.CommitPartitionValidator;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
 import io.castellan.server.kafka.group.base.Group;
+import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.base.GroupKind;
-import io.castellan.server.kafka.group.base.GroupSettings;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
 import io.castellan.server.kafka.shard.CoordinatorRecord;
-import io.castellan.server.kafka.shard.Effects;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,18 +20,18 @@ import org.jspecify.annotations.Nullable;
  * A group that uses the classic protocol (JoinGroup, SyncGroup, Heartbeat, LeaveGroup). Owned by
  * its shard's lane.
  *
- * <p>A rebalance has two phases: {@link Rebalance} collects the members, and {@link Syncs}
- * distributes the leader's assignment.
+ * <p>A rebalance has two phases: {@link ClassicRebalance} collects the members, and {@link
+ * ClassicSyncProcessor} distributes the leader's assignment.
  *
  * <p>Invariants: joins wait only in {@code PREPARING_REBALANCE}, syncs only in {@code
  * COMPLETING_REBALANCE}; the leader is a member; the generation never decreases; {@link #wakeAtMs}
  * is never later than the earliest deadline.
  */
 public final class ClassicGroup implements Group {
-  private final Standing group;
-  private final Rebalance rebalance;
-  private final Joins joins;
-  private final Syncs syncs;
+  private final ClassicGroupMetadata group;
+  private final ClassicRebalance rebalance;
+  private final ClassicJoinProcessor joinProcessor;
+  private final ClassicSyncProcessor syncProcessor;
 
   /**
    * Creates an empty group.
@@ -39,28 +39,32 @@ public final class ClassicGroup implements Group {
    * @param memberIdSuffixes supplies unique suffixes for new member ids
    */
   public ClassicGroup(
-      String id, GroupSettings settings, Supplier<String> memberIdSuffixes, long nowMs) {
-    this.group = new Standing(id, settings.initialRebalanceDelayMs(), nowMs);
-    this.rebalance = new Rebalance(group);
-    this.joins = new Joins(group, rebalance, settings, memberIdSuffixes);
-    this.syncs = new Syncs(group, rebalance);
+      String id, GroupCoordinatorOptions settings, Supplier<String> memberIdSuffixes, long nowMs) {
+    this.group = new ClassicGroupMetadata(id, settings.initialRebalanceDelayMs(), nowMs);
+    this.rebalance = new ClassicRebalance(group);
+    this.joinProcessor = new ClassicJoinProcessor(group, rebalance, settings, memberIdSuffixes);
+    this.syncProcessor = new ClassicSyncProcessor(group, rebalance);
   }
 
   /** Restores a group from its stored metadata. Each member starts a full session timeout. */
   public static ClassicGroup restore(
-      GroupSnapshot stored, GroupSettings settings, Supplier<String> memberIdSuffixes, long nowMs) {
+      ClassicGroupSnapshot stored,
+      GroupCoordinatorOptions settings,
+      Supplier<String> memberIdSuffixes,
+      long nowMs) {
     ClassicGroup restored = new ClassicGroup(stored.groupId(), settings, memberIdSuffixes, nowMs);
-    Standing group = restored.group;
+    ClassicGroupMetadata group = restored.group;
     group.generation = stored.generation();
     group.protocolType = stored.protocolType();
     group.protocolName = stored.protocolName();
     group.leaderId = stored.leaderId();
-    for (GroupSnapshot.StoredMember storedMember : stored.members()) {
-      Member member = new Member(storedMember, stored.protocolName(), nowMs);
+    for (ClassicGroupSnapshot.StoredMember storedMember : stored.members()) {
+      ClassicGroupMember member =
+          new ClassicGroupMember(storedMember, stored.protocolName(), nowMs);
       group.members.add(member);
-      group.wakeBy(member.deadlineMs);
+      group.scheduleTimer(member.deadlineMs);
     }
-    group.state = stored.members().isEmpty() ? GroupState.EMPTY : GroupState.STABLE;
+    group.state = stored.members().isEmpty() ? ClassicGroupState.EMPTY : ClassicGroupState.STABLE;
     group.stateSinceMs = stored.stateTimestampMs() < 0 ? nowMs : stored.stateTimestampMs();
     return restored;
   }
@@ -71,7 +75,7 @@ public final class ClassicGroup implements Group {
    *
    * @param maxMembers {@code group.max.size}
    */
-  public void onLoaded(int maxMembers, long nowMs, Effects out) {
+  public void onLoaded(int maxMembers, long nowMs, CoordinatorEffects out) {
     if (group.members.count() > maxMembers) {
       rebalance.start(nowMs, out);
     }
@@ -81,8 +85,12 @@ public final class ClassicGroup implements Group {
    * Handles a JoinGroup request. Responds when the join phase completes, or immediately if no
    * rebalance is needed.
    */
-  public void join(JoinRequest request, Consumer<JoinResult> answer, long nowMs, Effects out) {
-    joins.join(request, answer, nowMs, out);
+  public void join(
+      ClassicJoinRequest request,
+      Consumer<ClassicJoinResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    joinProcessor.join(request, callback, nowMs, out);
   }
 
   /** Returns the total size of the members' protocol metadata. */
@@ -94,33 +102,37 @@ public final class ClassicGroup implements Group {
    * Returns how much a join would increase {@link #metadataBytes}. An existing member replaces its
    * own metadata.
    */
-  public long metadataGrowth(JoinRequest request) {
+  public long metadataGrowth(ClassicJoinRequest request) {
     String instanceId = request.instanceId();
-    Member known =
+    ClassicGroupMember known =
         instanceId == null
             ? group.members.get(request.memberId())
-            : group.members.ofInstance(instanceId);
-    return request.metadataBytes() - (known == null ? 0 : Protocol.bytes(known.protocols));
+            : group.members.getByInstanceId(instanceId);
+    return request.metadataBytes() - (known == null ? 0 : JoinGroupProtocol.bytes(known.protocols));
   }
 
   /** Handles a SyncGroup request. Responds once the leader's assignment is stored. */
-  public void sync(SyncRequest request, Consumer<SyncResult> answer, long nowMs, Effects out) {
-    syncs.sync(request, answer, nowMs, out);
+  public void sync(
+      ClassicSyncRequest request,
+      Consumer<ClassicSyncResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    syncProcessor.sync(request, callback, nowMs, out);
   }
 
   /** Handles a Heartbeat request. */
   public ErrorCode heartbeat(
       String memberId, @Nullable String instanceId, int memberGeneration, long nowMs) {
-    ErrorCode wrong = group.checkMember(memberId, instanceId);
-    Member member = group.members.get(memberId);
-    if (wrong != ErrorCode.NONE || member == null) {
-      return wrong;
+    ErrorCode validationError = group.validateMember(memberId, instanceId);
+    ClassicGroupMember member = group.members.get(memberId);
+    if (validationError != ErrorCode.NONE || member == null) {
+      return validationError;
     }
     if (memberGeneration != group.generation) {
       return ErrorCode.ILLEGAL_GENERATION;
     }
-    member.heardOf(nowMs);
-    return group.state == GroupState.PREPARING_REBALANCE
+    member.renewSession(nowMs);
+    return group.state == ClassicGroupState.PREPARING_REBALANCE
         ? ErrorCode.REBALANCE_IN_PROGRESS
         : ErrorCode.NONE;
   }
@@ -129,79 +141,87 @@ public final class ClassicGroup implements Group {
    * Removes a member that leaves or that an admin removes. An admin can identify a static member by
    * its instance id alone.
    */
-  public ErrorCode leave(String memberId, @Nullable String instanceId, long nowMs, Effects out) {
-    if (group.state == GroupState.DEAD) {
+  public ErrorCode leave(
+      String memberId, @Nullable String instanceId, long nowMs, CoordinatorEffects out) {
+    if (group.state == ClassicGroupState.DEAD) {
       return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     }
-    if (instanceId == null && group.promisedIds.remove(memberId)) {
-      if (group.state == GroupState.PREPARING_REBALANCE) {
-        rebalance.endJoinsIfComplete(nowMs, out);
+    if (instanceId == null && group.pendingMemberIds.remove(memberId)) {
+      if (group.state == ClassicGroupState.PREPARING_REBALANCE) {
+        rebalance.maybeCompleteJoin(nowMs, out);
       }
       return ErrorCode.NONE;
     }
-    Member member =
-        instanceId == null ? group.members.get(memberId) : group.members.ofInstance(instanceId);
+    ClassicGroupMember member =
+        instanceId == null
+            ? group.members.get(memberId)
+            : group.members.getByInstanceId(instanceId);
     if (member == null) {
       return ErrorCode.UNKNOWN_MEMBER_ID;
     }
     if (instanceId != null && !memberId.isEmpty() && !memberId.equals(member.id)) {
       return ErrorCode.FENCED_INSTANCE_ID;
     }
-    rebalance.goOnWithout(member, nowMs, out);
+    rebalance.removeMember(member, nowMs, out);
     return ErrorCode.NONE;
   }
 
   @Override
-  public CommitCheck checkCommit(Committer by, long nowMs) {
-    return CommitCheck.all(by.inTransaction() ? checkInTransaction(by) : checkNow(by, nowMs));
+  public CommitPartitionValidator validateOffsetCommit(CommitterIdentity committer, long nowMs) {
+    return CommitPartitionValidator.all(
+        committer.inTransaction()
+            ? validateTransactionalCommit(committer)
+            : validateNonTransactionalCommit(committer, nowMs));
   }
 
-  private ErrorCode checkNow(Committer by, long nowMs) {
-    if (group.state == GroupState.DEAD) {
+  private ErrorCode validateNonTransactionalCommit(CommitterIdentity committer, long nowMs) {
+    if (group.state == ClassicGroupState.DEAD) {
       return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     }
-    if (by.generation() < 0 && group.state == GroupState.EMPTY) {
+    if (committer.generation() < 0 && group.state == ClassicGroupState.EMPTY) {
       return ErrorCode.NONE;
     }
-    ErrorCode wrong = group.checkMember(by.memberId(), by.instanceId());
-    Member member = group.members.get(by.memberId());
-    if (wrong != ErrorCode.NONE || member == null) {
-      return wrong;
+    ErrorCode validationError = group.validateMember(committer.memberId(), committer.instanceId());
+    ClassicGroupMember member = group.members.get(committer.memberId());
+    if (validationError != ErrorCode.NONE || member == null) {
+      return validationError;
     }
-    if (by.generation() != group.generation) {
+    if (committer.generation() != group.generation) {
       return ErrorCode.ILLEGAL_GENERATION;
     }
-    member.heardOf(nowMs);
-    return group.state == GroupState.COMPLETING_REBALANCE
+    member.renewSession(nowMs);
+    return group.state == ClassicGroupState.COMPLETING_REBALANCE
         ? ErrorCode.REBALANCE_IN_PROGRESS
         : ErrorCode.NONE;
   }
 
   /** Validates the member and generation of a transactional offset commit (KIP-447). */
-  private ErrorCode checkInTransaction(Committer by) {
-    if (by.generation() < 0 && group.state == GroupState.EMPTY) {
+  private ErrorCode validateTransactionalCommit(CommitterIdentity committer) {
+    if (committer.generation() < 0 && group.state == ClassicGroupState.EMPTY) {
       return ErrorCode.NONE;
     }
-    ErrorCode wrong = group.checkMember(by.memberId(), by.instanceId());
-    if (wrong != ErrorCode.NONE) {
-      return wrong;
+    ErrorCode validationError = group.validateMember(committer.memberId(), committer.instanceId());
+    if (validationError != ErrorCode.NONE) {
+      return validationError;
     }
-    return by.generation() == group.generation ? ErrorCode.NONE : ErrorCode.ILLEGAL_GENERATION;
+    return committer.generation() == group.generation
+        ? ErrorCode.NONE
+        : ErrorCode.ILLEGAL_GENERATION;
   }
 
   @Override
-  public ErrorCode checkFetch(@Nullable String memberId, int memberEpoch) {
+  public ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch) {
     return ErrorCode.NONE;
   }
 
   /** Forces a rebalance. */
-  public void rebalance(long nowMs, Effects out) {
+  public void rebalance(long nowMs, CoordinatorEffects out) {
     rebalance.start(nowMs, out);
   }
 
   /** Returns the log record for a group snapshot. */
-  public static CoordinatorRecord record(GroupSnapshot stored) {
-    return GroupRecords.group(stored);
+  public static CoordinatorRecord record(ClassicGroupSnapshot stored) {
+    return ClassicGroupRecords.group(stored);
   }
 
   /**
@@ -211,7 +231,7 @@ public final class ClassicGroup implements Group {
    * @param tombstones the tombstones for all records that the other group may have written
    */
   public void replace(List<CoordinatorRecord> tombstones) {
-    group.leftovers = List.copyOf(tombstones);
+    group.pendingTombstones = List.copyOf(tombstones);
   }
 
   /**
@@ -221,14 +241,14 @@ public final class ClassicGroup implements Group {
    *
    * @param tombstones the tombstones for all records that the other group may have written
    */
-  public void goOn(List<CoordinatorRecord> tombstones, Effects out) {
+  public void resumeAfterFailedUpgrade(List<CoordinatorRecord> tombstones, CoordinatorEffects out) {
     replace(tombstones);
     int restored = group.generation;
     group.store(
         Map.of(),
         (error, nowMs, next) -> {
           if (error != ErrorCode.NONE
-              && group.state == GroupState.STABLE
+              && group.state == ClassicGroupState.STABLE
               && group.generation == restored) {
             rebalance.start(nowMs, next);
           }
@@ -238,14 +258,14 @@ public final class ClassicGroup implements Group {
 
   /** Returns tombstones for all records that may exist under this group id. */
   public List<CoordinatorRecord> allTombstones() {
-    List<CoordinatorRecord> all = new ArrayList<>(group.leftovers);
-    all.add(GroupRecords.deletedGroup(group.id));
+    List<CoordinatorRecord> all = new ArrayList<>(group.pendingTombstones);
+    all.add(ClassicGroupRecords.deletedGroup(group.id));
     return all;
   }
 
   /** Returns the tombstone for a classic group record. */
   public static CoordinatorRecord tombstone(String groupId) {
-    return GroupRecords.deletedGroup(groupId);
+    return ClassicGroupRecords.deletedGroup(groupId);
   }
 
   // ---- timers ----
@@ -257,70 +277,73 @@ public final class ClassicGroup implements Group {
 
   /** Expires members and pending member ids, and ends rebalance phases that have timed out. */
   @Override
-  public void onTime(long nowMs, Effects out) {
-    group.promisedIds.expire(nowMs);
-    for (Member member : group.members.copy()) {
+  public void onTime(long nowMs, CoordinatorEffects out) {
+    group.pendingMemberIds.expire(nowMs);
+    for (ClassicGroupMember member : group.members.copy()) {
       if (member.deadlineMs <= nowMs
-          && !member.isWaiting()
+          && !member.isAwaitingResponse()
           && group.members.get(member.id) == member) {
-        rebalance.goOnWithout(member, nowMs, out);
+        rebalance.removeMember(member, nowMs, out);
       }
     }
-    if (group.state == GroupState.PREPARING_REBALANCE) {
-      rebalance.endJoinsIfComplete(nowMs, out);
+    if (group.state == ClassicGroupState.PREPARING_REBALANCE) {
+      rebalance.maybeCompleteJoin(nowMs, out);
     }
-    if (group.state == GroupState.PREPARING_REBALANCE
-        && group.phase.isOver(nowMs)
-        && !group.phase.extend(nowMs)) {
-      rebalance.endJoins(nowMs, out);
+    if (group.state == ClassicGroupState.PREPARING_REBALANCE
+        && group.rebalanceTimer.isExpired(nowMs)
+        && !group.rebalanceTimer.tryExtend(nowMs)) {
+      rebalance.completeJoin(nowMs, out);
     }
-    if (group.state == GroupState.COMPLETING_REBALANCE && group.phase.isOver(nowMs)) {
+    if (group.state == ClassicGroupState.COMPLETING_REBALANCE
+        && group.rebalanceTimer.isExpired(nowMs)) {
       removeUnsynced(group.members.unsynced(), nowMs, out);
     }
-    if (group.state == GroupState.STABLE && group.phase.isOver(nowMs)) {
+    if (group.state == ClassicGroupState.STABLE && group.rebalanceTimer.isExpired(nowMs)) {
       // their partitions are not being consumed
-      removeUnsynced(group.members.owingSync(), nowMs, out);
+      removeUnsynced(group.members.withPendingSync(), nowMs, out);
     }
-    recomputeWake(nowMs);
+    recomputeNextDeadline(nowMs);
   }
 
-  private void removeUnsynced(List<Member> unsynced, long nowMs, Effects out) {
+  private void removeUnsynced(
+      List<ClassicGroupMember> unsynced, long nowMs, CoordinatorEffects out) {
     if (unsynced.isEmpty()) {
       // all members synced; the leader's assignment is stored or being stored
-      group.phase.stop();
+      group.rebalanceTimer.cancel();
       return;
     }
-    for (Member member : unsynced) {
-      rebalance.goOnWithout(member, nowMs, out);
+    for (ClassicGroupMember member : unsynced) {
+      rebalance.removeMember(member, nowMs, out);
     }
   }
 
-  private void recomputeWake(long nowMs) {
-    group.wakeAtMs = group.promisedIds.nextLapseMs();
-    for (Member member : group.members.all()) {
-      group.wakeBy(member.isWaiting() ? nowMs + member.sessionTimeoutMs : member.deadlineMs);
+  private void recomputeNextDeadline(long nowMs) {
+    group.wakeAtMs = group.pendingMemberIds.nextExpiryMs();
+    for (ClassicGroupMember member : group.members.all()) {
+      group.scheduleTimer(
+          member.isAwaitingResponse() ? nowMs + member.sessionTimeoutMs : member.deadlineMs);
     }
-    if (group.state != GroupState.EMPTY && group.state != GroupState.DEAD) {
-      group.wakeBy(group.phase.endsMs());
+    if (group.state != ClassicGroupState.EMPTY && group.state != ClassicGroupState.DEAD) {
+      group.scheduleTimer(group.rebalanceTimer.deadlineMs());
     }
   }
 
   @Override
-  public void abandon(ErrorCode error, long nowMs, Effects out) {
-    for (Member member : group.members.all()) {
-      group.members.dismiss(member, error, out);
+  public void close(ErrorCode error, long nowMs, CoordinatorEffects out) {
+    for (ClassicGroupMember member : group.members.all()) {
+      group.members.failPendingRequests(member, error, out);
     }
-    group.enter(GroupState.DEAD, nowMs);
+    group.transitionTo(ClassicGroupState.DEAD, nowMs);
   }
 
   /** Returns whether a client has been given a member id and has not yet joined with it. */
   @Override
-  public boolean expectsMembers() {
-    return !group.promisedIds.isEmpty();
+  public boolean hasPendingMembers() {
+    return !group.pendingMemberIds.isEmpty();
   }
 
   /** Returns the group and its members, as DescribeGroups reports a stable group. */
-  public GroupSnapshot describe() {
+  public ClassicGroupSnapshot describe() {
     return group.snapshot(Map.of());
   }
 
@@ -330,26 +353,26 @@ public final class ClassicGroup implements Group {
    * subscribes to, it starts at the commit.
    */
   @Override
-  public Retention retention() {
+  public OffsetRetention retention() {
     if (group.protocolType.isEmpty()) {
       return (topic, commitTimeMs) -> commitTimeMs;
     }
-    if (group.state == GroupState.EMPTY) {
+    if (group.state == ClassicGroupState.EMPTY) {
       return (topic, commitTimeMs) -> Math.max(group.stateSinceMs, commitTimeMs);
     }
-    Set<String> subscribed = group.state == GroupState.STABLE ? subscribedTopics() : null;
+    Set<String> subscribed = group.state == ClassicGroupState.STABLE ? subscribedTopics() : null;
     return (topic, commitTimeMs) ->
         subscribed != null && !subscribed.contains(topic) ? commitTimeMs : -1;
   }
 
   @Override
   public @Nullable Set<String> subscribedTopics() {
-    return Subscriptions.topicsOf(describe());
+    return ClassicSubscriptions.topicsOf(describe());
   }
 
   @Override
   public List<CoordinatorRecord> tombstones() {
-    return group.generation > 0 || !group.leftovers.isEmpty() ? allTombstones() : List.of();
+    return group.generation > 0 || !group.pendingTombstones.isEmpty() ? allTombstones() : List.of();
   }
 
   @Override
@@ -358,13 +381,13 @@ public final class ClassicGroup implements Group {
   }
 
   @Override
-  public String stateText() {
+  public String stateAsString() {
     return group.state.text();
   }
 
   @Override
   public boolean isEmpty() {
-    return group.state == GroupState.EMPTY;
+    return group.state == ClassicGroupState.EMPTY;
   }
 
   @Override
@@ -373,7 +396,7 @@ public final class ClassicGroup implements Group {
   }
 
   /** Returns the current group state. */
-  public GroupState state() {
+  public ClassicGroupState state() {
     return group.state;
   }
 

@@ -2,17 +2,17 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.group.base.CommitCheck;
-import io.castellan.server.kafka.group.base.Committer;
+import io.castellan.server.kafka.group.base.CommitPartitionValidator;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
 import io.castellan.server.kafka.group.base.Group;
 import io.castellan.server.kafka.group.base.GroupKind;
-import io.castellan.server.kafka.group.base.Journal;
-import io.castellan.server.kafka.group.base.MemberTimes;
+import io.castellan.server.kafka.group.base.GroupOperation;
+import io.castellan.server.kafka.group.base.GroupWriteQueue;
+import io.castellan.server.kafka.group.base.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.base.ModernGroup;
 import io.castellan.server.kafka.group.base.TopicIdPartition;
-import io.castellan.server.kafka.group.base.Turn;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
 import io.castellan.server.kafka.shard.CoordinatorRecord;
-import io.castellan.server.kafka.shard.Effects;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Map;
@@ -27,101 +27,112 @@ import org.jspecify.annotations.Nullable;
  * to the log; member epoch &lt;= assignment epoch &lt;= group epoch.
  */
 public final class ConsumerGroup implements ModernGroup {
-  final ConsumerTables tables;
-  final Admission admission;
-  final Targets targets;
-  final Regexes regexes;
-  final Patience patience;
+  final ConsumerGroupTables tables;
+  final ConsumerHeartbeatValidator validator;
+  final ConsumerTargetAssigner targetAssigner;
+  final RegexSubscriptions regexes;
+  final MemberTimeouts timeouts;
 
-  final ClassicMembers classics;
+  final ClassicMemberAdapter classicMembers;
 
   private final String id;
-  private final Surroundings around;
-  private final Journal journal;
-  private final Migration migration;
-  private final OffsetRules offsets;
+  private final ConsumerGroupContext context;
+  private final GroupWriteQueue writeQueue;
+  private final GroupProtocolMigration migration;
+  private final ConsumerOffsetValidator offsetValidator;
 
   /** Whether a write was rolled back since the member timeouts were last checked. */
-  private boolean undone;
+  private boolean rolledBack;
 
   /** Creates an empty group. */
-  public ConsumerGroup(String id, Surroundings around, Seat seat) {
+  public ConsumerGroup(String id, ConsumerGroupContext context, ShardHandle shardHandle) {
     this.id = id;
-    this.around = around;
-    this.journal =
-        new Journal(
+    this.context = context;
+    this.writeQueue =
+        new GroupWriteQueue(
             this::assign,
             (nowMs, out) -> {
               onWritten(nowMs, out);
-              seat.rearm();
+              shardHandle.rescheduleTimer();
             });
-    this.tables = new ConsumerTables(id, journal);
-    this.admission = new Admission(tables, around.rules());
-    this.targets = new Targets(id, tables, around);
-    this.regexes = new Regexes(id, tables, targets, around);
-    this.patience = new Patience();
-    this.classics = new ClassicMembers(this);
-    this.migration = new Migration(this, around, journal, seat);
-    this.offsets = new OffsetRules(tables, around.cluster());
+    this.tables = new ConsumerGroupTables(id, writeQueue);
+    this.validator = new ConsumerHeartbeatValidator(tables, context.options());
+    this.targetAssigner = new ConsumerTargetAssigner(id, tables, context);
+    this.regexes = new RegexSubscriptions(id, tables, targetAssigner, context);
+    this.timeouts = new MemberTimeouts();
+    this.classicMembers = new ClassicMemberAdapter(this);
+    this.migration = new GroupProtocolMigration(this, context, writeQueue, shardHandle);
+    this.offsetValidator = new ConsumerOffsetValidator(tables, context.cluster());
   }
 
-  private void onWritten(long nowMs, Effects out) {
-    if (undone) { // the rollback restored removed members, which need a timeout again
-      undone = false;
-      tables.members.rows().keySet().forEach(memberId -> patience.retry(memberId, nowMs));
+  private void onWritten(long nowMs, CoordinatorEffects out) {
+    if (rolledBack) { // the rollback restored removed members, which need a timeout again
+      rolledBack = false;
+      tables
+          .members
+          .rows()
+          .keySet()
+          .forEach(memberId -> timeouts.scheduleRemovalRetry(memberId, nowMs));
     }
-    if (journal.isSettled()) {
-      migration.goBackIfAlone(out);
+    if (writeQueue.isIdle()) {
+      migration.maybeDowngrade(out);
     }
   }
 
   private void assign(long nowMs) {
-    regexes.prune();
-    targets.update(nowMs);
+    regexes.removeUnused();
+    targetAssigner.update(nowMs);
   }
 
   /** Handles a ConsumerGroupHeartbeat request. Responds once its changes are committed. */
   public void heartbeat(
-      HeartbeatRequest request, Consumer<HeartbeatResult> answer, long nowMs, Effects out) {
+      ConsumerHeartbeatRequest request,
+      Consumer<ConsumerHeartbeatResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
     if (request.epoch() < 0) {
-      journal.take(new Departure(this, request, answer), nowMs, out);
+      writeQueue.submit(new ConsumerLeaveOperation(this, request, callback), nowMs, out);
       return;
     }
     if (tables.members.get(request.memberId()) != null) {
       // Renew the session now, so that a slow log write cannot expire the member.
-      patience.heardOf(request.memberId(), nowMs + times().sessionTimeoutMs());
+      timeouts.renewSession(request.memberId(), nowMs + heartbeatConfig().sessionTimeoutMs());
     }
-    journal.take(new Heartbeat(this, request, answer), nowMs, out);
+    writeQueue.submit(new ConsumerHeartbeatOperation(this, request, callback), nowMs, out);
   }
 
-  /** Applies the result of {@link TopicSearch#search}. */
-  public void onTopicsFound(Map<String, List<String>> topicsByRegex, long nowMs, Effects out) {
-    journal.take(regexes.found(topicsByRegex), nowMs, out);
+  /** Applies the result of {@link TopicRegexResolver#resolve}. */
+  public void onRegexesResolved(
+      Map<String, List<String>> topicsByRegex, long nowMs, CoordinatorEffects out) {
+    writeQueue.submit(regexes.resultOperation(topicsByRegex), nowMs, out);
   }
 
   /**
    * Describes the group's committed state.
    *
-   * @param refused called instead if the coordinator cannot describe the group
+   * @param onError called instead if the coordinator cannot describe the group
    */
   public void describe(
-      Consumer<Description> answer, Consumer<ErrorCode> refused, long nowMs, Effects out) {
-    journal.take(
-        new Turn() {
+      Consumer<DescribedConsumerGroup> callback,
+      Consumer<ErrorCode> onError,
+      long nowMs,
+      CoordinatorEffects out) {
+    writeQueue.submit(
+        new GroupOperation() {
           @Override
-          public void answer(long laterMs, Effects answers) {
-            String assignor = tables.roster.favouriteAssignor();
-            answers.answer(
-                answer,
-                Description.of(
+          public void respond(long laterMs, CoordinatorEffects responses) {
+            String assignor = tables.index.preferredAssignor();
+            responses.respond(
+                callback,
+                DescribedConsumerGroup.of(
                     tables,
-                    stateText(),
-                    assignor == null ? around.rules().assignors().get(0).name() : assignor));
+                    stateAsString(),
+                    assignor == null ? context.options().assignors().get(0).name() : assignor));
           }
 
           @Override
-          public void refuse(ErrorCode error, Effects refusals) {
-            refusals.answer(refused, error);
+          public void reject(ErrorCode error, CoordinatorEffects rejections) {
+            rejections.respond(onError, error);
           }
         },
         nowMs,
@@ -129,70 +140,74 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   /** Returns the entry point for requests from classic protocol members. */
-  public ClassicMembers classics() {
-    return classics;
+  public ClassicMemberAdapter classicMembers() {
+    return classicMembers;
   }
 
   // ---- used by operations ----
 
-  void take(Turn turn, long nowMs, Effects out) {
-    journal.take(turn, nowMs, out);
+  void submit(GroupOperation operation, long nowMs, CoordinatorEffects out) {
+    writeQueue.submit(operation, nowMs, out);
   }
 
   ClusterImage image() {
-    return around.cluster().get();
+    return context.cluster().get();
   }
 
   /** Moves a static member's metadata and assignment to its new member id. */
-  void takePlace(String previous, String memberId) {
-    MemberMetadata metadata = tables.members.get(previous);
+  void replaceStaticMember(String previous, String memberId) {
+    ConsumerGroupMember metadata = tables.members.get(previous);
     if (metadata != null) {
-      CurrentAssignment current = tables.current(previous);
+      ConsumerMemberAssignment current = tables.current(previous);
       Set<TopicIdPartition> target = tables.target(previous);
-      patience.forget(previous);
+      timeouts.cancelAll(previous);
       tables.removeMember(previous);
       tables.members.put(memberId, metadata);
-      tables.targets.put(memberId, target);
-      tables.currents.put(memberId, current.at(0));
+      tables.targetAssignments.put(memberId, target);
+      tables.currentAssignments.put(memberId, current.withEpoch(0));
     }
   }
 
   /** Advances a member by one reconciliation step and returns its new assignment. */
-  CurrentAssignment step(
+  ConsumerMemberAssignment reconcile(
       String memberId,
-      MemberMetadata member,
+      ConsumerGroupMember member,
       @Nullable Set<TopicIdPartition> owned,
-      boolean rereads) {
-    Reconciliation reconciliation =
-        new Reconciliation(
+      boolean subscriptionChanged) {
+    ConsumerAssignmentReconciler reconciliation =
+        new ConsumerAssignmentReconciler(
             tables.targetEpoch.get().epoch(),
-            () -> targets.targetOf(memberId, member),
+            () -> targetAssigner.targetOf(memberId, member),
             owned,
-            partition -> tables.roster.isFree(partition, memberId));
-    CurrentAssignment after = reconciliation.step(tables.current(memberId), rereads);
-    tables.currents.put(memberId, after);
+            partition -> tables.index.isFree(partition, memberId));
+    ConsumerMemberAssignment after =
+        reconciliation.reconcile(tables.current(memberId), subscriptionChanged);
+    tables.currentAssignments.put(memberId, after);
     return after;
   }
 
   void remove(String memberId) {
-    patience.forget(memberId);
+    timeouts.cancelAll(memberId);
     tables.removeMember(memberId);
-    targets.onChange();
+    targetAssigner.onChange();
   }
 
   /** Called by each operation of a batch whose write failed and was rolled back. */
-  void onUndone() {
-    targets.onUndone();
-    undone = true;
+  void onRollback() {
+    targetAssigner.onRollback();
+    rolledBack = true;
   }
 
-  MemberTimes times() {
-    return around.times().of(id);
+  MemberHeartbeatConfig heartbeatConfig() {
+    return context.heartbeatConfigs().of(id);
   }
 
-  /** Returns whether the log matches the in-memory state; see {@link Journal#isCertain}. */
-  boolean isCertain() {
-    return journal.isCertain();
+  /**
+   * Returns whether the log matches the in-memory state; see {@link
+   * GroupWriteQueue#isConsistentWithLog}.
+   */
+  boolean isConsistentWithLog() {
+    return writeQueue.isConsistentWithLog();
   }
 
   // ---- Group interface ----
@@ -213,17 +228,17 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   @Override
-  public String stateText() {
+  public String stateAsString() {
     if (tables.members.isEmpty()) {
       return "Empty";
     }
-    if (targets.isBehind()) {
+    if (targetAssigner.isStale()) {
       return "Assigning";
     }
     int epoch = tables.targetEpoch.get().epoch();
     for (String memberId : tables.members.rows().keySet()) {
-      CurrentAssignment current = tables.current(memberId);
-      if (current.state() != MemberState.STABLE || current.epoch() != epoch) {
+      ConsumerMemberAssignment current = tables.current(memberId);
+      if (current.state() != ConsumerMemberState.STABLE || current.epoch() != epoch) {
         return "Reconciling";
       }
     }
@@ -236,13 +251,13 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   @Override
-  public boolean expectsMembers() {
-    return !journal.isSettled();
+  public boolean hasPendingMembers() {
+    return !writeQueue.isIdle();
   }
 
   @Override
   public Set<String> subscribedTopics() {
-    return tables.topics();
+    return tables.subscribedTopics();
   }
 
   /**
@@ -251,23 +266,23 @@ public final class ConsumerGroup implements ModernGroup {
    * of a group that pauses.
    */
   @Override
-  public Retention retention() {
+  public OffsetRetention retention() {
     if (isEmpty()) {
       long emptySinceMs = tables.targetEpoch.get().timeMs();
       return (topic, commitTimeMs) -> Math.max(emptySinceMs, commitTimeMs);
     }
-    Set<String> inUse = tables.topics();
+    Set<String> inUse = tables.subscribedTopics();
     return (topic, commitTimeMs) -> inUse.contains(topic) ? -1 : commitTimeMs;
   }
 
   @Override
-  public CommitCheck checkCommit(Committer by, long nowMs) {
-    return offsets.checkCommit(by);
+  public CommitPartitionValidator validateOffsetCommit(CommitterIdentity committer, long nowMs) {
+    return offsetValidator.validateOffsetCommit(committer);
   }
 
   @Override
-  public ErrorCode checkFetch(@Nullable String memberId, int memberEpoch) {
-    return offsets.checkFetch(memberId, memberEpoch);
+  public ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch) {
+    return offsetValidator.validateOffsetFetch(memberId, memberEpoch);
   }
 
   // ---- persistence ----
@@ -279,21 +294,21 @@ public final class ConsumerGroup implements ModernGroup {
 
   @Override
   public void replace(List<CoordinatorRecord> tombstones) {
-    journal.precede(tombstones);
+    writeQueue.prependToNextWrite(tombstones);
   }
 
   @Override
-  public boolean adopt(Group before, long nowMs, Effects out) {
-    return migration.adopt(before, nowMs, out);
+  public boolean upgradeFrom(Group before, long nowMs, CoordinatorEffects out) {
+    return migration.upgradeFrom(before, nowMs, out);
   }
 
   @Override
-  public boolean isStored() {
+  public boolean hasRecords() {
     return !tables.isEmpty();
   }
 
   @Override
-  public void onLoaded(long nowMs, Effects out) {
+  public void onLoaded(long nowMs, CoordinatorEffects out) {
     startSessions(nowMs);
   }
 
@@ -307,16 +322,16 @@ public final class ConsumerGroup implements ModernGroup {
         .rows()
         .forEach(
             (memberId, member) -> {
-              MemberMetadata.Classic classic = member.classic();
-              patience.heardOf(
+              ConsumerGroupMember.ClassicMetadata classic = member.classic();
+              timeouts.renewSession(
                   memberId,
                   nowMs
                       + (classic == null
-                          ? times().sessionTimeoutMs()
+                          ? heartbeatConfig().sessionTimeoutMs()
                           : classic.sessionTimeoutMs()));
-              patience.stepped(
+              timeouts.onReconciled(
                   memberId,
-                  CurrentAssignment.NONE,
+                  ConsumerMemberAssignment.NONE,
                   tables.current(memberId),
                   nowMs + member.rebalanceTimeoutMs());
             });
@@ -324,7 +339,7 @@ public final class ConsumerGroup implements ModernGroup {
 
   @Override
   public List<CoordinatorRecord> tombstones() {
-    return journal.tombstones(tables.tombstones());
+    return writeQueue.tombstones(tables.tombstones());
   }
 
   // ---- timers ----
@@ -332,19 +347,20 @@ public final class ConsumerGroup implements ModernGroup {
   @Override
   public long wakeAtMs() {
     // The assignment timer is not needed during a write, whose completion reschedules it.
-    return Math.min(patience.wakeAtMs(), journal.isSettled() ? targets.wakeAtMs() : Long.MAX_VALUE);
+    return Math.min(
+        timeouts.wakeAtMs(), writeQueue.isIdle() ? targetAssigner.wakeAtMs() : Long.MAX_VALUE);
   }
 
   @Override
-  public void onTime(long nowMs, Effects out) {
-    List<String> due = patience.takeDue(nowMs);
-    if (!due.isEmpty() || targets.wakeAtMs() <= nowMs) {
-      journal.take(new Expiry(this, due), nowMs, out);
+  public void onTime(long nowMs, CoordinatorEffects out) {
+    List<String> expired = timeouts.pollExpired(nowMs);
+    if (!expired.isEmpty() || targetAssigner.wakeAtMs() <= nowMs) {
+      writeQueue.submit(new ConsumerExpiryOperation(this, expired), nowMs, out);
     }
   }
 
   @Override
-  public void abandon(ErrorCode error, long nowMs, Effects out) {
-    journal.close(error, out);
+  public void close(ErrorCode error, long nowMs, CoordinatorEffects out) {
+    writeQueue.close(error, out);
   }
 }

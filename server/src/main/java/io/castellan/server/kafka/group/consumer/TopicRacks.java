@@ -5,7 +5,7 @@ import io.castellan.server.kafka.cluster.BrokerImage;
 import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.cluster.PartitionImage;
 import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.group.assignor.Topics;
+import io.castellan.server.kafka.group.assignor.SubscribedTopicMetadata;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,7 +17,7 @@ import java.util.Set;
 final class TopicRacks {
   private TopicRacks() {}
 
-  static Topics of(Set<Uuid> ids, ClusterImage image) {
+  static SubscribedTopicMetadata of(Set<Uuid> ids, ClusterImage image) {
     boolean known = areKnown(image);
     Map<Uuid, List<Set<String>>> racks = new HashMap<>();
     for (Uuid id : ids) {
@@ -30,7 +30,7 @@ final class TopicRacks {
                 : Collections.nCopies(topic.partitions().size(), Set.of()));
       }
     }
-    return new Topics(racks);
+    return new SubscribedTopicMetadata(racks);
   }
 
   static boolean areKnown(ClusterImage image) {

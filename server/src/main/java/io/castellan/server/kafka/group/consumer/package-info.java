@@ -4,7 +4,8 @@
  * <p>A heartbeat carries a member's subscription and owned partitions, and the response carries its
  * assignment. The group epoch is bumped on each change of members, subscriptions or topic metadata,
  * and the target assignment is recomputed for it. Each member converges to the target
- * independently, through {@link io.castellan.server.kafka.group.consumer.Reconciliation}.
+ * independently, through {@link
+ * io.castellan.server.kafka.group.consumer.ConsumerAssignmentReconciler}.
  *
  * <p>A member that rejoins with epoch 0 deliberately keeps its partitions. They are not given to
  * another member until it acknowledges their revocation or its session expires.

@@ -2,16 +2,16 @@ package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.group.base.CommitCheck;
-import io.castellan.server.kafka.group.base.Committer;
-import io.castellan.server.kafka.group.base.Deadlines;
+import io.castellan.server.kafka.group.base.CommitPartitionValidator;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
 import io.castellan.server.kafka.group.base.GroupKind;
-import io.castellan.server.kafka.group.base.Journal;
-import io.castellan.server.kafka.group.base.MemberTimes;
+import io.castellan.server.kafka.group.base.GroupWriteQueue;
+import io.castellan.server.kafka.group.base.MemberDeadlines;
+import io.castellan.server.kafka.group.base.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.base.ModernGroup;
 import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
 import io.castellan.server.kafka.shard.CoordinatorRecord;
-import io.castellan.server.kafka.shard.Effects;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Map;
@@ -23,63 +23,67 @@ import org.jspecify.annotations.Nullable;
 
 /** A share group (KIP-932). Owned by its shard's lane. */
 public final class ShareGroup implements ModernGroup {
-  final ShareTables tables;
-  final ShareTargets targets;
-  final ShareRules rules;
-  final Deadlines sessions = new Deadlines();
+  final ShareGroupTables tables;
+  final ShareTargetAssigner targetAssigner;
+  final ShareGroupContext context;
+  final MemberDeadlines sessions = new MemberDeadlines();
 
-  final StateTalk talk;
+  final ShareStateSynchronizer stateSync;
 
   private final String id;
-  private final Journal journal;
+  private final GroupWriteQueue writeQueue;
 
   /** Creates an empty group. */
-  public ShareGroup(String id, ShareRules rules, Seat seat) {
+  public ShareGroup(String id, ShareGroupContext context, ShardHandle shardHandle) {
     this.id = id;
-    this.rules = rules;
-    this.talk = new StateTalk(this, rules.states());
-    this.journal =
-        new Journal(
+    this.context = context;
+    this.stateSync = new ShareStateSynchronizer(this, context.stateClient());
+    this.writeQueue =
+        new GroupWriteQueue(
             this::assign,
             (nowMs, out) -> {
-              settle(nowMs, out);
-              seat.rearm();
+              checkPendingDeletions(nowMs, out);
+              shardHandle.rescheduleTimer();
             });
-    this.tables = new ShareTables(id, journal);
-    this.targets = new ShareTargets(tables, rules.cluster());
+    this.tables = new ShareGroupTables(id, writeQueue);
+    this.targetAssigner = new ShareTargetAssigner(tables, context.cluster());
   }
 
-  private void settle(long nowMs, Effects out) {
-    if (journal.isSettled()) {
-      talk.settle(nowMs, out);
+  private void checkPendingDeletions(long nowMs, CoordinatorEffects out) {
+    if (writeQueue.isIdle()) {
+      stateSync.checkPendingDeletions(nowMs, out);
     }
   }
 
   private void assign(long nowMs) {
-    targets.update(nowMs);
+    targetAssigner.update(nowMs);
   }
 
   /** Handles a ShareGroupHeartbeat request. Responds once its changes are committed. */
   public void heartbeat(
-      ShareHeartbeat request, Consumer<ShareHeartbeatResult> answer, long nowMs, Effects out) {
+      ShareHeartbeatRequest request,
+      Consumer<ShareHeartbeatResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
     if (request.epoch() < 0) {
-      journal.take(new Departure(this, List.of(request.memberId()), answer), nowMs, out);
+      writeQueue.submit(
+          new ShareLeaveOperation(this, List.of(request.memberId()), callback), nowMs, out);
       return;
     }
     if (tables.members.get(request.memberId()) != null) {
       // Renew the session now, so that a slow log write cannot expire the member.
-      sessions.set(request.memberId(), nowMs + times().sessionTimeoutMs());
+      sessions.set(request.memberId(), nowMs + heartbeatConfig().sessionTimeoutMs());
     }
-    journal.take(new Heartbeat(this, request, answer), nowMs, out);
+    writeQueue.submit(new ShareHeartbeatOperation(this, request, callback), nowMs, out);
   }
 
-  static ShareHeartbeatResult unknown(String memberId) {
-    return ShareHeartbeatResult.refused(
+  static ShareHeartbeatResult unknownMember(String memberId) {
+    return ShareHeartbeatResult.forError(
         ErrorCode.UNKNOWN_MEMBER_ID, "Member " + memberId + " is not a member of the group.");
   }
 
-  MemberTimes times() {
-    return rules.times().of(id);
+  MemberHeartbeatConfig heartbeatConfig() {
+    return context.heartbeatConfigs().of(id);
   }
 
   // ---- share partition state ----
@@ -88,8 +92,8 @@ public final class ShareGroup implements ModernGroup {
    * Returns whether some partitions cannot be assigned yet because their state is being
    * initialized.
    */
-  boolean isBeginning() {
-    return !tables.states.get().beginning().isEmpty();
+  boolean isInitializing() {
+    return !tables.stateMetadata.get().initializing().isEmpty();
   }
 
   /** Returns the group epoch, which increases with every change of members or subscriptions. */
@@ -97,30 +101,36 @@ public final class ShareGroup implements ModernGroup {
     return tables.epoch.get().epoch();
   }
 
-  /** Called when the share coordinators have initialized partitions; see {@link GroupStates}. */
-  public void onBegun(Set<TopicIdPartition> partitions, long nowMs, Effects out) {
-    if (talk.onBegun(partitions)) {
-      changeStates(states -> states.begunWith(partitions), false, error -> {}, nowMs, out);
+  /**
+   * Called when the share coordinators have initialized partitions; see {@link
+   * ShareGroupStateClient}.
+   */
+  public void onStateInitialized(
+      Set<TopicIdPartition> partitions, long nowMs, CoordinatorEffects out) {
+    if (stateSync.onStateInitialized(partitions)) {
+      updateStateMetadata(
+          states -> states.markInitialized(partitions), false, error -> {}, nowMs, out);
     }
   }
 
   /**
    * Called when the share coordinators have deleted the state of partitions; see {@link
-   * GroupStates}.
+   * ShareGroupStateClient}.
    */
-  public void onEnded(Set<TopicIdPartition> partitions, long nowMs, Effects out) {
-    if (talk.onEnded(partitions)) {
-      changeStates(states -> states.endedWith(partitions), false, error -> {}, nowMs, out);
+  public void onStateDeleted(Set<TopicIdPartition> partitions, long nowMs, CoordinatorEffects out) {
+    if (stateSync.onStateDeleted(partitions)) {
+      updateStateMetadata(states -> states.markDeleted(partitions), false, error -> {}, nowMs, out);
     }
-    settle(nowMs, out);
+    checkPendingDeletions(nowMs, out);
   }
 
   /** Starts deleting the share partition state of the deleted topics. */
   @Override
-  public void onTopicsGone(Set<Uuid> topics, long nowMs, Effects out) {
-    BegunTopics expected = tables.states.get();
-    if (!expected.endingWith(topics::contains).equals(expected)) {
-      changeStates(states -> states.endingWith(topics::contains), false, error -> {}, nowMs, out);
+  public void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorEffects out) {
+    ShareStatePartitionMetadata expected = tables.stateMetadata.get();
+    if (!expected.withDeleting(topics::contains).equals(expected)) {
+      updateStateMetadata(
+          states -> states.withDeleting(topics::contains), false, error -> {}, nowMs, out);
     }
   }
 
@@ -129,53 +139,64 @@ public final class ShareGroup implements ModernGroup {
    * group with the same id would inherit the old progress.
    */
   @Override
-  public void release(Effects.Committed then, long nowMs, Effects out) {
-    talk.onReleased(then);
-    if (!tables.states.get().isNothing()) {
-      changeStates(states -> states.endingWith(topic -> true), true, error -> {}, nowMs, out);
+  public void prepareDeletion(
+      CoordinatorEffects.CommitCallback callback, long nowMs, CoordinatorEffects out) {
+    stateSync.awaitDeletion(callback);
+    if (!tables.stateMetadata.get().isEmpty()) {
+      updateStateMetadata(
+          states -> states.withDeleting(topic -> true), true, error -> {}, nowMs, out);
     }
-    settle(nowMs, out);
+    checkPendingDeletions(nowMs, out);
   }
 
-  private interface Change {
-    BegunTopics of(BegunTopics before);
+  private interface MetadataUpdate {
+    ShareStatePartitionMetadata apply(ShareStatePartitionMetadata before);
   }
 
-  private void changeStates(
-      Change change, boolean onlyEmpty, Consumer<ErrorCode> answer, long nowMs, Effects out) {
-    journal.take(
-        new StateChange(
+  private void updateStateMetadata(
+      MetadataUpdate change,
+      boolean requireEmpty,
+      Consumer<ErrorCode> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    writeQueue.submit(
+        new ShareStateMetadataOperation(
             this,
             () -> {
-              if (onlyEmpty && !isEmpty()) {
+              if (requireEmpty && !isEmpty()) {
                 return ErrorCode.NON_EMPTY_GROUP;
               }
-              tables.states.put(change.of(tables.states.get()));
+              tables.stateMetadata.put(change.apply(tables.stateMetadata.get()));
               return ErrorCode.NONE;
             },
-            answer),
+            callback),
         nowMs,
         out);
   }
 
   /** Returns the initialized partitions by topic id. */
-  public Map<Uuid, Set<Integer>> begun() {
-    Map<Uuid, Set<Integer>> begun = new TreeMap<>();
-    tables.states.get().begun().forEach((id, topic) -> begun.put(id, topic.partitions()));
-    return begun;
+  public Map<Uuid, Set<Integer>> initializedPartitions() {
+    Map<Uuid, Set<Integer>> initialized = new TreeMap<>();
+    tables
+        .stateMetadata
+        .get()
+        .initialized()
+        .forEach((id, topic) -> initialized.put(id, topic.partitions()));
+    return initialized;
   }
 
   /**
    * Bumps the group epoch for an AlterShareGroupOffsets request. The caller uses it as the state
    * epoch to reinitialize the share partitions.
    *
-   * @param answer receives {@code NONE} and the epoch, or {@code NON_EMPTY_GROUP}
+   * @param callback receives {@code NONE} and the epoch, or {@code NON_EMPTY_GROUP}
    */
-  public void renew(BiConsumer<ErrorCode, Integer> answer, long nowMs, Effects out) {
-    changeStates(
+  public void bumpStateEpoch(
+      BiConsumer<ErrorCode, Integer> callback, long nowMs, CoordinatorEffects out) {
+    updateStateMetadata(
         states -> states,
         true,
-        error -> answer.accept(error, tables.epoch.get().epoch()),
+        error -> callback.accept(error, tables.epoch.get().epoch()),
         nowMs,
         out);
   }
@@ -184,19 +205,20 @@ public final class ShareGroup implements ModernGroup {
    * Records partitions that were initialized by an AlterShareGroupOffsets request.
    *
    * @param name the topic name
-   * @param answer receives {@code NONE} once the change is committed
+   * @param callback receives {@code NONE} once the change is committed
    */
-  public void remember(
+  public void markInitialized(
       Uuid topicId,
       String name,
       Set<Integer> partitions,
-      Consumer<ErrorCode> answer,
+      Consumer<ErrorCode> callback,
       long nowMs,
-      Effects out) {
-    changeStates(
-        states -> states.with(topicId, new BegunTopics.Topic(name, partitions)),
+      CoordinatorEffects out) {
+    updateStateMetadata(
+        states ->
+            states.with(topicId, new ShareStatePartitionMetadata.TopicPartitions(name, partitions)),
         false,
-        answer,
+        callback,
         nowMs,
         out);
   }
@@ -205,26 +227,27 @@ public final class ShareGroup implements ModernGroup {
    * Removes topics from the group's metadata for a DeleteShareGroupOffsets request. The caller
    * deletes their state afterwards.
    *
-   * @param answer receives {@code NONE} once the change is committed, or {@code NON_EMPTY_GROUP}
+   * @param callback receives {@code NONE} once the change is committed, or {@code NON_EMPTY_GROUP}
    */
-  public void forget(Set<Uuid> topics, Consumer<ErrorCode> answer, long nowMs, Effects out) {
-    changeStates(
+  public void removeTopicMetadata(
+      Set<Uuid> topics, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+    updateStateMetadata(
         states -> {
-          BegunTopics rest = states;
+          ShareStatePartitionMetadata rest = states;
           for (Uuid topic : topics) {
             rest = rest.without(topic);
           }
           return rest;
         },
         true,
-        answer,
+        callback,
         nowMs,
         out);
   }
 
   /** Returns the group's description for ShareGroupDescribe. */
-  public ShareDescription describe() {
-    return ShareDescription.of(tables, stateText());
+  public DescribedShareGroup describe() {
+    return DescribedShareGroup.of(tables, stateAsString());
   }
 
   // ---- Group interface ----
@@ -245,7 +268,7 @@ public final class ShareGroup implements ModernGroup {
   }
 
   @Override
-  public String stateText() {
+  public String stateAsString() {
     return tables.members.isEmpty() ? "Empty" : "Stable";
   }
 
@@ -259,28 +282,28 @@ public final class ShareGroup implements ModernGroup {
    * until an admin deletes it.
    */
   @Override
-  public boolean expectsMembers() {
-    return !journal.isSettled() || !tables.states.get().isNothing();
+  public boolean hasPendingMembers() {
+    return !writeQueue.isIdle() || !tables.stateMetadata.get().isEmpty();
   }
 
   @Override
   public Set<String> subscribedTopics() {
-    return tables.topics();
+    return tables.subscribedTopics();
   }
 
   @Override
-  public Retention retention() {
+  public OffsetRetention retention() {
     // any offsets are left over from an earlier group of another type
     return (topic, commitTimeMs) -> commitTimeMs;
   }
 
   @Override
-  public CommitCheck checkCommit(Committer by, long nowMs) {
-    return CommitCheck.all(ErrorCode.GROUP_ID_NOT_FOUND);
+  public CommitPartitionValidator validateOffsetCommit(CommitterIdentity committer, long nowMs) {
+    return CommitPartitionValidator.all(ErrorCode.GROUP_ID_NOT_FOUND);
   }
 
   @Override
-  public ErrorCode checkFetch(@Nullable String memberId, int memberEpoch) {
+  public ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch) {
     return ErrorCode.GROUP_ID_NOT_FOUND;
   }
 
@@ -293,54 +316,54 @@ public final class ShareGroup implements ModernGroup {
 
   @Override
   public void replace(List<CoordinatorRecord> tombstones) {
-    journal.precede(tombstones);
+    writeQueue.prependToNextWrite(tombstones);
   }
 
   @Override
-  public boolean isStored() {
+  public boolean hasRecords() {
     return !tables.isEmpty();
   }
 
   @Override
-  public void onLoaded(long nowMs, Effects out) {
+  public void onLoaded(long nowMs, CoordinatorEffects out) {
     tables
         .members
         .rows()
         .keySet()
-        .forEach(memberId -> sessions.set(memberId, nowMs + times().sessionTimeoutMs()));
+        .forEach(memberId -> sessions.set(memberId, nowMs + heartbeatConfig().sessionTimeoutMs()));
   }
 
   @Override
   public List<CoordinatorRecord> tombstones() {
-    return journal.tombstones(tables.tombstones());
+    return writeQueue.tombstones(tables.tombstones());
   }
 
   // ---- timers ----
 
   @Override
   public long wakeAtMs() {
-    return Math.min(sessions.wakeAtMs(), talkAtMs());
+    return Math.min(sessions.wakeAtMs(), nextStateSyncMs());
   }
 
   /**
    * Returns when the next share coordinator request is due. None is sent during a write, whose
    * completion reschedules the timer.
    */
-  private long talkAtMs() {
-    return journal.isSettled() ? talk.wakeAtMs() : Long.MAX_VALUE;
+  private long nextStateSyncMs() {
+    return writeQueue.isIdle() ? stateSync.wakeAtMs() : Long.MAX_VALUE;
   }
 
   @Override
-  public void onTime(long nowMs, Effects out) {
-    List<String> silent = sessions.takeDue(nowMs);
-    if (!silent.isEmpty() || talkAtMs() <= nowMs) {
-      journal.take(new Departure(this, silent, null), nowMs, out);
+  public void onTime(long nowMs, CoordinatorEffects out) {
+    List<String> expired = sessions.pollExpired(nowMs);
+    if (!expired.isEmpty() || nextStateSyncMs() <= nowMs) {
+      writeQueue.submit(new ShareLeaveOperation(this, expired, null), nowMs, out);
     }
   }
 
   @Override
-  public void abandon(ErrorCode error, long nowMs, Effects out) {
-    journal.close(error, out);
-    talk.release(error, nowMs, out);
+  public void close(ErrorCode error, long nowMs, CoordinatorEffects out) {
+    writeQueue.close(error, out);
+    stateSync.completeDeletions(error, nowMs, out);
   }
 }

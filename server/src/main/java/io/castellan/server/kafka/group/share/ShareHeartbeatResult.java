@@ -21,7 +21,7 @@ public record ShareHeartbeatResult(
     @Nullable Set<TopicIdPartition> assignment) {
 
   /** Returns an error result. */
-  public static ShareHeartbeatResult refused(ErrorCode error, @Nullable String message) {
+  public static ShareHeartbeatResult forError(ErrorCode error, @Nullable String message) {
     return new ShareHeartbeatResult(error, message, "", 0, 0, null);
   }
 }

@@ -4,7 +4,7 @@
  * partition leader decides which member acquires which record; see {@code SharePartition}.
  *
  * <p>A partition is assigned only after the share coordinator has initialized its state, which the
- * group requests through {@link io.castellan.server.kafka.group.share.GroupStates}.
+ * group requests through {@link io.castellan.server.kafka.group.share.ShareGroupStateClient}.
  */
 @NullMarked
 package io.castellan.server.kafka.group.share;

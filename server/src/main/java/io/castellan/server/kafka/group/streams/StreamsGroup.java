@@ -4,15 +4,14 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
 import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.group.base.CommitCheck;
-import io.castellan.server.kafka.group.base.Committer;
+import io.castellan.server.kafka.group.base.CommitPartitionValidator;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
 import io.castellan.server.kafka.group.base.GroupKind;
-import io.castellan.server.kafka.group.base.Journal;
+import io.castellan.server.kafka.group.base.GroupWriteQueue;
 import io.castellan.server.kafka.group.base.ModernGroup;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
 import io.castellan.server.kafka.shard.CoordinatorRecord;
-import io.castellan.server.kafka.shard.Effects;
 import io.netty.buffer.ByteBuf;
-import java.lang.annotation.Retention;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -29,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 public final class StreamsGroup implements ModernGroup {
   private static final String PROTOCOL_TYPE = "streams";
 
-  private final Journal journal;
-  private final GroupCore core;
+  private final GroupWriteQueue writeQueue;
+  private final StreamsGroupCore core;
 
   /**
    * Creates an empty group.
@@ -41,21 +40,21 @@ public final class StreamsGroup implements ModernGroup {
    */
   public StreamsGroup(
       String id,
-      Seat seat,
-      Function<String, StreamsSettings> settings,
+      ShardHandle shardHandle,
+      Function<String, StreamsGroupOptions> settings,
       Supplier<ClusterImage> cluster) {
-    this.journal =
-        new Journal(
+    this.writeQueue =
+        new GroupWriteQueue(
             this::assign,
             (nowMs, out) -> {
               onWritten(nowMs);
-              seat.rearm();
+              shardHandle.rescheduleTimer();
             });
-    this.core = new GroupCore(id, journal, settings, cluster);
+    this.core = new StreamsGroupCore(id, writeQueue, settings, cluster);
   }
 
   private void onWritten(long nowMs) {
-    core.retryUndone(nowMs);
+    core.restoreSessionsAfterRollback(nowMs);
   }
 
   private void assign(long nowMs) {
@@ -64,23 +63,26 @@ public final class StreamsGroup implements ModernGroup {
 
   /** Handles a StreamsGroupHeartbeat request. Responds once its changes are committed. */
   public void heartbeat(
-      HeartbeatRequest request, Consumer<HeartbeatOutcome> answer, long nowMs, Effects out) {
-    journal.take(
+      StreamsHeartbeatRequest request,
+      Consumer<StreamsHeartbeatResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    writeQueue.submit(
         request.body().memberEpoch() < 0
-            ? new Departure(core, request, answer)
-            : new Heartbeat(core, request, answer),
+            ? new StreamsLeaveOperation(core, request, callback)
+            : new StreamsHeartbeatOperation(core, request, callback),
         nowMs,
         out);
   }
 
   /** Returns the group's description for StreamsGroupDescribe. */
-  public GroupPicture describe() {
-    return GroupPicture.of(core);
+  public DescribedStreamsGroup describe() {
+    return DescribedStreamsGroup.of(core);
   }
 
   /** Returns the group's persistent state. */
-  StreamsTables rows() {
-    return core.rows;
+  StreamsGroupTables tables() {
+    return core.tables;
   }
 
   // ---- Group interface ----
@@ -101,28 +103,28 @@ public final class StreamsGroup implements ModernGroup {
   }
 
   @Override
-  public String stateText() {
-    return core.stateText();
+  public String stateAsString() {
+    return core.stateAsString();
   }
 
   @Override
   public boolean isEmpty() {
-    return core.rows.members.isEmpty();
+    return core.tables.members.isEmpty();
   }
 
   @Override
-  public boolean expectsMembers() {
-    return !journal.isSettled();
+  public boolean hasPendingMembers() {
+    return !writeQueue.isIdle();
   }
 
   @Override
   public Set<String> subscribedTopics() {
     Set<String> topics = new HashSet<>();
-    Topology topology = core.rows.topology();
+    Topology topology = core.tables.topology();
     if (topology != null && !isEmpty()) {
-      for (Subtopology part : topology.subtopologies()) {
-        topics.addAll(part.sourceTopics());
-        part.repartitionSourceTopics().forEach(topic -> topics.add(topic.name()));
+      for (Subtopology subtopology : topology.subtopologies()) {
+        topics.addAll(subtopology.sourceTopics());
+        subtopology.repartitionSourceTopics().forEach(topic -> topics.add(topic.name()));
       }
     }
     return topics;
@@ -133,9 +135,9 @@ public final class StreamsGroup implements ModernGroup {
    * last member left.
    */
   @Override
-  public Retention retention() {
+  public OffsetRetention retention() {
     if (isEmpty()) {
-      long emptySinceMs = core.rows.targetEpoch.get().assignmentTimestamp();
+      long emptySinceMs = core.tables.targetEpoch.get().assignmentTimestamp();
       return (topic, commitTimeMs) -> Math.max(emptySinceMs, commitTimeMs);
     }
     Set<String> inUse = subscribedTopics();
@@ -143,19 +145,19 @@ public final class StreamsGroup implements ModernGroup {
   }
 
   @Override
-  public CommitCheck checkCommit(Committer by, long nowMs) {
-    return new CommitFence(core).check(by);
+  public CommitPartitionValidator validateOffsetCommit(CommitterIdentity committer, long nowMs) {
+    return new StreamsOffsetValidator(core).validate(committer);
   }
 
   @Override
-  public ErrorCode checkFetch(@Nullable String memberId, int memberEpoch) {
+  public ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch) {
     if (memberId == null && memberEpoch < 0) {
       return ErrorCode.NONE;
     }
-    if (memberId == null || core.rows.members.get(memberId) == null) {
+    if (memberId == null || core.tables.members.get(memberId) == null) {
       return ErrorCode.UNKNOWN_MEMBER_ID;
     }
-    return core.rows.progressOf(memberId).epoch() == memberEpoch
+    return core.tables.currentAssignmentOf(memberId).epoch() == memberEpoch
         ? ErrorCode.NONE
         : ErrorCode.STALE_MEMBER_EPOCH;
   }
@@ -164,64 +166,67 @@ public final class StreamsGroup implements ModernGroup {
 
   @Override
   public void load(short keyVersion, String name, @Nullable ByteBuf value) {
-    core.rows.load(keyVersion, name, value);
+    core.tables.load(keyVersion, name, value);
   }
 
   @Override
   public void replace(List<CoordinatorRecord> tombstones) {
-    journal.precede(tombstones);
+    writeQueue.prependToNextWrite(tombstones);
   }
 
   @Override
-  public boolean isStored() {
-    return !core.rows.isEmpty();
+  public boolean hasRecords() {
+    return !core.tables.isEmpty();
   }
 
   @Override
-  public void onLoaded(long nowMs, Effects out) {
-    core.rows
+  public void onLoaded(long nowMs, CoordinatorEffects out) {
+    core.tables
         .members
         .rows()
         .forEach(
             (memberId, member) -> {
-              core.live.sessions.set(memberId, nowMs + core.settings().sessionTimeoutMs());
-              core.timeRevocation(memberId, member, null, core.rows.progressOf(memberId), nowMs);
+              core.softState.sessions.set(memberId, nowMs + core.settings().sessionTimeoutMs());
+              core.updateRebalanceTimeout(
+                  memberId, member, null, core.tables.currentAssignmentOf(memberId), nowMs);
             });
   }
 
   @Override
   public List<CoordinatorRecord> tombstones() {
-    return journal.tombstones(core.rows.tombstones());
+    return writeQueue.tombstones(core.tables.tombstones());
   }
 
   // ---- timers ----
 
   @Override
   public long wakeAtMs() {
-    long wakeAtMs = Math.min(core.live.sessions.wakeAtMs(), core.live.revocations.wakeAtMs());
-    return core.live.gatheringUntilMs > 0
-        ? Math.min(wakeAtMs, core.live.gatheringUntilMs)
+    long wakeAtMs =
+        Math.min(core.softState.sessions.wakeAtMs(), core.softState.rebalanceTimeouts.wakeAtMs());
+    return core.softState.initialDelayEndMs > 0
+        ? Math.min(wakeAtMs, core.softState.initialDelayEndMs)
         : wakeAtMs;
   }
 
   @Override
-  public void onTime(long nowMs, Effects out) {
-    List<String> late = new ArrayList<>(core.live.sessions.takeDue(nowMs));
-    late.addAll(core.live.revocations.takeDue(nowMs));
+  public void onTime(long nowMs, CoordinatorEffects out) {
+    List<String> expired = new ArrayList<>(core.softState.sessions.pollExpired(nowMs));
+    expired.addAll(core.softState.rebalanceTimeouts.pollExpired(nowMs));
     // the expiry operation keeps members that have a session again
-    late.forEach(core.live.sessions::clear);
+    expired.forEach(core.softState.sessions::clear);
 
-    boolean gathered = core.live.gatheringUntilMs > 0 && !core.isGathering(nowMs);
-    if (gathered) {
-      core.live.gatheringUntilMs = 0;
+    boolean initialDelayEnded =
+        core.softState.initialDelayEndMs > 0 && !core.isInInitialDelay(nowMs);
+    if (initialDelayEnded) {
+      core.softState.initialDelayEndMs = 0;
     }
-    if (gathered || !late.isEmpty()) {
-      journal.take(new Expiry(core, late), nowMs, out);
+    if (initialDelayEnded || !expired.isEmpty()) {
+      writeQueue.submit(new StreamsExpiryOperation(core, expired), nowMs, out);
     }
   }
 
   @Override
-  public void abandon(ErrorCode error, long nowMs, Effects out) {
-    journal.close(error, out);
+  public void close(ErrorCode error, long nowMs, CoordinatorEffects out) {
+    writeQueue.close(error, out);
   }
 }

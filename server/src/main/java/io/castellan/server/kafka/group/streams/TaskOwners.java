@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TaskOwners {
   /** A member that holds a task in some role. */
-  record Owner(String memberId, Role role) {}
+  record Owner(String memberId, TaskRole role) {}
 
   private final Function<String, @Nullable String> processes;
   private final Map<TaskId, List<Owner>> owners = new HashMap<>();
@@ -36,26 +36,31 @@ final class TaskOwners {
     return processId.equals(processes.apply(owner.memberId));
   }
 
-  void onChange(String memberId, @Nullable Progress before, @Nullable Progress after) {
+  void onChange(
+      String memberId,
+      @Nullable StreamsMemberAssignment before,
+      @Nullable StreamsMemberAssignment after) {
     if (before != null) {
-      before.held().keySet().forEach(task -> remove(memberId, task));
-      before.revoking().keySet().forEach(task -> remove(memberId, task));
+      before.assigned().keySet().forEach(task -> remove(memberId, task));
+      before.pendingRevocation().keySet().forEach(task -> remove(memberId, task));
     }
     if (after != null) {
-      after.held().forEach((task, hold) -> add(memberId, task, hold));
-      after.revoking().forEach((task, hold) -> add(memberId, task, hold));
+      after.assigned().forEach((task, assigned) -> add(memberId, task, assigned));
+      after.pendingRevocation().forEach((task, assigned) -> add(memberId, task, assigned));
     }
   }
 
-  private void add(String memberId, TaskId task, Hold hold) {
-    owners.computeIfAbsent(task, id -> new ArrayList<>(1)).add(new Owner(memberId, hold.role()));
+  private void add(String memberId, TaskId task, AssignedTaskRole assigned) {
+    owners
+        .computeIfAbsent(task, id -> new ArrayList<>(1))
+        .add(new Owner(memberId, assigned.role()));
   }
 
   private void remove(String memberId, TaskId task) {
-    List<Owner> left = owners.get(task);
-    if (left != null) {
-      left.removeIf(owner -> owner.memberId.equals(memberId));
-      if (left.isEmpty()) {
+    List<Owner> remaining = owners.get(task);
+    if (remaining != null) {
+      remaining.removeIf(owner -> owner.memberId.equals(memberId));
+      if (remaining.isEmpty()) {
         owners.remove(task);
       }
     }

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.share.state;
 import io.castellan.kafka.protocol.message.ShareStateRecord;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.shard.CoordinatorRecord;
-import io.castellan.server.kafka.share.ShareKey;
+import io.castellan.server.kafka.share.SharePartitionKey;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -17,29 +17,29 @@ final class ShareStateRecords {
   private static final short SNAPSHOT = 0;
   private static final short UPDATE = 1;
   private static final short VERSION = 0;
-  private static final int FIRST_CAPACITY = 128;
+  private static final int INITIAL_CAPACITY = 128;
 
   private static final Codecs CODECS = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
 
   private ShareStateRecords() {}
 
   /** A parsed record key: the share partition and the record type. */
-  record Key(ShareKey of, boolean isSnapshot) {}
+  record Key(SharePartitionKey shareKey, boolean isSnapshot) {}
 
-  static CoordinatorRecord snapshot(ShareKey key, ShareStateRecord.Snapshot snapshot) {
-    return new CoordinatorRecord(key(SNAPSHOT, key), bytes(VERSION, snapshot));
+  static CoordinatorRecord snapshot(SharePartitionKey key, ShareStateRecord.Snapshot snapshot) {
+    return new CoordinatorRecord(key(SNAPSHOT, key), serialize(VERSION, snapshot));
   }
 
-  static CoordinatorRecord update(ShareKey key, ShareStateRecord.Update update) {
-    return new CoordinatorRecord(key(UPDATE, key), bytes(VERSION, update));
+  static CoordinatorRecord update(SharePartitionKey key, ShareStateRecord.Update update) {
+    return new CoordinatorRecord(key(UPDATE, key), serialize(VERSION, update));
   }
 
-  static CoordinatorRecord deleted(ShareKey key) {
+  static CoordinatorRecord tombstone(SharePartitionKey key) {
     return new CoordinatorRecord(key(SNAPSHOT, key), null);
   }
 
-  private static byte[] key(short kind, ShareKey key) {
-    return bytes(kind, new ShareStateRecord.Key(key.groupId(), key.topicId(), key.partition()));
+  private static byte[] key(short kind, SharePartitionKey key) {
+    return serialize(kind, new ShareStateRecord.Key(key.groupId(), key.topicId(), key.partition()));
   }
 
   /**
@@ -56,7 +56,7 @@ final class ShareStateRecords {
     }
     ShareStateRecord.Key read = CODECS.of(ShareStateRecord.Key.class, VERSION).read(in);
     return new Key(
-        new ShareKey(read.groupId(), read.topicId(), read.partition()), kind == SNAPSHOT);
+        new SharePartitionKey(read.groupId(), read.topicId(), read.partition()), kind == SNAPSHOT);
   }
 
   /**
@@ -70,9 +70,9 @@ final class ShareStateRecords {
   }
 
   @SuppressWarnings("unchecked") // the runtime class of a record message is exactly T
-  private static <T extends Record> byte[] bytes(short first, T message) {
-    ByteBuf out = Unpooled.buffer(FIRST_CAPACITY);
-    out.writeShort(first);
+  private static <T extends Record> byte[] serialize(short prefix, T message) {
+    ByteBuf out = Unpooled.buffer(INITIAL_CAPACITY);
+    out.writeShort(prefix);
     CODECS.of((Class<T>) message.getClass(), VERSION).write(message, out);
     return ByteBufUtil.getBytes(out);
   }

@@ -5,7 +5,7 @@
  * <p>Its log, {@code __share_group_state}, holds snapshots and incremental updates, so unlike the
  * other coordinator logs it cannot be compacted. Instead, a prefix is deleted periodically, after
  * every share partition has a newer snapshot ({@link
- * io.castellan.server.kafka.share.state.ShareStateShard#snapshotAll}).
+ * io.castellan.server.kafka.share.state.ShareCoordinatorShard#snapshotAll}).
  */
 @NullMarked
 package io.castellan.server.kafka.share.state;

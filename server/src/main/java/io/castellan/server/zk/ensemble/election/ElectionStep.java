@@ -6,10 +6,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The output of one election event.
  *
- * @param ballots the notifications to send
+ * @param notifications the notifications to send
  * @param result the outcome, or null while the election continues
  */
-public record ElectionStep(List<Ballot> ballots, @Nullable ElectionResult result) {
+public record ElectionStep(
+    List<OutboundNotification> notifications, @Nullable ZabElectionResult result) {
   /** A step with nothing to send and no result. */
   public static final ElectionStep NONE = new ElectionStep(List.of(), null);
 }

@@ -9,7 +9,7 @@ package io.castellan.server.zk.ensemble.election;
  */
 public record Vote(long leader, long zxid, long peerEpoch) {
   /** The initial vote of a server that cannot vote for itself. Every other vote beats it. */
-  public static final Vote NOBODY = new Vote(Long.MIN_VALUE, Long.MIN_VALUE, Long.MIN_VALUE);
+  public static final Vote NONE = new Vote(Long.MIN_VALUE, Long.MIN_VALUE, Long.MIN_VALUE);
 
   /** Returns whether this vote wins, comparing the epoch, then the zxid, then the server ID. */
   public boolean beats(Vote other) {

@@ -15,51 +15,54 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ElectionAddresses {
   /** Bounds the memory that unknown server IDs can consume. */
-  private static final int MOST_STRANGERS = 64;
+  private static final int MAX_UNKNOWN_SERVERS = 64;
 
   private final long serverId;
   private final int connectTimeoutMs;
   private final int addressTimeoutMs;
-  private final boolean open;
-  private final Map<Long, InetSocketAddress> strangers = new HashMap<>();
+  private final boolean acceptsUnknownServers;
+  private final Map<Long, InetSocketAddress> unknownServers = new HashMap<>();
 
   /** Failed connection attempts per server, used to rotate through its addresses. */
-  private final Map<Long, Integer> misses = new HashMap<>();
+  private final Map<Long, Integer> failedAttempts = new HashMap<>();
 
   private volatile Map<Long, List<InetSocketAddress>> members = Map.of();
-  private volatile List<InetSocketAddress> own;
+  private volatile List<InetSocketAddress> localAddresses;
 
   /**
    * Creates the address table.
    *
-   * @param own this server's {@code server.N} line
+   * @param localAddresses this server's {@code server.N} line
    * @param connectTimeoutMs the connect timeout ({@code zookeeper.cnxTimeout})
    * @param addressTimeoutMs the connect timeout for each of several addresses; 0 if multi-address
    *     is disabled
-   * @param open whether servers outside the config may connect to discover the leader before they
-   *     join
+   * @param acceptsUnknownServers whether servers outside the config may connect to discover the
+   *     leader before they join
    */
   public ElectionAddresses(
-      ServerLine own, int connectTimeoutMs, int addressTimeoutMs, boolean open) {
-    this.serverId = own.id();
-    this.own = of(own);
+      ServerLine localAddresses,
+      int connectTimeoutMs,
+      int addressTimeoutMs,
+      boolean acceptsUnknownServers) {
+    this.serverId = localAddresses.id();
+    this.localAddresses = of(localAddresses);
     this.connectTimeoutMs = connectTimeoutMs;
     this.addressTimeoutMs = addressTimeoutMs;
-    this.open = open;
+    this.acceptsUnknownServers = acceptsUnknownServers;
   }
 
   /**
    * Updates the addresses from the active and the proposed config. The active config takes
    * precedence.
    */
-  public void know(Membership active, Membership next) {
+  public void update(Membership active, Membership next) {
     Map<Long, List<InetSocketAddress>> known = new HashMap<>();
     for (Membership membership : new Membership[] {next, active}) {
       for (ServerLine server : membership.servers()) {
         known.put(server.id(), of(server));
       }
     }
-    own = known.getOrDefault(serverId, own);
+    localAddresses = known.getOrDefault(serverId, localAddresses);
     members = Map.copyOf(known);
   }
 
@@ -74,7 +77,7 @@ public final class ElectionAddresses {
   }
 
   /** Returns whether servers may have and advertise several addresses (ZOOKEEPER-3188). */
-  boolean several() {
+  boolean isMultiAddress() {
     return addressTimeoutMs > 0;
   }
 
@@ -87,7 +90,7 @@ public final class ElectionAddresses {
 
   /** Returns whether a server may connect to the election port. */
   boolean admits(long id) {
-    return open || members.containsKey(id);
+    return acceptsUnknownServers || members.containsKey(id);
   }
 
   boolean isMember(long id) {
@@ -98,11 +101,11 @@ public final class ElectionAddresses {
    * Remembers the address that a server outside the config advertised. Called on the ensemble lane.
    */
   void onHello(long id, InetSocketAddress address) {
-    if (open && !members.containsKey(id)) {
-      if (strangers.size() >= MOST_STRANGERS) {
-        strangers.clear();
+    if (acceptsUnknownServers && !members.containsKey(id)) {
+      if (unknownServers.size() >= MAX_UNKNOWN_SERVERS) {
+        unknownServers.clear();
       }
-      strangers.put(id, address);
+      unknownServers.put(id, address);
     }
   }
 
@@ -113,19 +116,19 @@ public final class ElectionAddresses {
    */
   boolean onUnreachable(long id) {
     List<InetSocketAddress> member = members.get(id);
-    return member == null || misses.merge(id, 1, Integer::sum) % member.size() == 0;
+    return member == null || failedAttempts.merge(id, 1, Integer::sum) % member.size() == 0;
   }
 
   /** Returns the address to try next, or null if none is known. Called on the ensemble lane. */
   @Nullable InetSocketAddress find(long id) {
     List<InetSocketAddress> member = members.get(id);
     return member == null
-        ? strangers.get(id)
-        : member.get(Math.floorMod(misses.getOrDefault(id, 0), member.size()));
+        ? unknownServers.get(id)
+        : member.get(Math.floorMod(failedAttempts.getOrDefault(id, 0), member.size()));
   }
 
   /** Returns this server's election addresses, even after it was removed from the config. */
-  List<InetSocketAddress> own() {
-    return own;
+  List<InetSocketAddress> localAddresses() {
+    return localAddresses;
   }
 }

@@ -24,19 +24,19 @@ import org.slf4j.LoggerFactory;
  */
 final class ElectionChannel extends ByteToMessageDecoder {
   private static final Logger log = LoggerFactory.getLogger(ElectionChannel.class);
-  private static final int HELLO_LIMIT_MS = 5000;
+  private static final int HELLO_TIMEOUT_MS = 5000;
 
-  private final Owner owner;
+  private final Listener listener;
   private long peer;
-  private boolean greeted;
-  private boolean refused;
-  private boolean heard;
+  private boolean helloReceived;
+  private boolean rejected;
+  private boolean receivedInThisRead;
 
   /** The latest notification, held until the channel is writable again. */
-  private @Nullable ElectionMessage unsaid;
+  private @Nullable ElectionMessage pendingMessage;
 
   /** Receives the connection's events on its event loop. */
-  interface Owner {
+  interface Listener {
     /**
      * Called when an accepted connection has identified itself.
      *
@@ -48,55 +48,55 @@ final class ElectionChannel extends ByteToMessageDecoder {
     void onMessage(long from, ElectionMessage message);
 
     /** Runs a task once all notifications received so far are processed. */
-    void afterMessages(Runnable then);
+    void afterMessages(Runnable task);
 
     /** Called when the connection has closed. */
     void onClosed(long peer, ChannelHandlerContext context);
   }
 
-  private ElectionChannel(Owner owner, long peer, boolean greeted) {
-    this.owner = owner;
+  private ElectionChannel(Listener listener, long peer, boolean helloReceived) {
+    this.listener = listener;
     this.peer = peer;
-    this.greeted = greeted;
+    this.helloReceived = helloReceived;
   }
 
-  static ElectionChannel accepted(Owner owner) {
-    return new ElectionChannel(owner, -1, false);
+  static ElectionChannel accepted(Listener listener) {
+    return new ElectionChannel(listener, -1, false);
   }
 
-  static ElectionChannel dialed(Owner owner, long peer) {
-    return new ElectionChannel(owner, peer, true);
+  static ElectionChannel outbound(Listener listener, long peer) {
+    return new ElectionChannel(listener, peer, true);
   }
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    if (!greeted) {
+    if (!helloReceived) {
       context
           .executor()
-          .schedule(() -> closeIfSilent(context), HELLO_LIMIT_MS, TimeUnit.MILLISECONDS);
+          .schedule(() -> closeIfSilent(context), HELLO_TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
   }
 
   private void closeIfSilent(ChannelHandlerContext context) {
-    if (!greeted && context.channel().isActive()) {
-      refuse(context, "the peer did not identify itself within " + HELLO_LIMIT_MS + " ms");
+    if (!helloReceived && context.channel().isActive()) {
+      reject(context, "the peer did not identify itself within " + HELLO_TIMEOUT_MS + " ms");
     }
   }
 
   @Override
   protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-    if (refused) {
+    if (rejected) {
       in.skipBytes(in.readableBytes()); // the rejection was already logged
       return;
     }
-    if (!greeted) {
+    if (!helloReceived) {
       if (in.readableBytes() >= ElectionHello.neededBytes(in)) {
         ElectionHello hello = ElectionHello.read(new JuteReader(in));
-        greeted = true;
+        helloReceived = true;
         peer = hello.serverId();
-        String objection = owner.onHello(context, hello);
-        if (objection != null) {
-          refuse(context, objection);
+        String rejection = listener.onHello(context, hello);
+        if (rejection != null) {
+          reject(context, rejection);
         }
       }
       return;
@@ -115,8 +115,9 @@ final class ElectionChannel extends ByteToMessageDecoder {
     ByteBuf body = in.readSlice(length);
     if (length >= ElectionMessage.MIN_BYTES) {
       // Apache ZooKeeper also skips shorter messages
-      heard = true;
-      owner.onMessage(peer, ElectionMessage.read(new JuteReader(body, ElectionMessage.MAX_BYTES)));
+      receivedInThisRead = true;
+      listener.onMessage(
+          peer, ElectionMessage.read(new JuteReader(body, ElectionMessage.MAX_BYTES)));
     }
   }
 
@@ -124,27 +125,27 @@ final class ElectionChannel extends ByteToMessageDecoder {
   @Override
   public void channelReadComplete(ChannelHandlerContext context) throws Exception {
     super.channelReadComplete(context);
-    if (heard) {
-      heard = false;
+    if (receivedInThisRead) {
+      receivedInThisRead = false;
       context.channel().config().setAutoRead(false);
-      owner.afterMessages(() -> context.channel().config().setAutoRead(true));
+      listener.afterMessages(() -> context.channel().config().setAutoRead(true));
     }
   }
 
   /** Sends a notification. If the peer is not reading, only the latest one is kept. */
-  void say(ChannelHandlerContext context, ElectionMessage message) {
+  void send(ChannelHandlerContext context, ElectionMessage message) {
     if (context.channel().isWritable()) {
       context.writeAndFlush(encode(context, message));
     } else {
-      unsaid = message;
+      pendingMessage = message;
     }
   }
 
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
-    ElectionMessage last = unsaid;
+    ElectionMessage last = pendingMessage;
     if (last != null && context.channel().isWritable()) {
-      unsaid = null;
+      pendingMessage = null;
       context.writeAndFlush(encode(context, last));
     }
     context.fireChannelWritabilityChanged();
@@ -167,19 +168,19 @@ final class ElectionChannel extends ByteToMessageDecoder {
 
   @Override
   protected void handlerRemoved0(ChannelHandlerContext context) {
-    greeted = true; // disarms the hello timeout
+    helloReceived = true; // disarms the hello timeout
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext context) throws Exception {
     super.channelInactive(context);
-    owner.onClosed(peer, context);
+    listener.onClosed(peer, context);
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (cause instanceof DecoderException && cause.getCause() instanceof JuteException bad) {
-      refuse(context, String.valueOf(bad.getMessage()));
+      reject(context, String.valueOf(bad.getMessage()));
     } else if (cause instanceof IOException) {
       log.debug("Lost an election connection peer={} reason={}", peer, cause.toString());
     } else {
@@ -189,13 +190,13 @@ final class ElectionChannel extends ByteToMessageDecoder {
   }
 
   /** Closes the connection to an unknown or misbehaving peer and logs the reason once. */
-  private void refuse(ChannelHandlerContext context, String why) {
-    if (refused) {
+  private void reject(ChannelHandlerContext context, String reason) {
+    if (rejected) {
       return;
     }
-    refused = true;
+    rejected = true;
     log.warn(
-        "Closing an election connection: {} address={}", why, context.channel().remoteAddress());
+        "Closing an election connection: {} address={}", reason, context.channel().remoteAddress());
     context.close();
   }
 }

@@ -2,9 +2,9 @@
  * This server as a quorum peer: its elections, its leader and learner connections, and what happens
  * to its clients and files when its role changes.
  *
- * <p>{@link io.castellan.server.zk.peer.quorum.Member} drives the Zab and election state machines.
- * It feeds them messages and the time and executes their steps, using the transaction log and
- * snapshot lanes for disk steps.
+ * <p>{@link io.castellan.server.zk.peer.quorum.QuorumPeer} drives the Zab and election state
+ * machines. It feeds them messages and the time and executes their steps, using the transaction log
+ * and snapshot lanes for disk steps.
  *
  * <p>Surprising decision: every member keeps its quorum port open, whether or not it leads, and
  * holds a learner's first packet until its own election ends. A learner often learns the result

@@ -19,26 +19,27 @@ class AssignorsTest {
   private static final Uuid A = new Uuid(0, 1);
   private static final Uuid B = new Uuid(0, 2);
 
-  private final Map<String, Set<TopicIdPartition>> has = new HashMap<>();
+  private final Map<String, Set<TopicIdPartition>> currentAssignment = new HashMap<>();
 
-  private Subscriber member(String id, Set<Uuid> topics) {
-    return new Subscriber(id, null, null, topics, has.getOrDefault(id, Set.of()));
+  private AssignorMemberSpec member(String id, Set<Uuid> topics) {
+    return new AssignorMemberSpec(
+        id, null, null, topics, currentAssignment.getOrDefault(id, Set.of()));
   }
 
-  private static Topics topics(Map<Uuid, Integer> counts) {
+  private static SubscribedTopicMetadata topics(Map<Uuid, Integer> counts) {
     Map<Uuid, List<Set<String>>> racks = new HashMap<>();
     counts.forEach((id, count) -> racks.put(id, Collections.nCopies(count, Set.of())));
-    return new Topics(racks);
+    return new SubscribedTopicMetadata(racks);
   }
 
-  private static Set<TopicIdPartition> share(
+  private static Set<TopicIdPartition> assignmentOf(
       Map<String, Set<TopicIdPartition>> assigned, String memberId) {
     return assigned.getOrDefault(memberId, Set.of());
   }
 
   private int moved(Map<String, Set<TopicIdPartition>> after) {
     int moved = 0;
-    for (Map.Entry<String, Set<TopicIdPartition>> member : has.entrySet()) {
+    for (Map.Entry<String, Set<TopicIdPartition>> member : currentAssignment.entrySet()) {
       Set<TopicIdPartition> lost = new HashSet<>(member.getValue());
       lost.removeAll(after.getOrDefault(member.getKey(), Set.of()));
       moved += lost.size();
@@ -49,10 +50,10 @@ class AssignorsTest {
   @Test
   void uniformMovesOnlyPartitionsNeededByNewMember() {
     UniformAssignor uniform = new UniformAssignor();
-    Topics topics = topics(Map.of(A, 7, B, 5));
-    List<Subscriber> two = List.of(member("a", Set.of(A, B)), member("b", Set.of(A, B)));
-    has.putAll(uniform.assign(two, topics));
-    assertEquals(6, share(has, "a").size());
+    SubscribedTopicMetadata topics = topics(Map.of(A, 7, B, 5));
+    List<AssignorMemberSpec> two = List.of(member("a", Set.of(A, B)), member("b", Set.of(A, B)));
+    currentAssignment.putAll(uniform.assign(two, topics));
+    assertEquals(6, assignmentOf(currentAssignment, "a").size());
 
     Map<String, Set<TopicIdPartition>> three =
         uniform.assign(
@@ -60,7 +61,7 @@ class AssignorsTest {
                 member("a", Set.of(A, B)), member("b", Set.of(A, B)), member("c", Set.of(A, B))),
             topics);
 
-    assertEquals(4, share(three, "c").size());
+    assertEquals(4, assignmentOf(three, "c").size());
     assertEquals(4, moved(three));
   }
 
@@ -68,7 +69,7 @@ class AssignorsTest {
   void uniformIsAsBalancedAsSubscriptionsAllow() {
     Random random = new Random(1);
     for (int round = 0; round < 300; round++) {
-      List<Subscriber> members = new ArrayList<>();
+      List<AssignorMemberSpec> members = new ArrayList<>();
       for (int i = 0; i <= random.nextInt(6); i++) {
         members.add(member("m" + i, random.nextBoolean() ? Set.of(A, B) : Set.of(A)));
       }
@@ -76,33 +77,33 @@ class AssignorsTest {
           new UniformAssignor()
               .assign(members, topics(Map.of(A, random.nextInt(9), B, random.nextInt(9))));
 
-      for (Subscriber heavy : members) {
-        for (Subscriber light : members) {
-          for (TopicIdPartition partition : share(assigned, heavy.memberId())) {
+      for (AssignorMemberSpec heavy : members) {
+        for (AssignorMemberSpec light : members) {
+          for (TopicIdPartition partition : assignmentOf(assigned, heavy.memberId())) {
             assertTrue(heavy.topics().contains(partition.topicId()));
             assertTrue(
                 !light.topics().contains(partition.topicId())
-                    || share(assigned, heavy.memberId()).size()
-                        <= share(assigned, light.memberId()).size() + 1,
+                    || assignmentOf(assigned, heavy.memberId()).size()
+                        <= assignmentOf(assigned, light.memberId()).size() + 1,
                 assigned::toString);
           }
         }
       }
-      has.clear();
-      has.putAll(assigned);
+      currentAssignment.clear();
+      currentAssignment.putAll(assigned);
     }
   }
 
   @Test
   void uniformPrefersMembersInRackWithReplica() {
     List<Set<String>> racks = List.of(Set.of("x"), Set.of("y"), Set.of("x"), Set.of("y"));
-    List<Subscriber> members =
+    List<AssignorMemberSpec> members =
         List.of(
-            new Subscriber("a", null, "y", Set.of(A), Set.of()),
-            new Subscriber("b", null, "x", Set.of(A), Set.of()));
+            new AssignorMemberSpec("a", null, "y", Set.of(A), Set.of()),
+            new AssignorMemberSpec("b", null, "x", Set.of(A), Set.of()));
 
     Map<String, Set<TopicIdPartition>> assigned =
-        new UniformAssignor().assign(members, new Topics(Map.of(A, racks)));
+        new UniformAssignor().assign(members, new SubscribedTopicMetadata(Map.of(A, racks)));
 
     assertEquals(Set.of(new TopicIdPartition(A, 1), new TopicIdPartition(A, 3)), assigned.get("a"));
   }
@@ -126,14 +127,14 @@ class AssignorsTest {
 
   @Test
   void assignsTenThousandMembersEvenly() {
-    List<Subscriber> members = new ArrayList<>();
+    List<AssignorMemberSpec> members = new ArrayList<>();
     for (int i = 0; i < 10_000; i++) {
       members.add(member("m" + i, Set.of(A)));
     }
-    for (Assignor assignor : List.of(new UniformAssignor(), new RangeAssignor())) {
+    for (ServerSideAssignor assignor : List.of(new UniformAssignor(), new RangeAssignor())) {
       Map<String, Set<TopicIdPartition>> assigned =
           assignor.assign(members, topics(Map.of(A, 20_000)));
-      assertTrue(assigned.values().stream().allMatch(share -> share.size() == 2));
+      assertTrue(assigned.values().stream().allMatch(partitions -> partitions.size() == 2));
     }
   }
 }

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.group.base.Committer;
-import io.castellan.server.kafka.group.base.GroupSettings;
-import io.castellan.server.kafka.shard.Effects;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
+import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,16 +20,17 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ClassicGroupTest {
-  private static final GroupSettings SETTINGS = new GroupSettings(10, 60_000, 0, 5, 4096, 1000);
+  private static final GroupCoordinatorOptions SETTINGS =
+      new GroupCoordinatorOptions(10, 60_000, 0, 5, 4096, 1000);
 
   private long nowMs = 1_000;
   private int suffix;
   private ErrorCode storeResult = ErrorCode.NONE;
   private boolean holdStores;
-  private final List<Effects.Append> heldStores = new ArrayList<>();
+  private final List<CoordinatorEffects.Append> heldStores = new ArrayList<>();
   private ClassicGroup group = group(SETTINGS);
 
-  private ClassicGroup group(GroupSettings settings) {
+  private ClassicGroup group(GroupCoordinatorOptions settings) {
     return new ClassicGroup("g", settings, () -> "uuid" + suffix++, nowMs);
   }
 
@@ -37,30 +38,30 @@ class ClassicGroupTest {
    * Applies effects as the shard runtime does. Appends complete immediately unless {@code
    * holdStores} is set.
    */
-  private void carryOut(Effects out) {
-    out.answers().forEach(Runnable::run);
-    for (Effects.Append append : out.appends()) {
+  private void applyEffects(CoordinatorEffects out) {
+    out.responses().forEach(Runnable::run);
+    for (CoordinatorEffects.Append append : out.appends()) {
       if (holdStores) {
         heldStores.add(append);
       } else {
-        finish(append);
+        completeAppend(append);
       }
     }
   }
 
-  private void finish(Effects.Append append) {
-    Effects next = new Effects();
+  private void completeAppend(CoordinatorEffects.Append append) {
+    CoordinatorEffects next = new CoordinatorEffects();
     append.whenCommitted().onCommitted(storeResult, nowMs, next);
-    carryOut(next);
+    applyEffects(next);
   }
 
-  private ErrorCode mayCommit(String memberId, int generation) {
+  private ErrorCode validateCommit(String memberId, int generation) {
     return group
-        .checkCommit(new Committer(memberId, null, generation, false, true), nowMs)
-        .of(new TopicPartition("t", 0));
+        .validateOffsetCommit(new CommitterIdentity(memberId, null, generation, false, true), nowMs)
+        .validate(new TopicPartition("t", 0));
   }
 
-  private static final class Box<T> {
+  private static final class ResponseHolder<T> {
     @Nullable T value;
 
     void set(T value) {
@@ -73,13 +74,13 @@ class ClassicGroupTest {
     }
   }
 
-  private static JoinRequest request(
+  private static ClassicJoinRequest request(
       String memberId, @Nullable String instanceId, String... protocols) {
-    List<Protocol> offered = new ArrayList<>();
+    List<JoinGroupProtocol> offered = new ArrayList<>();
     for (String protocol : protocols) {
-      offered.add(new Protocol(protocol, bytes(protocol)));
+      offered.add(new JoinGroupProtocol(protocol, bytes(protocol)));
     }
-    return new JoinRequest(
+    return new ClassicJoinRequest(
         memberId, instanceId, "client", "/127.0.0.1", 100, 300, "consumer", offered, false, true);
   }
 
@@ -87,77 +88,78 @@ class ClassicGroupTest {
     return Bytes.wrap(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  private Box<JoinResult> join(JoinRequest request) {
-    Box<JoinResult> answer = new Box<>();
-    Effects out = new Effects();
-    group.join(request, answer::set, nowMs, out);
-    carryOut(out);
-    return answer;
+  private ResponseHolder<ClassicJoinResult> join(ClassicJoinRequest request) {
+    ResponseHolder<ClassicJoinResult> response = new ResponseHolder<>();
+    CoordinatorEffects out = new CoordinatorEffects();
+    group.join(request, response::set, nowMs, out);
+    applyEffects(out);
+    return response;
   }
 
-  private Box<JoinResult> join(String memberId) {
+  private ResponseHolder<ClassicJoinResult> join(String memberId) {
     return join(request(memberId, null, "range"));
   }
 
-  private Box<SyncResult> sync(JoinResult joined, Map<String, Bytes> assignments) {
-    Box<SyncResult> answer = new Box<>();
-    Effects out = new Effects();
+  private ResponseHolder<ClassicSyncResult> sync(
+      ClassicJoinResult joined, Map<String, Bytes> assignments) {
+    ResponseHolder<ClassicSyncResult> response = new ResponseHolder<>();
+    CoordinatorEffects out = new CoordinatorEffects();
     group.sync(
-        new SyncRequest(
+        new ClassicSyncRequest(
             joined.memberId(),
             null,
             joined.generation(),
             "consumer",
             joined.protocolName(),
             assignments),
-        answer::set,
+        response::set,
         nowMs,
         out);
-    carryOut(out);
-    return answer;
+    applyEffects(out);
+    return response;
   }
 
-  private void pass(long ms) {
+  private void advanceTime(long ms) {
     nowMs += ms;
     if (group.wakeAtMs() <= nowMs) {
-      Effects out = new Effects();
+      CoordinatorEffects out = new CoordinatorEffects();
       group.onTime(nowMs, out);
-      carryOut(out);
+      applyEffects(out);
     }
   }
 
   /** Creates a stable group with one member and returns its join result. */
-  private JoinResult stableLeader() {
-    JoinResult leader = join("").get();
+  private ClassicJoinResult stableLeader() {
+    ClassicJoinResult leader = join("").get();
     sync(leader, Map.of(leader.memberId(), bytes("all")));
-    assertEquals(GroupState.STABLE, group.state());
+    assertEquals(ClassicGroupState.STABLE, group.state());
     return leader;
   }
 
   @Test
   void firstMemberBecomesLeaderAndReceivesItsAssignment() {
-    JoinResult joined = join("").get();
+    ClassicJoinResult joined = join("").get();
     assertEquals(ErrorCode.NONE, joined.error());
     assertEquals(1, joined.generation());
     assertEquals(joined.memberId(), joined.leaderId());
     assertEquals(1, joined.members().size());
-    assertEquals(GroupState.COMPLETING_REBALANCE, group.state());
+    assertEquals(ClassicGroupState.COMPLETING_REBALANCE, group.state());
 
-    SyncResult synced = sync(joined, Map.of(joined.memberId(), bytes("p0"))).get();
+    ClassicSyncResult synced = sync(joined, Map.of(joined.memberId(), bytes("p0"))).get();
     assertEquals(bytes("p0"), synced.assignment());
-    assertEquals(GroupState.STABLE, group.state());
+    assertEquals(ClassicGroupState.STABLE, group.state());
   }
 
   @Test
   void newMemberTriggersRebalanceAndOnlyLeaderGetsMemberList() {
-    JoinResult leader = stableLeader();
-    Box<JoinResult> second = join("");
+    ClassicJoinResult leader = stableLeader();
+    ResponseHolder<ClassicJoinResult> second = join("");
     assertNull(second.value, "waits for the leader to rejoin");
     assertEquals(
         ErrorCode.REBALANCE_IN_PROGRESS,
         group.heartbeat(leader.memberId(), null, leader.generation(), nowMs));
 
-    JoinResult again = join(leader.memberId()).get();
+    ClassicJoinResult again = join(leader.memberId()).get();
     assertEquals(2, again.generation());
     assertEquals(2, again.members().size());
     assertEquals(List.of(), second.get().members());
@@ -166,18 +168,18 @@ class ClassicGroupTest {
 
   @Test
   void followerSyncWaitsUntilLeaderAssignmentIsStored() {
-    JoinResult leader = stableLeader();
-    Box<JoinResult> second = join("");
-    JoinResult again = join(leader.memberId()).get();
-    Box<SyncResult> follower = sync(second.get(), Map.of());
+    ClassicJoinResult leader = stableLeader();
+    ResponseHolder<ClassicJoinResult> second = join("");
+    ClassicJoinResult again = join(leader.memberId()).get();
+    ResponseHolder<ClassicSyncResult> follower = sync(second.get(), Map.of());
     assertNull(follower.value);
 
     holdStores = true;
-    Box<SyncResult> lead =
+    ResponseHolder<ClassicSyncResult> lead =
         sync(again, Map.of(again.memberId(), bytes("a"), second.get().memberId(), bytes("b")));
     assertNull(lead.value, "no SyncGroup response before the assignment is stored");
     holdStores = false;
-    heldStores.forEach(this::finish);
+    heldStores.forEach(this::completeAppend);
 
     assertEquals(bytes("a"), lead.get().assignment());
     assertEquals(bytes("b"), follower.get().assignment());
@@ -185,25 +187,25 @@ class ClassicGroupTest {
 
   @Test
   void rebalancesAgainWhenTheAssignmentCannotBeStored() {
-    JoinResult joined = join("").get();
+    ClassicJoinResult joined = join("").get();
     storeResult = ErrorCode.NOT_ENOUGH_REPLICAS;
-    SyncResult synced = sync(joined, Map.of()).get();
+    ClassicSyncResult synced = sync(joined, Map.of()).get();
     assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, synced.error());
-    assertEquals(GroupState.PREPARING_REBALANCE, group.state());
+    assertEquals(ClassicGroupState.PREPARING_REBALANCE, group.state());
   }
 
   @Test
   void removesMembersThatMissRebalanceTimeout() {
-    JoinResult leader = stableLeader();
-    Box<JoinResult> second = join("");
-    pass(90); // heartbeats keep the leader's session alive
+    ClassicJoinResult leader = stableLeader();
+    ResponseHolder<ClassicJoinResult> second = join("");
+    advanceTime(90); // heartbeats keep the leader's session alive
     group.heartbeat(leader.memberId(), null, leader.generation(), nowMs);
-    pass(90);
+    advanceTime(90);
     group.heartbeat(leader.memberId(), null, leader.generation(), nowMs);
-    pass(90);
+    advanceTime(90);
     group.heartbeat(leader.memberId(), null, leader.generation(), nowMs);
     assertNull(second.value);
-    pass(40);
+    advanceTime(40);
     assertEquals(ErrorCode.NONE, second.get().error());
     assertEquals(second.get().memberId(), second.get().leaderId());
     assertEquals(1, second.get().members().size());
@@ -211,9 +213,9 @@ class ClassicGroupTest {
 
   @Test
   void expiresIdleMembersButNotMembersAwaitingJoin() {
-    JoinResult leader = stableLeader();
-    Box<JoinResult> second = join("");
-    pass(101); // the leader's session expires, which completes the new member's join
+    ClassicJoinResult leader = stableLeader();
+    ResponseHolder<ClassicJoinResult> second = join("");
+    advanceTime(101); // the leader's session expires, which completes the new member's join
     assertEquals(ErrorCode.NONE, second.get().error());
     assertEquals(
         ErrorCode.UNKNOWN_MEMBER_ID,
@@ -222,38 +224,38 @@ class ClassicGroupTest {
 
   @Test
   void storesEmptyGroupWhenLastMemberLeaves() {
-    JoinResult leader = stableLeader();
+    ClassicJoinResult leader = stableLeader();
     holdStores = true;
-    Effects out = new Effects();
+    CoordinatorEffects out = new CoordinatorEffects();
     assertEquals(ErrorCode.NONE, group.leave(leader.memberId(), null, nowMs, out));
-    carryOut(out);
-    assertEquals(GroupState.EMPTY, group.state());
+    applyEffects(out);
+    assertEquals(ClassicGroupState.EMPTY, group.state());
     assertEquals(2, group.generation());
     assertEquals(1, heldStores.size());
   }
 
   @Test
   void followerGetsFullSessionToRejoinAfterLeaderExpires() {
-    JoinResult leader = stableLeader();
-    Box<JoinResult> second = join("");
+    ClassicJoinResult leader = stableLeader();
+    ResponseHolder<ClassicJoinResult> second = join("");
     join(leader.memberId());
-    Box<SyncResult> held = sync(second.get(), Map.of());
-    pass(100);
+    ResponseHolder<ClassicSyncResult> held = sync(second.get(), Map.of());
+    advanceTime(100);
     assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, held.get().error());
-    pass(90);
+    advanceTime(90);
     assertEquals(ErrorCode.NONE, join(second.get().memberId()).get().error());
   }
 
   @Test
   void removesFollowerThatHeartbeatsButNeverSyncs() {
     String leader = stableLeader().memberId();
-    Box<JoinResult> second = join("");
+    ResponseHolder<ClassicJoinResult> second = join("");
     sync(join(leader).get(), Map.of());
     String follower = second.get().memberId();
     for (int i = 0; i < 4; i++) {
       assertEquals(ErrorCode.NONE, group.heartbeat(leader, null, 2, nowMs));
       assertEquals(ErrorCode.NONE, group.heartbeat(follower, null, 2, nowMs));
-      pass(80);
+      advanceTime(80);
     }
     assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, group.heartbeat(leader, null, 2, nowMs));
     assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, group.heartbeat(follower, null, 2, nowMs));
@@ -261,44 +263,44 @@ class ClassicGroupTest {
 
   @Test
   void zeroRebalanceTimeoutOfStaticMemberDoesNotSpinTimer() {
-    List<Protocol> range = List.of(new Protocol("range", Bytes.EMPTY));
-    JoinResult other = stableLeader();
-    Box<JoinResult> hasty =
-        join(new JoinRequest("", "i", "c", "/h", 60_000, 0, "consumer", range, false, true));
+    List<JoinGroupProtocol> range = List.of(new JoinGroupProtocol("range", Bytes.EMPTY));
+    ClassicJoinResult other = stableLeader();
+    ResponseHolder<ClassicJoinResult> shortTimeout =
+        join(new ClassicJoinRequest("", "i", "c", "/h", 60_000, 0, "consumer", range, false, true));
     sync(join(other.memberId()).get(), Map.of());
-    sync2(hasty.get(), "i", Map.of());
+    syncStatic(shortTimeout.get(), "i", Map.of());
     nowMs += 100; // the other member's session expires
-    group.onTime(nowMs, new Effects());
-    assertEquals(GroupState.PREPARING_REBALANCE, group.state());
+    group.onTime(nowMs, new CoordinatorEffects());
+    assertEquals(ClassicGroupState.PREPARING_REBALANCE, group.state());
     assertTrue(group.wakeAtMs() > nowMs);
   }
 
   @Test
   void parsesSubscriptionThatDeclaresLaterVersionThanItContains() {
     Bytes first = Bytes.wrap(new byte[] {0, 1, 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 0});
-    List<Protocol> range = List.of(new Protocol("range", first));
-    JoinRequest request =
-        new JoinRequest("", null, "c", "/h", 100, 300, "consumer", range, false, true);
+    List<JoinGroupProtocol> range = List.of(new JoinGroupProtocol("range", first));
+    ClassicJoinRequest request =
+        new ClassicJoinRequest("", null, "c", "/h", 100, 300, "consumer", range, false, true);
     sync(join(request).get(), Map.of());
-    assertEquals(Set.of("t"), Subscriptions.topicsOf(group.describe()));
+    assertEquals(Set.of("t"), ClassicSubscriptions.topicsOf(group.describe()));
   }
 
   @Test
   void removesMembersThatJoinButNeverSync() {
-    JoinResult leader = stableLeader();
-    Box<JoinResult> second = join("");
-    JoinResult again = join(leader.memberId()).get();
+    ClassicJoinResult leader = stableLeader();
+    ResponseHolder<ClassicJoinResult> second = join("");
+    ClassicJoinResult again = join(leader.memberId()).get();
     sync(again, Map.of());
-    assertEquals(GroupState.STABLE, group.state());
+    assertEquals(ClassicGroupState.STABLE, group.state());
 
-    Box<JoinResult> third = join("");
+    ResponseHolder<ClassicJoinResult> third = join("");
     join(leader.memberId());
     group.heartbeat(second.get().memberId(), null, 2, nowMs);
     join(second.get().memberId());
     assertEquals(3, third.get().generation());
-    Box<SyncResult> held = sync(third.get(), Map.of());
+    ResponseHolder<ClassicSyncResult> held = sync(third.get(), Map.of());
     for (int i = 0; i < 4; i++) {
-      pass(80);
+      advanceTime(80);
       group.heartbeat(leader.memberId(), null, 3, nowMs);
       group.heartbeat(second.get().memberId(), null, 3, nowMs);
     }
@@ -311,49 +313,67 @@ class ClassicGroupTest {
 
   @Test
   void returnsMemberIdRequiredOnFirstJoin() {
-    JoinRequest bare = request("", null, "range");
-    JoinRequest careful =
-        new JoinRequest(
-            "", null, "client", "/127.0.0.1", 100, 300, "consumer", bare.protocols(), true, true);
-    JoinResult told = join(careful).get();
-    assertEquals(ErrorCode.MEMBER_ID_REQUIRED, told.error());
-    assertEquals("client-uuid0", told.memberId());
-    assertEquals(GroupState.EMPTY, group.state());
+    ClassicJoinRequest baseRequest = request("", null, "range");
+    ClassicJoinRequest idRequired =
+        new ClassicJoinRequest(
+            "",
+            null,
+            "client",
+            "/127.0.0.1",
+            100,
+            300,
+            "consumer",
+            baseRequest.protocols(),
+            true,
+            true);
+    ClassicJoinResult firstResponse = join(idRequired).get();
+    assertEquals(ErrorCode.MEMBER_ID_REQUIRED, firstResponse.error());
+    assertEquals("client-uuid0", firstResponse.memberId());
+    assertEquals(ClassicGroupState.EMPTY, group.state());
 
-    assertEquals(ErrorCode.NONE, join(told.memberId()).get().error());
+    assertEquals(ErrorCode.NONE, join(firstResponse.memberId()).get().error());
   }
 
   @Test
   void expiresUnusedPendingMemberIds() {
-    JoinRequest bare = request("", null, "range");
-    JoinResult told =
-        join(new JoinRequest(
-                "", null, "c", "/h", 100, 300, "consumer", bare.protocols(), true, true))
+    ClassicJoinRequest baseRequest = request("", null, "range");
+    ClassicJoinResult firstResponse =
+        join(new ClassicJoinRequest(
+                "", null, "c", "/h", 100, 300, "consumer", baseRequest.protocols(), true, true))
             .get();
-    pass(100);
-    assertFalse(group.expectsMembers());
-    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, join(told.memberId()).get().error());
+    advanceTime(100);
+    assertFalse(group.hasPendingMembers());
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, join(firstResponse.memberId()).get().error());
   }
 
   @Test
   void evictsOldestPendingMemberIdsAtLimit() {
-    JoinRequest bare = request("", null, "range");
+    ClassicJoinRequest baseRequest = request("", null, "range");
     String longName = "c".repeat(32_000);
     String first = "";
     String last = "";
     for (int i = 0; i < 100; i++) {
       last =
-          join(new JoinRequest(
-                  "", null, longName, "/h", 100, 300, "consumer", bare.protocols(), true, true))
+          join(new ClassicJoinRequest(
+                  "",
+                  null,
+                  longName,
+                  "/h",
+                  100,
+                  300,
+                  "consumer",
+                  baseRequest.protocols(),
+                  true,
+                  true))
               .get()
               .memberId();
       first = i == 0 ? last : first;
     }
     assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, join(first).get().error());
-    Box<JoinResult> joined = join(last);
-    pass(100);
+    ResponseHolder<ClassicJoinResult> joined = join(last);
+    advanceTime(100);
     assertEquals(ErrorCode.NONE, joined.get().error());
-    assertFalse(group.expectsMembers());
+    assertFalse(group.hasPendingMembers());
   }
 
   @Test
@@ -361,15 +381,15 @@ class ClassicGroupTest {
     stableLeader();
     assertEquals(
         ErrorCode.INCONSISTENT_GROUP_PROTOCOL, join(request("", null, "roundrobin")).get().error());
-    JoinRequest hasty =
-        new JoinRequest("", null, "c", "/h", 9, 300, "consumer", List.of(), false, false);
-    assertEquals(ErrorCode.INVALID_SESSION_TIMEOUT, join(hasty).get().error());
+    ClassicJoinRequest shortTimeout =
+        new ClassicJoinRequest("", null, "c", "/h", 9, 300, "consumer", List.of(), false, false);
+    assertEquals(ErrorCode.INVALID_SESSION_TIMEOUT, join(shortTimeout).get().error());
   }
 
   @Test
   void newMembersDisplaceMembersThatHaveNotRejoinedFullGroup() {
-    JoinResult first = stableLeader();
-    List<Box<JoinResult>> newcomers = new ArrayList<>();
+    ClassicJoinResult first = stableLeader();
+    List<ResponseHolder<ClassicJoinResult>> newcomers = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       newcomers.add(join(""));
     }
@@ -377,7 +397,7 @@ class ClassicGroupTest {
 
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, join(first.memberId()).get().error());
 
-    for (Box<JoinResult> newcomer : newcomers) {
+    for (ResponseHolder<ClassicJoinResult> newcomer : newcomers) {
       assertEquals(ErrorCode.NONE, newcomer.get().error());
     }
     assertEquals(5, group.describe().members().size());
@@ -387,30 +407,30 @@ class ClassicGroupTest {
 
   @Test
   void rejectsLastMemberToRejoinAfterMaxSizeIsLowered() {
-    JoinResult first = stableLeader();
-    Box<JoinResult> second = join("");
+    ClassicJoinResult first = stableLeader();
+    ResponseHolder<ClassicJoinResult> second = join("");
     first = join(first.memberId()).get();
     sync(first, Map.of());
-    GroupSnapshot stored = group.describe();
-    GroupSettings smaller = new GroupSettings(10, 60_000, 0, 1, 4096, 1000);
+    ClassicGroupSnapshot stored = group.describe();
+    GroupCoordinatorOptions smaller = new GroupCoordinatorOptions(10, 60_000, 0, 1, 4096, 1000);
     group = ClassicGroup.restore(stored, smaller, () -> "x", nowMs);
-    assertEquals(GroupState.STABLE, group.state());
-    Effects out = new Effects();
+    assertEquals(ClassicGroupState.STABLE, group.state());
+    CoordinatorEffects out = new CoordinatorEffects();
     group.onLoaded(1, nowMs, out);
-    carryOut(out);
+    applyEffects(out);
 
     assertEquals(
         ErrorCode.REBALANCE_IN_PROGRESS, group.heartbeat(first.memberId(), null, 2, nowMs));
-    Box<JoinResult> again = join(second.get().memberId());
+    ResponseHolder<ClassicJoinResult> again = join(second.get().memberId());
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, join(first.memberId()).get().error());
     assertEquals(1, again.get().members().size());
   }
 
   @Test
   void selectsMostPreferredProtocolSupportedByAllMembers() {
-    Box<JoinResult> a = join(request("", null, "range", "sticky"));
-    Box<JoinResult> b = join(request("", null, "sticky", "range", "other"));
-    Box<JoinResult> c = join(request("", null, "sticky", "range"));
+    ResponseHolder<ClassicJoinResult> a = join(request("", null, "range", "sticky"));
+    ResponseHolder<ClassicJoinResult> b = join(request("", null, "sticky", "range", "other"));
+    ResponseHolder<ClassicJoinResult> c = join(request("", null, "sticky", "range"));
     join(request(a.get().memberId(), null, "range", "sticky"));
     assertEquals("sticky", c.get().protocolName());
     assertEquals("sticky", b.get().protocolName());
@@ -418,31 +438,31 @@ class ClassicGroupTest {
 
   @Test
   void staticMemberRejoinsWithoutRebalance() {
-    JoinResult first = join(request("", "i1", "range")).get();
-    sync2(first, "i1", Map.of(first.memberId(), bytes("mine")));
-    assertEquals(GroupState.STABLE, group.state());
+    ClassicJoinResult first = join(request("", "i1", "range")).get();
+    syncStatic(first, "i1", Map.of(first.memberId(), bytes("mine")));
+    assertEquals(ClassicGroupState.STABLE, group.state());
 
-    JoinResult back = join(request("", "i1", "range")).get();
+    ClassicJoinResult back = join(request("", "i1", "range")).get();
 
     assertEquals(1, back.generation(), "no rebalance");
     assertTrue(back.skipAssignment());
     assertEquals(back.memberId(), back.leaderId());
     assertEquals(ErrorCode.FENCED_INSTANCE_ID, group.heartbeat(first.memberId(), "i1", 1, nowMs));
-    assertEquals(bytes("mine"), sync2(back, "i1", Map.of()).get().assignment());
+    assertEquals(bytes("mine"), syncStatic(back, "i1", Map.of()).get().assignment());
   }
 
   @Test
   void failedStaticRejoinDoesNotBlockOtherMembers() {
-    JoinResult first = join(request("", "i1", "range")).get();
-    sync2(first, "i1", Map.of());
+    ClassicJoinResult first = join(request("", "i1", "range")).get();
+    syncStatic(first, "i1", Map.of());
     holdStores = true;
-    Box<JoinResult> back = join(request("", "i1", "range", "sticky"));
-    Box<JoinResult> newcomer = join(request("", null, "sticky"));
+    ResponseHolder<ClassicJoinResult> back = join(request("", "i1", "range", "sticky"));
+    ResponseHolder<ClassicJoinResult> newcomer = join(request("", null, "sticky"));
     assertNull(newcomer.value, "waits for the static member to rejoin");
 
     storeResult = ErrorCode.NOT_ENOUGH_REPLICAS;
     holdStores = false;
-    heldStores.forEach(this::finish);
+    heldStores.forEach(this::completeAppend);
 
     assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, back.get().error());
     assertEquals(
@@ -455,7 +475,7 @@ class ClassicGroupTest {
 
   @Test
   void rejoinUpdatesSupportedProtocols() {
-    JoinResult leader = join(request("", null, "range", "sticky")).get();
+    ClassicJoinResult leader = join(request("", null, "range", "sticky")).get();
     join(request(leader.memberId(), null, "sticky", "range"));
     assertEquals(ErrorCode.NONE, join(request(leader.memberId(), null, "sticky")).get().error());
     assertEquals(
@@ -463,30 +483,30 @@ class ClassicGroupTest {
     assertNull(join(request("", null, "range", "sticky")).value, "waits for the leader");
   }
 
-  private Box<SyncResult> sync2(
-      JoinResult joined, String instanceId, Map<String, Bytes> assignments) {
-    Box<SyncResult> answer = new Box<>();
-    Effects out = new Effects();
+  private ResponseHolder<ClassicSyncResult> syncStatic(
+      ClassicJoinResult joined, String instanceId, Map<String, Bytes> assignments) {
+    ResponseHolder<ClassicSyncResult> response = new ResponseHolder<>();
+    CoordinatorEffects out = new CoordinatorEffects();
     group.sync(
-        new SyncRequest(
+        new ClassicSyncRequest(
             joined.memberId(), instanceId, joined.generation(), null, null, assignments),
-        answer::set,
+        response::set,
         nowMs,
         out);
-    carryOut(out);
-    return answer;
+    applyEffects(out);
+    return response;
   }
 
   @Test
   void extendsInitialRebalanceDelayWhenNewMemberJoins() {
-    group = group(new GroupSettings(10, 60_000, 50, 5, 4096, 1000));
-    Box<JoinResult> first = join("");
+    group = group(new GroupCoordinatorOptions(10, 60_000, 50, 5, 4096, 1000));
+    ResponseHolder<ClassicJoinResult> first = join("");
     assertNull(first.value);
-    pass(40);
-    Box<JoinResult> second = join("");
-    pass(10);
+    advanceTime(40);
+    ResponseHolder<ClassicJoinResult> second = join("");
+    advanceTime(10);
     assertNull(first.value, "a new member extends the initial delay by 50 ms");
-    pass(50);
+    advanceTime(50);
     assertEquals(1, first.get().generation());
     assertEquals(2, first.get().members().size());
     assertEquals(first.get().memberId(), second.get().leaderId());
@@ -494,24 +514,24 @@ class ClassicGroupTest {
 
   @Test
   void acceptsCommitsOnlyFromMembersOfCurrentGeneration() {
-    assertEquals(ErrorCode.NONE, mayCommit("", -1));
-    JoinResult leader = join("").get();
-    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, mayCommit(leader.memberId(), 1));
+    assertEquals(ErrorCode.NONE, validateCommit("", -1));
+    ClassicJoinResult leader = join("").get();
+    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, validateCommit(leader.memberId(), 1));
     sync(leader, Map.of());
-    assertEquals(ErrorCode.NONE, mayCommit(leader.memberId(), 1));
-    assertEquals(ErrorCode.ILLEGAL_GENERATION, mayCommit(leader.memberId(), 0));
-    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, mayCommit("", -1));
+    assertEquals(ErrorCode.NONE, validateCommit(leader.memberId(), 1));
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, validateCommit(leader.memberId(), 0));
+    assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, validateCommit("", -1));
   }
 
   @Test
   void restoredMembersGetFullSessionTimeout() {
-    JoinResult leader = stableLeader();
-    GroupSnapshot stored = group.describe();
+    ClassicJoinResult leader = stableLeader();
+    ClassicGroupSnapshot stored = group.describe();
     nowMs += 1_000_000;
     group = ClassicGroup.restore(stored, SETTINGS, () -> "x", nowMs);
-    assertEquals(GroupState.STABLE, group.state());
+    assertEquals(ClassicGroupState.STABLE, group.state());
     assertEquals(ErrorCode.NONE, group.heartbeat(leader.memberId(), null, 1, nowMs));
-    pass(101);
-    assertEquals(GroupState.EMPTY, group.state());
+    advanceTime(101);
+    assertEquals(ClassicGroupState.EMPTY, group.state());
   }
 }

@@ -37,87 +37,88 @@ class ConsumerGroupSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void partitionsNeverHaveTwoOwnersAndAllGetAssigned(long seed) {
-    live(seed, GroupMutation.NONE, false);
+    runSimulation(seed, ConsumerGroupInjectedBug.NONE, false);
   }
 
   /** Members of both protocols join and leave, which upgrades and downgrades the group. */
   @ParameterizedTest
   @MethodSource("mixedSeeds")
   void partitionsNeverHaveTwoOwnersDuringProtocolMigration(long seed) {
-    live(seed, GroupMutation.NONE, true);
+    runSimulation(seed, ConsumerGroupInjectedBug.NONE, true);
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void simulationDetectsInjectedBug(GroupMutation mutation) {
+  void simulationDetectsInjectedBug(ConsumerGroupInjectedBug mutation) {
     assertThrows(
         AssertionError.class,
         () -> {
           for (long seed = 0; seed < 100; seed++) {
-            live(seed, mutation, false);
+            runSimulation(seed, mutation, false);
           }
         });
   }
 
-  private static void live(long seed, GroupMutation mutation, boolean mixed) {
-    GroupWorld world = new GroupWorld(seed, mutation);
-    List<SimulatedReader> members = new ArrayList<>();
+  private static void runSimulation(long seed, ConsumerGroupInjectedBug mutation, boolean mixed) {
+    ConsumerGroupSimulator world = new ConsumerGroupSimulator(seed, mutation);
+    List<SimulatedGroupConsumer> members = new ArrayList<>();
     int number = 0;
     for (int step = 0; step < STEPS; step++) {
-      int dice = world.random.nextInt(300);
-      if (members.size() < 2 || (dice == 0 && members.size() < 6)) {
+      int roll = world.random.nextInt(300);
+      if (members.size() < 2 || (roll == 0 && members.size() < 6)) {
         String name = "m" + number++;
         members.add(
             mixed && world.random.nextInt(3) > 0
-                ? new SimulatedClassicMember(world, name, seed % 2 == 1)
+                ? new SimulatedClassicConsumer(world, name, seed % 2 == 1)
                 : member(world, name));
-      } else if (dice == 1) {
+      } else if (roll == 1) {
         members.remove(world.random.nextInt(members.size())).leave();
-      } else if (dice == 2) {
-        world.nowMs += GroupWorld.SESSION_MS / 2;
-      } else if (dice < 20) {
+      } else if (roll == 2) {
+        world.nowMs += ConsumerGroupSimulator.SESSION_MS / 2;
+      } else if (roll < 20) {
         members.get(world.random.nextInt(members.size())).commit();
       }
       members.get(world.random.nextInt(members.size())).step();
       world.step();
-      checkReaders(members);
+      checkSingleOwnership(members);
       world.checkReplay();
     }
-    world.calm = true;
-    for (int step = 0; step < 10 * STEPS && !isSettled(world, members); step++) {
-      members.forEach(SimulatedReader::step);
+    world.faultsDisabled = true;
+    for (int step = 0; step < 10 * STEPS && !hasConverged(world, members); step++) {
+      members.forEach(SimulatedGroupConsumer::step);
       world.step();
-      checkReaders(members);
+      checkSingleOwnership(members);
     }
-    assertTrue(isSettled(world, members), () -> "group did not converge: " + members + world);
+    assertTrue(hasConverged(world, members), () -> "group did not converge: " + members + world);
   }
 
-  private static SimulatedReader member(GroupWorld world, String id) {
+  private static SimulatedGroupConsumer member(ConsumerGroupSimulator world, String id) {
     return switch (world.random.nextInt(4)) {
-      case 0 -> new SimulatedMember(world, id, List.of("a"), "");
-      case 1 -> new SimulatedMember(world, id, List.of(), "abc");
-      default -> new SimulatedMember(world, id, List.of("a", "b"), "");
+      case 0 -> new SimulatedModernConsumer(world, id, List.of("a"), "");
+      case 1 -> new SimulatedModernConsumer(world, id, List.of(), "abc");
+      default -> new SimulatedModernConsumer(world, id, List.of("a", "b"), "");
     };
   }
 
-  private static void checkReaders(List<SimulatedReader> members) {
-    Set<TopicIdPartition> read = new HashSet<>();
+  private static void checkSingleOwnership(List<SimulatedGroupConsumer> members) {
+    Set<TopicIdPartition> owned = new HashSet<>();
     int count = 0;
-    for (SimulatedReader member : members) {
-      member.watchItsSession();
-      read.addAll(member.reads());
-      count += member.reads().size();
+    for (SimulatedGroupConsumer member : members) {
+      member.checkSessionTimeout();
+      owned.addAll(member.ownedPartitions());
+      count += member.ownedPartitions().size();
     }
-    assertEquals(read.size(), count, () -> "a partition has two owners: " + members);
+    assertEquals(owned.size(), count, () -> "a partition has two owners: " + members);
   }
 
-  private static boolean isSettled(GroupWorld world, List<SimulatedReader> members) {
+  private static boolean hasConverged(
+      ConsumerGroupSimulator world, List<SimulatedGroupConsumer> members) {
     Group group = world.anyGroup();
     Set<String> topics = group == null ? null : group.subscribedTopics();
-    if (!world.isQuiet()
+    if (!world.isIdle()
         || group == null
         || topics == null
-        || !group.stateText().equals("Stable")) {
+        || !group.stateAsString().equals("Stable")) {
       return false;
     }
     Set<TopicIdPartition> wanted = new HashSet<>();
@@ -129,8 +130,8 @@ class ConsumerGroupSimulationTest {
             .forEach(p -> wanted.add(new TopicIdPartition(topic.id(), p.partition())));
       }
     }
-    Set<TopicIdPartition> read = new HashSet<>();
-    members.forEach(member -> read.addAll(member.reads()));
-    return read.equals(wanted);
+    Set<TopicIdPartition> owned = new HashSet<>();
+    members.forEach(member -> owned.addAll(member.ownedPartitions()));
+    return owned.equals(wanted);
   }
 }

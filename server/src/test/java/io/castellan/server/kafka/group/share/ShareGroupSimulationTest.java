@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Randomized simulation of share groups. The coordinator fails over between any two appends, and
  * appends fail or time out after succeeding. Members join, leave and time out, and groups are
  * deleted and recreated. Share coordinator requests are lost, repeated and delayed. The invariants
- * are checked in {@link ShareGroupWorld} and {@link SimulatedStates}.
+ * are checked in {@link ShareGroupSimulator} and {@link SimulatedShareCoordinator}.
  */
 class ShareGroupSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.seeds", 50);
@@ -30,42 +30,42 @@ class ShareGroupSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void allPartitionsGetAssignedAndNoProgressIsLost(long seed) {
-    ShareGroupWorld world = new ShareGroupWorld(seed);
-    List<SimulatedSharer> members = new ArrayList<>();
+    ShareGroupSimulator world = new ShareGroupSimulator(seed);
+    List<SimulatedShareConsumer> members = new ArrayList<>();
     int deletions = 0;
     for (int step = 0; step < STEPS; step++) {
-      int dice = world.random.nextInt(400);
-      if (dice < 3 && members.size() < 5) {
-        members.add(new SimulatedSharer(world, "m" + step));
-      } else if (dice < 6 && !members.isEmpty()) {
+      int roll = world.random.nextInt(400);
+      if (roll < 3 && members.size() < 5) {
+        members.add(new SimulatedShareConsumer(world, "m" + step));
+      } else if (roll < 6 && !members.isEmpty()) {
         members.remove(world.random.nextInt(members.size())).leave();
-      } else if (dice == 6 && !members.isEmpty()) {
+      } else if (roll == 6 && !members.isEmpty()) {
         // the member crashes without leaving
         members.remove(world.random.nextInt(members.size()));
-      } else if (dice == 7 && world.partitionCount() < MAX_PARTITIONS) {
-        world.grow();
-      } else if (dice < 20 && members.isEmpty()) {
+      } else if (roll == 7 && world.partitionCount() < MAX_PARTITIONS) {
+        world.addPartition();
+      } else if (roll < 20 && members.isEmpty()) {
         world.delete(
             error -> {
               if (error == ErrorCode.NONE) {
-                world.states.checkNothingIsLeft();
+                world.states.checkNoStateRemains();
               }
             });
         deletions++;
       }
-      members.forEach(SimulatedSharer::step);
+      members.forEach(SimulatedShareConsumer::step);
       world.step();
     }
     if (members.isEmpty()) {
-      members.add(new SimulatedSharer(world, "last"));
+      members.add(new SimulatedShareConsumer(world, "last"));
     }
-    world.calm = true;
-    world.states.calm = true;
-    for (int step = 0; step < 20 * STEPS && !isSettled(world, members); step++) {
-      members.forEach(SimulatedSharer::step);
+    world.faultsDisabled = true;
+    world.states.faultsDisabled = true;
+    for (int step = 0; step < 20 * STEPS && !hasConverged(world, members); step++) {
+      members.forEach(SimulatedShareConsumer::step);
       world.step();
     }
-    assertTrue(isSettled(world, members), () -> "group did not converge: " + members + world);
+    assertTrue(hasConverged(world, members), () -> "group did not converge: " + members + world);
     assertTrue(seed > 0 || deletions > 0, "the simulation never attempted a group deletion");
   }
 
@@ -73,28 +73,29 @@ class ShareGroupSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void coordinatorSurvivesCorruptGroupRecords(long seed) {
-    ShareGroupWorld world = new ShareGroupWorld(seed);
-    List<SimulatedSharer> members = new ArrayList<>();
+    ShareGroupSimulator world = new ShareGroupSimulator(seed);
+    List<SimulatedShareConsumer> members = new ArrayList<>();
     for (int round = 0; round < 20; round++) {
-      members.add(new SimulatedSharer(world, "m" + round));
+      members.add(new SimulatedShareConsumer(world, "m" + round));
       for (int step = 0; step < 100; step++) {
-        members.forEach(SimulatedSharer::step);
+        members.forEach(SimulatedShareConsumer::step);
         world.step();
       }
       if (members.size() > 3) {
         members.remove(0).leave();
       }
       if (round > 3) {
-        world.damage();
+        world.corruptLog();
       }
     }
   }
 
-  private static boolean isSettled(ShareGroupWorld world, List<SimulatedSharer> members) {
-    Set<TopicIdPartition> read = new HashSet<>();
-    members.forEach(member -> read.addAll(member.reads()));
-    return world.isQuiet()
-        && read.size() == world.partitionCount()
-        && members.stream().noneMatch(member -> member.reads().isEmpty());
+  private static boolean hasConverged(
+      ShareGroupSimulator world, List<SimulatedShareConsumer> members) {
+    Set<TopicIdPartition> assigned = new HashSet<>();
+    members.forEach(member -> assigned.addAll(member.assignedPartitions()));
+    return world.isIdle()
+        && assigned.size() == world.partitionCount()
+        && members.stream().noneMatch(member -> member.assignedPartitions().isEmpty());
   }
 }

@@ -12,7 +12,7 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.KeyValu
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TaskIds;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
 import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.group.base.Committer;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -26,11 +26,11 @@ import org.junit.jupiter.api.Test;
  * Apache Kafka 4.4.
  */
 class StreamsGroupTest {
-  private final StreamsWorld world = new StreamsWorld(0);
+  private final StreamsGroupSimulator world = new StreamsGroupSimulator(0);
 
   @BeforeEach
   void topics() {
-    world.calm = true;
+    world.faultsDisabled = true;
     world.setTopic("text", 2);
   }
 
@@ -49,14 +49,14 @@ class StreamsGroupTest {
 
   private Request join(String member, @Nullable String instance, int topologyEpoch) {
     return new Request(
-        StreamsWorld.GROUP,
+        StreamsGroupSimulator.GROUP,
         member,
         0,
         -1,
         instance,
         null,
         60_000,
-        Topologies.wordCount(topologyEpoch),
+        TestTopologies.wordCount(topologyEpoch),
         List.of(),
         List.of(),
         List.of(),
@@ -73,10 +73,10 @@ class StreamsGroupTest {
    *
    * @param owned the owned active tasks; null to omit them
    */
-  private static Request beat(
+  private static Request heartbeat(
       String member, @Nullable String instance, int epoch, @Nullable List<TaskIds> owned) {
     return new Request(
-        StreamsWorld.GROUP,
+        StreamsGroupSimulator.GROUP,
         member,
         epoch,
         0,
@@ -96,12 +96,12 @@ class StreamsGroupTest {
   }
 
   private Response send(Request request) {
-    List<HeartbeatOutcome> answers = new ArrayList<>();
-    world.send(request, answers::add);
+    List<StreamsHeartbeatResult> responses = new ArrayList<>();
+    world.send(request, responses::add);
     world.commitAll();
-    assertEquals(1, answers.size());
-    world.create(answers.get(0).toCreate());
-    return answers.get(0).response();
+    assertEquals(1, responses.size());
+    world.createTopics(responses.get(0).topicsToCreate());
+    return responses.get(0).response();
   }
 
   private static String active(Response response) {
@@ -114,15 +114,15 @@ class StreamsGroupTest {
     return text.toString();
   }
 
-  private static List<Response.Status> told(Response response) {
+  private static List<Response.Status> statusList(Response response) {
     return Objects.requireNonNull(response.status());
   }
 
   private static List<Integer> statuses(Response response) {
-    return told(response).stream().map(status -> (int) status.statusCode()).toList();
+    return statusList(response).stream().map(status -> (int) status.statusCode()).toList();
   }
 
-  private static void assertRefused(ErrorCode error, String message, Response response) {
+  private static void assertError(ErrorCode error, String message, Response response) {
     assertEquals(error, ErrorCode.forCode(response.errorCode()));
     assertEquals(message, response.errorMessage());
   }
@@ -133,8 +133,8 @@ class StreamsGroupTest {
   void heartbeatBatchedWithTemporaryLeaveDoesNotUndoIt() {
     int epoch = send(join("a", "i", 0)).memberEpoch();
     world.send(join("b", null, 0), outcome -> {}); // keeps a write in flight
-    world.send(beat("a", "i", epoch, null), outcome -> {});
-    send(beat("a", "i", -2, null));
+    world.send(heartbeat("a", "i", epoch, null), outcome -> {});
+    send(heartbeat("a", "i", -2, null));
 
     assertEquals(0, send(join("a2", "i", 0)).errorCode());
   }
@@ -142,15 +142,15 @@ class StreamsGroupTest {
   @Test
   void memberWithHeartbeatQueuedBehindWriteIsNotEvicted() {
     int epoch = send(join("a", null, 0)).memberEpoch();
-    world.pass(44_000);
+    world.advanceTime(44_000);
     world.send(join("b", null, 0), outcome -> {}); // keeps a write in flight
-    List<HeartbeatOutcome> queued = new ArrayList<>();
-    world.send(beat("a", null, epoch, null), queued::add);
-    world.pass(2_000);
+    List<StreamsHeartbeatResult> queued = new ArrayList<>();
+    world.send(heartbeat("a", null, epoch, null), queued::add);
+    world.advanceTime(2_000);
     world.commitAll();
     assertEquals(List.of("a", "b"), memberIds());
     assertEquals(0, queued.get(0).response().errorCode());
-    world.pass(45_000);
+    world.advanceTime(45_000);
     world.commitAll();
     assertEquals(List.of(), memberIds());
   }
@@ -158,11 +158,11 @@ class StreamsGroupTest {
   @Test
   void memberThatKeepsRevokedTasksIsEvictedDespiteHeartbeats() {
     send(join("a", null, 0));
-    int epoch = send(beat("a", null, 2, null)).memberEpoch();
+    int epoch = send(heartbeat("a", null, 2, null)).memberEpoch();
     send(join("b", null, 0));
     for (int i = 0; i < 2; i++) {
-      assertEquals(0, send(beat("a", null, epoch, null)).errorCode());
-      world.pass(31_000);
+      assertEquals(0, send(heartbeat("a", null, epoch, null)).errorCode());
+      world.advanceTime(31_000);
       world.commitAll();
     }
     assertFalse(memberIds().contains("a"));
@@ -170,113 +170,114 @@ class StreamsGroupTest {
 
   private List<String> memberIds() {
     return world.group().describe().members().stream()
-        .map(GroupPicture.Member::id)
+        .map(DescribedStreamsGroup.Member::id)
         .sorted()
         .toList();
   }
 
   @Test
   void fullGroupAdmitsOnlyExistingMembers() {
-    world.settings = new StreamsSettings(45_000, 5_000, 2, 60_000, 10_000, 0, 0, 0, List.of());
+    world.settings = new StreamsGroupOptions(45_000, 5_000, 2, 60_000, 10_000, 0, 0, 0, List.of());
     send(join("a", null, 0));
     send(join("b", "i", 0));
-    send(beat("b", "i", -2, null));
+    send(heartbeat("b", "i", -2, null));
 
-    assertRefused(
+    assertError(
         ErrorCode.GROUP_MAX_SIZE_REACHED,
         "The streams group has reached its maximum capacity of 2 members.",
         send(join("c", null, 0)));
     assertEquals(0, send(join("a", null, 0)).errorCode());
     assertEquals(0, send(join("b2", "i", 0)).errorCode());
-    send(beat("a", null, -1, null));
+    send(heartbeat("a", null, -1, null));
     assertEquals(0, send(join("c", null, 0)).errorCode());
   }
 
   @Test
   void assignsTasksOnceInternalTopicsExist() {
     Response first = send(join("a", null, 0));
-    Response then = send(beat("a", null, first.memberEpoch(), null));
+    Response next = send(heartbeat("a", null, first.memberEpoch(), null));
 
     assertEquals(2, first.memberEpoch());
     assertEquals("", active(first));
     assertEquals(List.of(3), statuses(first));
-    assertEquals("Internal topics are missing: counts, by-word", told(first).get(0).statusDetail());
-    assertEquals(3, then.memberEpoch());
-    assertEquals("0[0, 1]1[0, 1]", active(then));
-    assertEquals(List.of(), statuses(then));
-    assertEquals("Stable", world.group().stateText());
+    assertEquals(
+        "Internal topics are missing: counts, by-word", statusList(first).get(0).statusDetail());
+    assertEquals(3, next.memberEpoch());
+    assertEquals("0[0, 1]1[0, 1]", active(next));
+    assertEquals(List.of(), statuses(next));
+    assertEquals("Stable", world.group().stateAsString());
   }
 
   @Test
   void assignsTaskOnlyAfterPreviousOwnerRevokesIt() {
     send(join("a", null, 0));
-    int epoch = send(beat("a", null, 2, null)).memberEpoch();
+    int epoch = send(heartbeat("a", null, 2, null)).memberEpoch();
 
     Response joined = send(join("b", null, 0));
-    Response told = send(beat("a", null, epoch, null));
-    Response waits = send(beat("b", null, joined.memberEpoch(), null));
-    Response released = send(beat("a", null, epoch, ids("0_0", "1_0")));
-    Response given = send(beat("b", null, waits.memberEpoch(), null));
+    Response revoking = send(heartbeat("a", null, epoch, null));
+    Response waiting = send(heartbeat("b", null, joined.memberEpoch(), null));
+    Response released = send(heartbeat("a", null, epoch, ids("0_0", "1_0")));
+    Response given = send(heartbeat("b", null, waiting.memberEpoch(), null));
 
     assertEquals("", active(joined));
-    assertEquals("0[0]1[0]", active(told));
-    assertEquals("unchanged", active(waits));
+    assertEquals("0[0]1[0]", active(revoking));
+    assertEquals("unchanged", active(waiting));
     assertEquals(epoch + 1, released.memberEpoch());
     assertEquals("0[1]1[1]", active(given));
-    assertEquals("Stable", world.group().stateText());
+    assertEquals("Stable", world.group().stateAsString());
   }
 
   @Test
   void firstAssignmentWaitsForInitialRebalanceDelay() {
     world.settings =
-        new StreamsSettings(45_000, 5_000, 100, 60_000, 10_000, 3_000, 1_000, 0, List.of());
+        new StreamsGroupOptions(45_000, 5_000, 100, 60_000, 10_000, 3_000, 1_000, 0, List.of());
     world.setTopic("by-word", 2);
     world.setTopic("counts", 2);
 
     Response first = send(join("a", null, 0));
     Response second = send(join("b", null, 0));
-    world.pass(3_000);
+    world.advanceTime(3_000);
     world.commitAll();
-    Response then = send(beat("a", null, first.memberEpoch(), null));
+    Response next = send(heartbeat("a", null, first.memberEpoch(), null));
 
     assertEquals(
-        List.of(1, 1, 3), List.of(first.memberEpoch(), second.memberEpoch(), then.memberEpoch()));
+        List.of(1, 1, 3), List.of(first.memberEpoch(), second.memberEpoch(), next.memberEpoch()));
     assertEquals(List.of(5), statuses(first));
     assertEquals(
         "Assignment delayed due to the configured initial rebalance delay.",
-        told(first).get(0).statusDetail());
-    assertEquals("Reconciling", world.group().stateText());
+        statusList(first).get(0).statusDetail());
+    assertEquals("Reconciling", world.group().stateAsString());
   }
 
   /** Otherwise the member and its tasks would be idle until its session expires. */
   @Test
   void fencedMemberCanRejoinImmediately() {
     send(join("a", null, 0));
-    int epoch = send(beat("a", null, 2, null)).memberEpoch();
-    Response fenced = send(beat("a", null, epoch + 1, null));
+    int epoch = send(heartbeat("a", null, 2, null)).memberEpoch();
+    Response fenced = send(heartbeat("a", null, epoch + 1, null));
     assertEquals(ErrorCode.FENCED_MEMBER_EPOCH.code(), fenced.errorCode());
 
-    Response back = send(join("a", null, 0));
+    Response rejoined = send(join("a", null, 0));
 
-    assertEquals(ErrorCode.NONE.code(), back.errorCode());
-    assertEquals(epoch, back.memberEpoch());
-    assertEquals("0[0, 1]1[0, 1]", active(back));
+    assertEquals(ErrorCode.NONE.code(), rejoined.errorCode());
+    assertEquals(epoch, rejoined.memberEpoch());
+    assertEquals("0[0, 1]1[0, 1]", active(rejoined));
   }
 
   @Test
   void assignsTasksWhenPreviousCoordinatorClockWasAhead() {
     world.settings =
-        new StreamsSettings(45_000, 5_000, 100, 60_000, 10_000, 0, 1_000, 0, List.of());
+        new StreamsGroupOptions(45_000, 5_000, 100, 60_000, 10_000, 0, 1_000, 0, List.of());
     world.setTopic("by-word", 2);
     world.setTopic("counts", 2);
     int epoch = send(join("a", null, 0)).memberEpoch();
     world.failOver(-600_000);
 
     Response joined = send(join("b", null, 0));
-    send(beat("a", null, epoch, ids("0_0", "1_0")));
+    send(heartbeat("a", null, epoch, ids("0_0", "1_0")));
 
     assertEquals(List.of(), statuses(joined));
-    assertEquals("0[1]1[1]", active(send(beat("b", null, joined.memberEpoch(), null))));
+    assertEquals("0[1]1[1]", active(send(heartbeat("b", null, joined.memberEpoch(), null))));
   }
 
   @Test
@@ -285,22 +286,22 @@ class StreamsGroupTest {
     world.setTopic("counts", 2);
     send(join("a", null, 0));
     send(join("b", null, 0));
-    world.forgetTopics();
+    world.clearMetadata();
 
-    send(beat("b", null, -1, null));
+    send(heartbeat("b", null, -1, null));
 
-    assertEquals(2, world.group().rows().targetOf("a").size());
+    assertEquals(2, world.group().tables().targetOf("a").size());
   }
 
   @Test
   void offsetRetentionStartsWhenLastMemberLeaves() {
     send(join("a", null, 0));
-    assertEquals(-1, world.group().retention().sinceMs("text", 5));
+    assertEquals(-1, world.group().retention().retentionStartMs("text", 5));
     long leftMs = world.nowMs;
-    send(beat("a", null, -1, null));
-    world.pass(1_000);
+    send(heartbeat("a", null, -1, null));
+    world.advanceTime(1_000);
 
-    assertEquals(leftMs, world.group().retention().sinceMs("text", 5));
+    assertEquals(leftMs, world.group().retention().retentionStartMs("text", 5));
   }
 
   @Test
@@ -311,31 +312,31 @@ class StreamsGroupTest {
     assertEquals(0, statuses(older).get(0));
     assertEquals(
         "The member's topology epoch 0 is behind the group's topology epoch 1.",
-        told(older).get(0).statusDetail());
-    assertRefused(
+        statusList(older).get(0).statusDetail());
+    assertError(
         ErrorCode.INVALID_REQUEST,
         "Topology updates are not supported yet.",
         send(join("c", null, 2)));
-    assertNull(world.group().rows().members.get("c"));
+    assertNull(world.group().tables().members.get("c"));
   }
 
   @Test
   void staticMemberKeepsTasksWhenRejoiningWithNewId() {
     send(join("a", "one", 0));
-    int epoch = send(beat("a", "one", 2, null)).memberEpoch();
-    Response thief = send(join("x", "one", 0));
-    send(beat("a", "one", -2, null));
+    int epoch = send(heartbeat("a", "one", 2, null)).memberEpoch();
+    Response duplicate = send(join("x", "one", 0));
+    send(heartbeat("a", "one", -2, null));
 
-    Response back = send(join("a2", "one", 0));
-    Response old = send(beat("a", "one", epoch, null));
+    Response rejoined = send(join("a2", "one", 0));
+    Response old = send(heartbeat("a", "one", epoch, null));
 
-    assertRefused(
+    assertError(
         ErrorCode.UNRELEASED_INSTANCE_ID,
         "Static member x with instance id one cannot join the group because the instance id is"
             + " owned by a member.",
-        thief);
-    assertEquals("0[0, 1]1[0, 1]", active(back));
-    assertRefused(
+        duplicate);
+    assertEquals("0[0, 1]1[0, 1]", active(rejoined));
+    assertError(
         ErrorCode.FENCED_INSTANCE_ID,
         "Static member a with instance id one was fenced by member a2.",
         old);
@@ -344,31 +345,31 @@ class StreamsGroupTest {
   @Test
   void evictsMembersOnSessionTimeoutAndRebalanceTimeout() {
     send(join("a", null, 0));
-    int epoch = send(beat("a", null, 2, null)).memberEpoch();
+    int epoch = send(heartbeat("a", null, 2, null)).memberEpoch();
     send(join("b", null, 0));
-    send(beat("a", null, epoch, null)); // starts the revocation for member a
-    world.pass(40_000);
-    send(beat("a", null, epoch, null));
-    world.pass(10_000); // member b has sent no heartbeat for 50 s
+    send(heartbeat("a", null, epoch, null)); // starts the revocation for member a
+    world.advanceTime(40_000);
+    send(heartbeat("a", null, epoch, null));
+    world.advanceTime(10_000); // member b has sent no heartbeat for 50 s
     world.commitAll();
 
-    assertEquals(List.of("a"), List.copyOf(world.group().rows().members.rows().keySet()));
+    assertEquals(List.of("a"), List.copyOf(world.group().tables().members.rows().keySet()));
 
-    world.pass(12_000); // member a has not revoked its tasks for 62 s
+    world.advanceTime(12_000); // member a has not revoked its tasks for 62 s
     world.commitAll();
 
-    assertEquals("Empty", world.group().stateText());
+    assertEquals("Empty", world.group().stateAsString());
   }
 
   @Test
   void retriesMemberRemovalAfterFailedWrite() {
     send(join("a", null, 0));
-    world.send(beat("a", null, -1, null), answer -> {});
-    assertTrue(world.group().expectsMembers());
-    world.refuseAppend();
-    assertEquals(1, world.group().rows().members.rows().size());
+    world.send(heartbeat("a", null, -1, null), response -> {});
+    assertTrue(world.group().hasPendingMembers());
+    world.failNextAppend();
+    assertEquals(1, world.group().tables().members.rows().size());
 
-    world.pass(2_000);
+    world.advanceTime(2_000);
     world.commitAll();
 
     assertTrue(world.group().isEmpty());
@@ -377,14 +378,14 @@ class StreamsGroupTest {
   @Test
   void staticMemberKeepsSessionWhenRejoinWriteFails() {
     send(join("a", "one", 0));
-    send(beat("a", "one", -2, null));
-    world.send(join("a2", "one", 0), answer -> {});
-    world.refuseAppend();
-    world.pass(20_000);
+    send(heartbeat("a", "one", -2, null));
+    world.send(join("a2", "one", 0), response -> {});
+    world.failNextAppend();
+    world.advanceTime(20_000);
     world.commitAll();
-    assertEquals(List.of("a"), List.copyOf(world.group().rows().members.rows().keySet()));
+    assertEquals(List.of("a"), List.copyOf(world.group().tables().members.rows().keySet()));
 
-    world.pass(30_000);
+    world.advanceTime(30_000);
     world.commitAll();
 
     assertTrue(world.group().isEmpty());
@@ -392,19 +393,19 @@ class StreamsGroupTest {
 
   @Test
   void tombstonesCoverRecordsOfTimedOutJoin() {
-    world.send(join("a", null, 0), answer -> {});
-    world.loseAnswer();
+    world.send(join("a", null, 0), response -> {});
+    world.timeOutNextAppend();
 
     assertTrue(world.group().isEmpty());
-    assertTrue(world.bury());
+    assertTrue(world.writeTombstones());
   }
 
   @Test
   void reportsShutdownRequestToOtherMembers() {
     send(join("a", null, 0));
-    Request end =
+    Request shutdown =
         new Request(
-            StreamsWorld.GROUP,
+            StreamsGroupSimulator.GROUP,
             "a",
             2,
             0,
@@ -421,7 +422,7 @@ class StreamsGroupTest {
             null,
             null,
             true);
-    send(end);
+    send(shutdown);
 
     Response other = send(join("b", null, 0));
 
@@ -431,7 +432,8 @@ class StreamsGroupTest {
   @Test
   void reportsMissingClientTags() {
     world.settings =
-        new StreamsSettings(45_000, 5_000, 100, 60_000, 10_000, 0, 0, 1, List.of("zone", "rack"));
+        new StreamsGroupOptions(
+            45_000, 5_000, 100, 60_000, 10_000, 0, 0, 1, List.of("zone", "rack"));
     Request join = join("a", null, 0);
     Request tagged =
         new Request(
@@ -458,13 +460,13 @@ class StreamsGroupTest {
     assertEquals(
         "Missing required client tags for rack-aware standby assignment: [rack]. Configure them via"
             + " 'client.tag.<tagKey>' in your Streams config.",
-        told(response).get(statuses(response).indexOf(6)).statusDetail());
+        statusList(response).get(statuses(response).indexOf(6)).statusDetail());
   }
 
   @Test
   void returnsPartitionsByUserEndpoint() {
     send(join("a", null, 0));
-    Response response = send(beat("a", null, 2, null));
+    Response response = send(heartbeat("a", null, 2, null));
 
     List<Response.EndpointToPartitions> endpoints = response.partitionsByUserEndpoint();
     assertEquals(
@@ -481,10 +483,10 @@ class StreamsGroupTest {
   @Test
   void acceptsStaleEpochCommitsOnlyForTasksStillOwned() {
     send(join("a", null, 0));
-    int epoch = send(beat("a", null, 2, null)).memberEpoch();
+    int epoch = send(heartbeat("a", null, 2, null)).memberEpoch();
     send(join("b", null, 0));
-    send(beat("a", null, epoch, null));
-    int later = send(beat("a", null, epoch, ids("0_0", "1_0"))).memberEpoch();
+    send(heartbeat("a", null, epoch, null));
+    int later = send(heartbeat("a", null, epoch, ids("0_0", "1_0"))).memberEpoch();
 
     assertEquals(ErrorCode.NONE, commit("a", later, 0));
     assertEquals(ErrorCode.STALE_MEMBER_EPOCH, commit("a", later + 1, 0));
@@ -497,40 +499,44 @@ class StreamsGroupTest {
     // Older producers treat epoch errors as fatal, so they get ILLEGAL_GENERATION.
     List<ErrorCode> inTransaction = new ArrayList<>();
     for (int partition = 0; partition < 2; partition++) {
-      inTransaction.add(commit(new Committer("a", null, epoch, true, false), partition));
+      inTransaction.add(commit(new CommitterIdentity("a", null, epoch, true, false), partition));
     }
     assertTrue(
         inTransaction.contains(ErrorCode.NONE)
             && inTransaction.contains(ErrorCode.ILLEGAL_GENERATION),
         inTransaction::toString);
     assertEquals(
-        ErrorCode.ILLEGAL_GENERATION, commit(new Committer("a", null, later + 1, true, false), 0));
+        ErrorCode.ILLEGAL_GENERATION,
+        commit(new CommitterIdentity("a", null, later + 1, true, false), 0));
   }
 
   private ErrorCode commit(String member, int epoch, int partition) {
-    return commit(new Committer(member, null, epoch, false, true), partition);
+    return commit(new CommitterIdentity(member, null, epoch, false, true), partition);
   }
 
-  private ErrorCode commit(Committer by, int partition) {
-    return world.group().checkCommit(by, world.nowMs).of(new TopicPartition("text", partition));
+  private ErrorCode commit(CommitterIdentity committer, int partition) {
+    return world
+        .group()
+        .validateOffsetCommit(committer, world.nowMs)
+        .validate(new TopicPartition("text", partition));
   }
 
   @Test
   void rejectsHeartbeatWithWrongEpochUnknownMemberOrUnknownTask() {
     send(join("a", null, 0));
 
-    assertRefused(
+    assertError(
         ErrorCode.FENCED_MEMBER_EPOCH,
         "The streams group member has a greater member epoch (9) than the one known by the group"
             + " coordinator (2). The member must abandon all its partitions and rejoin.",
-        send(beat("a", null, 9, null)));
-    assertRefused(
+        send(heartbeat("a", null, 9, null)));
+    assertError(
         ErrorCode.UNKNOWN_MEMBER_ID,
         "Member b is not a member of group word-count.",
-        send(beat("b", null, 2, null)));
-    assertRefused(
+        send(heartbeat("b", null, 2, null)));
+    assertError(
         ErrorCode.INVALID_REQUEST,
         "Subtopology 7 does not exist in the topology.",
-        send(beat("a", null, send(beat("a", null, 2, null)).memberEpoch(), ids("7_0"))));
+        send(heartbeat("a", null, send(heartbeat("a", null, 2, null)).memberEpoch(), ids("7_0"))));
   }
 }

@@ -31,7 +31,7 @@ class StreamsSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void tasksNeverHaveTwoOwnersAndAllGetAssigned(long seed) {
-    live(seed, false);
+    runSimulation(seed, false);
   }
 
   @Test
@@ -40,7 +40,7 @@ class StreamsSimulationTest {
         AssertionError.class,
         () -> {
           for (long seed = 0; seed < 100; seed++) {
-            live(seed, true);
+            runSimulation(seed, true);
           }
         });
   }
@@ -49,31 +49,31 @@ class StreamsSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void coordinatorSurvivesCorruptGroupRecords(long seed) {
-    StreamsWorld world = new StreamsWorld(seed);
+    StreamsGroupSimulator world = new StreamsGroupSimulator(seed);
     world.setTopic("text", PARTITIONS);
-    List<SimulatedThread> threads = new ArrayList<>();
+    List<SimulatedStreamThread> threads = new ArrayList<>();
     for (int round = 0; round < 30; round++) {
-      threads.add(new SimulatedThread(world, "m" + round, "p" + round % 3));
+      threads.add(new SimulatedStreamThread(world, "m" + round, "p" + round % 3));
       for (int step = 0; step < 60; step++) {
         threads.get(world.random.nextInt(threads.size())).step();
         world.commitAppend();
-        world.pass(world.random.nextInt(500));
+        world.advanceTime(world.random.nextInt(500));
         world.group().describe();
       }
       if (threads.size() > 3) {
         threads.remove(0); // the member crashes without leaving
       }
       if (round > 3) {
-        world.damage();
+        world.corruptLog();
       }
     }
   }
 
-  private static void live(long seed, boolean hasty) {
-    StreamsWorld world = new StreamsWorld(seed);
-    world.hasty = hasty;
+  private static void runSimulation(long seed, boolean respondBeforeCommit) {
+    StreamsGroupSimulator world = new StreamsGroupSimulator(seed);
+    world.respondBeforeCommit = respondBeforeCommit;
     world.settings =
-        new StreamsSettings(
+        new StreamsGroupOptions(
             45_000,
             5_000,
             100,
@@ -84,11 +84,11 @@ class StreamsSimulationTest {
             world.random.nextInt(3),
             List.of());
     world.setTopic("text", PARTITIONS);
-    List<SimulatedThread> live = new ArrayList<>();
+    List<SimulatedStreamThread> live = new ArrayList<>();
     int number = 0;
     for (int step = 0; step < STEPS; step++) {
       if (live.isEmpty() || (live.size() < 6 && world.random.nextInt(150) == 0)) {
-        live.add(new SimulatedThread(world, "m" + number, "p" + number++ % 3));
+        live.add(new SimulatedStreamThread(world, "m" + number, "p" + number++ % 3));
       }
       if (live.size() > 1 && world.random.nextInt(200) == 0) {
         // the member crashes without leaving
@@ -96,67 +96,70 @@ class StreamsSimulationTest {
       }
       live.get(world.random.nextInt(live.size())).step();
       step(world);
-      checkRunning(live);
+      checkSingleActiveOwner(live);
     }
-    world.calm = true;
+    world.faultsDisabled = true;
     int left = 20 * STEPS;
-    while (left-- > 0 && !isSettled(world, live)) {
-      live.forEach(SimulatedThread::step);
+    while (left-- > 0 && !hasConverged(world, live)) {
+      live.forEach(SimulatedStreamThread::step);
       step(world);
     }
-    assertTrue(left > 0, () -> "group did not converge: " + world.group().stateText() + " " + live);
+    assertTrue(
+        left > 0, () -> "group did not converge: " + world.group().stateAsString() + " " + live);
     assertEquals(2 * PARTITIONS, countActive(live));
   }
 
-  private static void step(StreamsWorld world) {
-    int what = world.random.nextInt(100);
-    if (what < 60) {
+  private static void step(StreamsGroupSimulator world) {
+    int roll = world.random.nextInt(100);
+    if (roll < 60) {
       world.commitAppend();
-    } else if (what < 98 || world.calm) {
-      world.pass(world.random.nextInt(500));
+    } else if (roll < 98 || world.faultsDisabled) {
+      world.advanceTime(world.random.nextInt(500));
     } else {
       world.failOver();
     }
     world.assertOneOwner();
-    world.assertReplayGivesTheSame();
+    world.assertReplayMatches();
   }
 
   /** Checks on the client side that no two threads run the same active task. */
-  private static void checkRunning(List<SimulatedThread> live) {
-    Map<TaskId, SimulatedThread> running = new HashMap<>();
-    for (SimulatedThread thread : live) {
+  private static void checkSingleActiveOwner(List<SimulatedStreamThread> live) {
+    Map<TaskId, SimulatedStreamThread> running = new HashMap<>();
+    for (SimulatedStreamThread thread : live) {
       thread
-          .has()
+          .ownedTasks()
           .forEach(
               (task, role) -> {
-                SimulatedThread other = role == Role.ACTIVE ? running.put(task, thread) : null;
+                SimulatedStreamThread other =
+                    role == TaskRole.ACTIVE ? running.put(task, thread) : null;
                 assertNull(
                     other, () -> thread + " runs an active task that another thread also runs");
               });
     }
   }
 
-  private static boolean isSettled(StreamsWorld world, List<SimulatedThread> live) {
-    return world.group().stateText().equals("Stable")
-        && world.group().rows().members.rows().size() == live.size()
+  private static boolean hasConverged(
+      StreamsGroupSimulator world, List<SimulatedStreamThread> live) {
+    return world.group().stateAsString().equals("Stable")
+        && world.group().tables().members.rows().size() == live.size()
         && live.stream()
             .allMatch(
                 thread -> {
-                  Map<TaskId, Role> known = new HashMap<>();
+                  Map<TaskId, TaskRole> known = new HashMap<>();
                   world
                       .group()
-                      .rows()
-                      .progressOf(thread.memberId)
-                      .held()
+                      .tables()
+                      .currentAssignmentOf(thread.memberId)
+                      .assigned()
                       .forEach((task, hold) -> known.put(task, hold.role()));
-                  return known.equals(thread.has());
+                  return known.equals(thread.ownedTasks());
                 });
   }
 
-  private static long countActive(List<SimulatedThread> live) {
+  private static long countActive(List<SimulatedStreamThread> live) {
     return live.stream()
-        .flatMap(thread -> thread.has().values().stream())
-        .filter(Role.ACTIVE::equals)
+        .flatMap(thread -> thread.ownedTasks().values().stream())
+        .filter(TaskRole.ACTIVE::equals)
         .count();
   }
 }

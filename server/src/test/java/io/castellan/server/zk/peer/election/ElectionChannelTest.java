@@ -23,11 +23,11 @@ class ElectionChannelTest {
   private static final long PEER = 7;
 
   private final List<Long> rounds = new ArrayList<>();
-  private final List<Runnable> afterwards = new ArrayList<>();
+  private final List<Runnable> pendingTasks = new ArrayList<>();
   private final EmbeddedChannel channel = new EmbeddedChannel();
-  private final ElectionChannel votes =
-      ElectionChannel.dialed(
-          new ElectionChannel.Owner() {
+  private final ElectionChannel handler =
+      ElectionChannel.outbound(
+          new ElectionChannel.Listener() {
             @Override
             public @Nullable String onHello(ChannelHandlerContext context, ElectionHello hello) {
               return null;
@@ -40,7 +40,7 @@ class ElectionChannelTest {
 
             @Override
             public void afterMessages(Runnable then) {
-              afterwards.add(then);
+              pendingTasks.add(then);
             }
 
             @Override
@@ -49,7 +49,7 @@ class ElectionChannelTest {
           PEER);
 
   private ChannelHandlerContext context() {
-    return channel.pipeline().context(votes);
+    return channel.pipeline().context(handler);
   }
 
   private static ElectionMessage vote(long round) {
@@ -64,22 +64,22 @@ class ElectionChannelTest {
 
   @Test
   void keepsOnlyLatestVoteWhileChannelIsUnwritable() {
-    channel.pipeline().addLast(votes);
-    votes.say(context(), vote(1));
+    channel.pipeline().addLast(handler);
+    handler.send(context(), vote(1));
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
     for (int round = 2; round <= 1000; round++) {
-      votes.say(context(), vote(round));
+      handler.send(context(), vote(round));
     }
-    assertEquals(1, said());
+    assertEquals(1, readSentRound());
     assertNull(channel.readOutbound());
 
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, true);
     channel.runPendingTasks();
-    assertEquals(1000, said());
+    assertEquals(1000, readSentRound());
     assertNull(channel.readOutbound());
   }
 
-  private long said() {
+  private long readSentRound() {
     ByteBuf out = channel.readOutbound();
     out.skipBytes(Integer.BYTES);
     long round = ElectionMessage.read(new JuteReader(out)).round();
@@ -89,12 +89,12 @@ class ElectionChannelTest {
 
   @Test
   void pausesReadingUntilReceivedVotesAreProcessed() {
-    channel.pipeline().addLast(votes);
+    channel.pipeline().addLast(handler);
     channel.writeInbound(ElectionChannel.encode(context(), vote(1)));
     assertEquals(List.of(1L), rounds);
     assertFalse(channel.config().isAutoRead());
 
-    afterwards.forEach(Runnable::run);
+    pendingTasks.forEach(Runnable::run);
     assertTrue(channel.config().isAutoRead());
   }
 }

@@ -3,7 +3,7 @@ package io.castellan.server.zk.peer.quorum;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.fuzz.FuzzTarget;
-import io.castellan.server.zk.ensemble.PeerMessage;
+import io.castellan.server.zk.ensemble.ZabMessage;
 import io.castellan.server.zk.store.SampleTxns;
 import io.castellan.server.zk.txn.WriteRequest;
 import io.castellan.zk.protocol.OpCode;
@@ -58,27 +58,27 @@ class QuorumWireFuzzTest implements FuzzTarget {
     List<byte[]> seeds = new ArrayList<>();
     String config = "server.1=127.0.0.1:2888:3888:participant;2181\nversion=100000000";
     List<LoggedTxn> history = SampleTxns.history();
-    history.forEach(txn -> add(seeds, Kind.FROM_LEADER, new PeerMessage.Proposal(txn)));
+    history.forEach(txn -> add(seeds, Kind.FROM_LEADER, new ZabMessage.Proposal(txn)));
     add(
         seeds,
         Kind.FROM_LEADER,
-        new PeerMessage.InformAndActivate(history.get(1), 2),
-        new PeerMessage.CommitAndActivate(1, 2),
-        new PeerMessage.Revalidated(7, true),
-        new PeerMessage.NewEpoch(2),
-        new PeerMessage.HistoryEnd(2, config));
+        new ZabMessage.InformAndActivate(history.get(1), 2),
+        new ZabMessage.CommitAndActivate(1, 2),
+        new ZabMessage.RevalidateResponse(7, true),
+        new ZabMessage.LeaderInfo(2),
+        new ZabMessage.NewLeader(2, config));
     Create.Request create = new Create.Request("/a", new byte[2], Acl.OPEN, 0);
     Multi.Request multi = new Multi.Request(List.of(new Multi.Part(OpCode.CREATE, create)));
     List<Id> identities = List.of(new Id("ip", "127.0.0.1"));
     add(
         seeds,
         Kind.FROM_LEARNER,
-        new PeerMessage.Introduction(1, false, 2, 3),
-        new PeerMessage.EpochPromise(1, 2),
-        new PeerMessage.Pong(1, Map.of(7L, 4000)),
-        new PeerMessage.Revalidate(7, 4000),
-        new PeerMessage.Request(new WriteRequest(7, 1, OpCode.CREATE, create, identities)),
-        new PeerMessage.Request(new WriteRequest(7, 2, OpCode.MULTI, multi, identities)));
+        new ZabMessage.LearnerInfo(1, false, 2, 3),
+        new ZabMessage.AckEpoch(1, 2),
+        new ZabMessage.PingResponse(1, Map.of(7L, 4000)),
+        new ZabMessage.Revalidate(7, 4000),
+        new ZabMessage.Request(new WriteRequest(7, 1, OpCode.CREATE, create, identities)),
+        new ZabMessage.Request(new WriteRequest(7, 2, OpCode.MULTI, multi, identities)));
     List<String> addresses = List.of("127.0.0.1:3888", "[::1]:3888");
     seeds.add(seed(Kind.HELLO, new ElectionHello(ElectionHello.Version.V2, 1, addresses)::write));
     seeds.add(
@@ -87,9 +87,9 @@ class QuorumWireFuzzTest implements FuzzTarget {
     return seeds;
   }
 
-  private static void add(List<byte[]> seeds, Kind kind, PeerMessage... messages) {
-    for (PeerMessage message : messages) {
-      seeds.add(seed(kind, writer -> PeerEncoding.write(message, writer.buffer())));
+  private static void add(List<byte[]> seeds, Kind kind, ZabMessage... messages) {
+    for (ZabMessage message : messages) {
+      seeds.add(seed(kind, writer -> ZabMessageEncoder.write(message, writer.buffer())));
     }
   }
 
@@ -132,13 +132,13 @@ class QuorumWireFuzzTest implements FuzzTarget {
   }
 
   /** A list of paths too short to be valid can look like a digest; see {@link CloseSessionTxn}. */
-  private static boolean isAmbiguous(PeerMessage message) {
+  private static boolean isAmbiguous(ZabMessage message) {
     LoggedTxn logged = null;
-    if (message instanceof PeerMessage.Proposal proposal) {
+    if (message instanceof ZabMessage.Proposal proposal) {
       logged = proposal.txn();
-    } else if (message instanceof PeerMessage.Inform inform) {
+    } else if (message instanceof ZabMessage.Inform inform) {
       logged = inform.txn();
-    } else if (message instanceof PeerMessage.InformAndActivate inform) {
+    } else if (message instanceof ZabMessage.InformAndActivate inform) {
       logged = inform.txn();
     }
     return logged != null
@@ -160,18 +160,18 @@ class QuorumWireFuzzTest implements FuzzTarget {
         JuteReader reader = new JuteReader(in.readSlice(size));
         QuorumPacket packet = QuorumPacket.read(reader);
         assertEquals(0, reader.remaining());
-        PeerMessage message =
+        ZabMessage message =
             kind == Kind.FROM_LEADER
-                ? PeerDecoding.fromLeader(packet, MAX_BYTES)
-                : PeerDecoding.fromLearner(packet, MAX_BYTES);
+                ? ZabMessageDecoder.fromLeader(packet, MAX_BYTES)
+                : ZabMessageDecoder.fromLearner(packet, MAX_BYTES);
         if (message == null || isAmbiguous(message)) {
           return null;
         }
-        if (message instanceof PeerMessage.Pong pong) {
+        if (message instanceof ZabMessage.PingResponse pong) {
           // sort the sessions, whose order is undefined
-          message = new PeerMessage.Pong(pong.zxid(), new TreeMap<>(pong.sessions()));
+          message = new ZabMessage.PingResponse(pong.zxid(), new TreeMap<>(pong.sessions()));
         }
-        PeerEncoding.write(message, out);
+        ZabMessageEncoder.write(message, out);
       }
       case HELLO -> {
         int size = ElectionHello.neededBytes(in);

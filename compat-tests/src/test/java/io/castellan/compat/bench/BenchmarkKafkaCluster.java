@@ -1,0 +1,96 @@
+package io.castellan.compat.bench;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempWorkspace;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * A three-broker cluster of either Apache Kafka 3.4.1 or Castellan, using a Castellan ZooKeeper
+ * server. Only one cluster runs at a time, because six brokers would compete for the machine.
+ */
+final class BenchmarkKafkaCluster implements AutoCloseable {
+  private static final int BROKERS = 3;
+
+  private final boolean apache;
+  private final List<String> brokerConfig;
+  private final TempWorkspace workspace;
+  private final int zooKeeperPort = PortAllocator.free();
+  private final ServerProcess zooKeeper;
+  private final List<Integer> ports = new ArrayList<>();
+  private final List<Path> directories = new ArrayList<>();
+  private final List<ServerProcess> brokers = new ArrayList<>();
+
+  /**
+   * Starts the cluster. Broker 0 starts first and becomes the controller.
+   *
+   * @param brokerConfig additional server.properties lines for every broker
+   */
+  BenchmarkKafkaCluster(boolean apache, String name, List<String> brokerConfig) {
+    this.apache = apache;
+    this.brokerConfig = brokerConfig;
+    this.workspace = new TempWorkspace("bench-" + name);
+    this.zooKeeper = CastellanProcess.zooKeeper(workspace.directory("zookeeper"), zooKeeperPort);
+    for (int id = 0; id < BROKERS; id++) {
+      ports.add(PortAllocator.free());
+      directories.add(workspace.directory("broker-" + id));
+      brokers.add(startBroker(id));
+    }
+  }
+
+  private ServerProcess startBroker(int id) {
+    List<String> all = new ArrayList<>(brokerConfig);
+    all.add("broker.id=" + id);
+    String connect = "127.0.0.1:" + zooKeeperPort;
+    return apache
+        ? ApacheServers.kafka(
+            ApacheRelease.KAFKA_3_4_1,
+            directories.get(id),
+            ports.get(id),
+            connect,
+            all,
+            BenchmarkMain.KAFKA_JVM)
+        : CastellanProcess.kafka(
+            directories.get(id), ports.get(id), connect, all.toArray(new String[0]));
+  }
+
+  int zooKeeperPort() {
+    return zooKeeperPort;
+  }
+
+  ServerProcess broker(int id) {
+    return brokers.get(id);
+  }
+
+  String bootstrap() {
+    return ports.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
+  }
+
+  /** Returns the total CPU time that the brokers have used. */
+  Duration cpu() {
+    return brokers.stream()
+        .map(broker -> broker.usage().cpu())
+        .reduce(Duration.ZERO, Duration::plus);
+  }
+
+  /**
+   * Returns the brokers' total resident memory, counting shared pages such as the JVM's code once.
+   */
+  double residentMib() {
+    return brokers.stream().mapToLong(ServerProcess::proportionalBytes).sum() / 1048576.0;
+  }
+
+  @Override
+  public void close() {
+    brokers.forEach(ServerProcess::kill); // a clean shutdown with many partitions is slow
+    zooKeeper.close();
+    workspace.close();
+  }
+}

@@ -1,0 +1,89 @@
+package io.castellan.compat.bench;
+
+import java.util.Locale;
+
+/**
+ * One row of the benchmark's result table.
+ *
+ * @param label the measurement's name and unit
+ * @param apache the value for the Apache servers
+ * @param castellan the value for Castellan
+ * @param goal the target, or NaN if the row is only informational
+ * @param bound how the goal is evaluated
+ */
+record BenchmarkResult(String label, double apache, double castellan, double goal, GoalType bound) {
+  /** Determines how a result is compared with its goal. */
+  enum GoalType {
+    /** The ratio Castellan / Apache must not exceed the goal. */
+    RATIO_AT_MOST,
+    /** The ratio Castellan / Apache must be at least the goal. */
+    RATIO_AT_LEAST,
+    /** Castellan's value must not exceed the goal, regardless of Apache's value. */
+    CASTELLAN_AT_MOST
+  }
+
+  static final String HEADER =
+      String.format(
+          Locale.ROOT, "%-44s %12s %12s %8s   %s", "", "Apache", "Castellan", "ratio", "goal");
+
+  static BenchmarkResult atMost(String label, double apache, double castellan, double goal) {
+    return new BenchmarkResult(label, apache, castellan, goal, GoalType.RATIO_AT_MOST);
+  }
+
+  static BenchmarkResult atLeast(String label, double apache, double castellan, double goal) {
+    return new BenchmarkResult(label, apache, castellan, goal, GoalType.RATIO_AT_LEAST);
+  }
+
+  static BenchmarkResult castellanAtMost(
+      String label, double apache, double castellan, double goal) {
+    return new BenchmarkResult(label, apache, castellan, goal, GoalType.CASTELLAN_AT_MOST);
+  }
+
+  static BenchmarkResult withoutGoal(String label, double apache, double castellan) {
+    return new BenchmarkResult(label, apache, castellan, Double.NaN, GoalType.RATIO_AT_MOST);
+  }
+
+  double ratio() {
+    return castellan / apache;
+  }
+
+  boolean isMet() {
+    return switch (bound) {
+      case RATIO_AT_MOST -> ratio() <= goal;
+      case RATIO_AT_LEAST -> ratio() >= goal;
+      case CASTELLAN_AT_MOST -> castellan <= goal;
+    };
+  }
+
+  @Override
+  public String toString() {
+    String figures =
+        String.format(
+            Locale.ROOT,
+            "%-44s %12s %12s %8.2f",
+            label,
+            formatValue(apache),
+            formatValue(castellan),
+            ratio());
+    if (Double.isNaN(goal)) {
+      return figures;
+    }
+    return String.format(
+        Locale.ROOT,
+        "%s   %s %.2f %s",
+        figures,
+        switch (bound) {
+          case RATIO_AT_MOST -> "<=";
+          case RATIO_AT_LEAST -> ">=";
+          case CASTELLAN_AT_MOST -> "Castellan <=";
+        },
+        goal,
+        isMet() ? "met" : "MISSED");
+  }
+
+  /** Formats a value with three significant digits, or as an integer if it is 100 or more. */
+  private static String formatValue(double value) {
+    int decimals = value >= 100 ? 0 : value >= 10 ? 1 : value >= 1 ? 2 : 3;
+    return String.format(Locale.ROOT, "%,." + decimals + "f", value);
+  }
+}

@@ -1,0 +1,52 @@
+package io.castellan.compat.bench;
+
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.time.Duration;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * A running system under test: Castellan or the Apache servers.
+ *
+ * @param name the name used in progress output
+ * @param servers the ZooKeeper and Kafka processes, which may be the same process
+ */
+record BenchmarkTarget(String name, ZkAndBroker servers) {
+
+  /** Returns the CPU seconds that the server processes used while {@code load} ran. */
+  double cpuSeconds(Supplier<ToolRun> load) {
+    return cpuSecondsOf(
+        () -> {
+          ToolRun run = load.get();
+          if (run.exitCode() != 0) {
+            throw new IllegalStateException("Load against " + name + " failed: " + run);
+          }
+        });
+  }
+
+  /** Returns the CPU seconds used during a load that reports failure by throwing. */
+  double cpuSecondsOf(Runnable load) {
+    Duration before = cpu();
+    load.run();
+    return seconds(cpu().minus(before));
+  }
+
+  private Duration cpu() {
+    return processes().map(p -> p.usage().cpu()).reduce(Duration.ZERO, Duration::plus);
+  }
+
+  /** Returns the total resident memory of the server processes. */
+  double residentMib() {
+    return processes().mapToLong(p -> p.usage().residentBytes()).sum() / 1048576.0;
+  }
+
+  private Stream<ServerProcess> processes() {
+    return Stream.of(servers.zooKeeper(), servers.kafka()).distinct();
+  }
+
+  static double seconds(Duration duration) {
+    return duration.toMillis() / 1000.0;
+  }
+}

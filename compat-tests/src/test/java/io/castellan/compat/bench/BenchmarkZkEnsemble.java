@@ -1,0 +1,164 @@
+package io.castellan.compat.bench;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkSession;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/** A three-server ensemble of either Apache ZooKeeper or Castellan servers. */
+final class BenchmarkZkEnsemble implements AutoCloseable {
+  private static final int COUNT = 3;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private final boolean apache;
+  private final TempWorkspace workspace;
+  private final List<Integer> clientPorts = new ArrayList<>();
+  private final List<String> config = new ArrayList<>(List.of("initLimit=10", "syncLimit=5"));
+  private final ServerProcess[] servers = new ServerProcess[COUNT];
+
+  BenchmarkZkEnsemble(boolean apache, TempWorkspace workspace, String... extraConfig) {
+    this.apache = apache;
+    this.workspace = workspace;
+    for (int id = 1; id <= COUNT; id++) {
+      clientPorts.add(PortAllocator.free());
+      config.add(
+          "server." + id + "=127.0.0.1:" + PortAllocator.free() + ":" + PortAllocator.free());
+    }
+    startAll(extraConfig);
+  }
+
+  /** Starts all servers in parallel, because none responds until a quorum is up. */
+  private void startAll(String... extraConfig) {
+    CompletableFuture.allOf(
+            IntStream.range(0, COUNT)
+                .mapToObj(i -> CompletableFuture.runAsync(() -> start(i, extraConfig)))
+                .toArray(CompletableFuture<?>[]::new))
+        .join();
+    awaitLeader();
+  }
+
+  private void start(int index, String... extraConfig) {
+    Path directory = workspace.directory("server-" + (index + 1));
+    try {
+      Path data = Files.createDirectories(directory.resolve("data"));
+      Files.writeString(data.resolve("myid"), Integer.toString(index + 1));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    List<String> all = new ArrayList<>(config);
+    all.addAll(List.of(extraConfig));
+    int port = clientPorts.get(index);
+    servers[index] =
+        apache
+            ? ApacheServers.zooKeeper(
+                ApacheRelease.ZOOKEEPER_3_9_6, directory, port, all, BenchmarkMain.ZOOKEEPER_JVM)
+            : CastellanProcess.zooKeeper(directory, port, all, List.of());
+  }
+
+  /** Kills all servers and restarts them on their existing data, with additional zoo.cfg lines. */
+  void restart(String... extraConfig) {
+    for (ServerProcess server : servers) {
+      server.kill();
+    }
+    startAll(extraConfig);
+  }
+
+  /** Waits for one leader and two followers, and returns the leader's index. */
+  private int awaitLeader() {
+    Await.until(
+        "a leader and two followers",
+        TIMEOUT,
+        () -> leaderAndFollowerCounts().equals(List.of(1, 2)));
+    return IntStream.range(0, COUNT).filter(i -> isLeader(i)).findFirst().orElseThrow();
+  }
+
+  /** Returns the number of leaders and the number of followers. */
+  private List<Integer> leaderAndFollowerCounts() {
+    int leaders = 0;
+    int followers = 0;
+    for (int port : clientPorts) {
+      String mode = mode(port);
+      leaders += mode.contains("Mode: leader") ? 1 : 0;
+      followers += mode.contains("Mode: follower") ? 1 : 0;
+    }
+    return List.of(leaders, followers);
+  }
+
+  private boolean isLeader(int index) {
+    return mode(clientPorts.get(index)).contains("Mode: leader");
+  }
+
+  private static String mode(int port) {
+    try {
+      return ReadinessProbe.fourLetterWord(port, "srvr");
+    } catch (IOException unreachable) {
+      return "";
+    }
+  }
+
+  /** Returns a connect string with all servers, followers first. */
+  String connectString() {
+    int leader = awaitLeader();
+    return IntStream.rangeClosed(1, COUNT)
+        .mapToObj(i -> "127.0.0.1:" + clientPorts.get((leader + i) % COUNT))
+        .reduce((a, b) -> a + "," + b)
+        .orElseThrow();
+  }
+
+  /** Returns the client address of one follower. */
+  String followerAddress() {
+    return connectString().split(",", -1)[0];
+  }
+
+  /** Returns the total CPU time of the three servers. */
+  Duration cpu() {
+    Duration all = Duration.ZERO;
+    for (ServerProcess server : servers) {
+      all = all.plus(server.usage().cpu());
+    }
+    return all;
+  }
+
+  /**
+   * Performs a write, kills the leader, and restarts it once another server leads. Returns the
+   * election time in milliseconds.
+   */
+  double replaceLeader() {
+    int killed = awaitLeader();
+    try (RawZkSession session = RawZkSession.open(clientPorts.get(killed))) {
+      session.exchange(
+          RawZkRequests.create("/before-" + System.nanoTime(), "x"), RawZkRequests.closeSession());
+    }
+    servers[killed].kill();
+    long startNanos = System.nanoTime();
+    Await.until(
+        "a new leader to be elected",
+        TIMEOUT,
+        () -> IntStream.range(0, COUNT).anyMatch(i -> i != killed && isLeader(i)));
+    double tookMs = (System.nanoTime() - startNanos) / 1e6;
+    start(killed);
+    return tookMs;
+  }
+
+  @Override
+  public void close() {
+    for (ServerProcess server : servers) {
+      server.kill(); // stopping them gracefully one by one would trigger elections
+    }
+  }
+}

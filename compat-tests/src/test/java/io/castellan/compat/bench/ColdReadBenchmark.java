@@ -1,0 +1,262 @@
+package io.castellan.compat.bench;
+
+import io.castellan.compat.client.MeasureCatchUpReads;
+import io.castellan.compat.client.MeasureEndToEndLatency;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ToolRunner;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Measures how a consumer that reads an uncached log from the beginning, at full speed, affects the
+ * latency of a consumer at the log end.
+ *
+ * <p>One client produces and consumes at the log end throughout. Each round evicts the log from the
+ * page cache, measures that client alone for a few seconds, and then measures it for the same time
+ * while the cold reader runs. The medians over the rounds are compared, and the worst round is also
+ * reported.
+ *
+ * <p>In production the cold reader would run on another machine. For the rounds that count toward
+ * the goal it is therefore pinned to its own CPU, and the server and the other client use the rest.
+ * Earlier rounds share all CPUs. They mostly characterize the machine: even a plain {@code dd} from
+ * disk can stall a virtual machine with a CPU quota for milliseconds.
+ */
+final class ColdReadBenchmark {
+  private static final String TOPIC = "cold";
+  private static final String SLOWDOWN_LABEL = "  slowdown factor";
+  private static final String READER_THROUGHPUT_LABEL = "  cold reader throughput, MB/s";
+  private static final int RECORDS = 3 << 20;
+  private static final int RATE = 2_000;
+  private static final int WARM_UP_ROUNDS = 3;
+  private static final int SHARED_CPU_ROUNDS = 3;
+  private static final int PINNED_ROUNDS = 9;
+  private static final int FIRST_PINNED_ROUND = WARM_UP_ROUNDS + SHARED_CPU_ROUNDS;
+  private static final int ROUNDS = FIRST_PINNED_ROUND + PINNED_ROUNDS;
+  private static final int EVICTION_SECONDS = 2;
+  private static final int MEASURED_SECONDS = 5;
+  private static final int ROUND_SECONDS = EVICTION_SECONDS + 2 * MEASURED_SECONDS;
+
+  private final LoadGenerator loadGenerator;
+
+  ColdReadBenchmark(LoadGenerator loadGenerator) {
+    this.loadGenerator = loadGenerator;
+  }
+
+  /**
+   * The results of one round. Latencies are p99 values in microseconds, from a record's scheduled
+   * send time to its consumption.
+   *
+   * @param readMegabytes the cold reader's throughput in MB/s
+   * @param stolenMs the CPU steal time while the cold reader ran
+   */
+  private record RoundLatency(
+      double baseline, double withReader, double readMegabytes, long stolenMs) {}
+
+  /** The medians over several rounds, and the worst latency measured while the cold reader ran. */
+  private record Summary(double baseline, double withReader, double worst, double readMegabytes) {
+    static Summary of(List<RoundLatency> rounds) {
+      return new Summary(
+          median(rounds, RoundLatency::baseline),
+          median(rounds, RoundLatency::withReader),
+          rounds.stream().mapToDouble(RoundLatency::withReader).max().orElseThrow(),
+          median(rounds, RoundLatency::readMegabytes));
+    }
+
+    private static double median(List<RoundLatency> rounds, ToDoubleFunction<RoundLatency> value) {
+      return rounds.stream().mapToDouble(value).sorted().toArray()[rounds.size() / 2];
+    }
+
+    double slowdown() {
+      return withReader / baseline;
+    }
+  }
+
+  void run(Consumer<BenchmarkResult> rows) {
+    List<RoundLatency> apacheRounds = rounds("apache", BenchmarkMain::startApache);
+    List<RoundLatency> castellanRounds = rounds("castellan", BenchmarkMain::startCastellan);
+    Summary apache =
+        Summary.of(apacheRounds.subList(SHARED_CPU_ROUNDS, SHARED_CPU_ROUNDS + PINNED_ROUNDS));
+    Summary castellan =
+        Summary.of(castellanRounds.subList(SHARED_CPU_ROUNDS, SHARED_CPU_ROUNDS + PINNED_ROUNDS));
+    report(rows, "consumer latency at log end, p99 µs", apache, castellan);
+    rows.accept(
+        BenchmarkResult.castellanAtMost(
+            SLOWDOWN_LABEL, apache.slowdown(), castellan.slowdown(), 2));
+    // shows the cost to the cold reader
+    rows.accept(
+        BenchmarkResult.withoutGoal(
+            READER_THROUGHPUT_LABEL, apache.readMegabytes, castellan.readMegabytes));
+
+    apache = Summary.of(apacheRounds.subList(0, SHARED_CPU_ROUNDS));
+    castellan = Summary.of(castellanRounds.subList(0, SHARED_CPU_ROUNDS));
+    report(rows, "latency at log end, CPUs shared, p99 µs", apache, castellan);
+    rows.accept(
+        BenchmarkResult.withoutGoal(SLOWDOWN_LABEL, apache.slowdown(), castellan.slowdown()));
+    rows.accept(
+        BenchmarkResult.withoutGoal(
+            READER_THROUGHPUT_LABEL, apache.readMegabytes, castellan.readMegabytes));
+  }
+
+  private static void report(
+      Consumer<BenchmarkResult> rows, String description, Summary apache, Summary castellan) {
+    rows.accept(BenchmarkResult.withoutGoal(description, apache.baseline, castellan.baseline));
+    rows.accept(
+        BenchmarkResult.withoutGoal(
+            "  during a cold read from disk", apache.withReader, castellan.withReader));
+    rows.accept(BenchmarkResult.withoutGoal("  in the worst round", apache.worst, castellan.worst));
+  }
+
+  private List<RoundLatency> rounds(String name, Function<Path, ZkAndBroker> start) {
+    try (TempWorkspace workspace = new TempWorkspace("bench-cold")) {
+      Path directory = workspace.directory(name);
+      try (ZkAndBroker servers = start.apply(directory);
+          ToolRunner tail = ToolRunner.forLoad(ApacheRelease.KAFKA_3_9_2);
+          ToolRunner reader = ToolRunner.forLoad(ApacheRelease.KAFKA_3_9_2)) {
+        BenchmarkTarget target = new BenchmarkTarget(name, servers);
+        BenchmarkMain.requireSuccess(loadGenerator.createTopic(target, TOPIC));
+        BenchmarkMain.requireSuccess(
+            loadGenerator.produce(target, TOPIC, RECORDS, LoadGenerator.RECORD_SIZE, "1"));
+        // the first eviction is slow, because all data must be flushed
+        LinuxHost.evictFromPageCache(files(directory));
+        List<RoundLatency> rounds = measure(servers, tail, reader, directory);
+        rounds.forEach(round -> System.err.println(name + " " + round));
+        return rounds;
+      }
+    }
+  }
+
+  /** Runs all rounds and returns the results of those after the warm-up. */
+  private static List<RoundLatency> measure(
+      ZkAndBroker servers, ToolRunner tail, ToolRunner reader, Path directory) {
+    long readerPid = reader.pid();
+    List<Long> others = List.of(servers.kafka().pid(), servers.zooKeeper().pid(), tail.pid());
+    Path trace = directory.resolve("latencies");
+    long startNanos = System.nanoTime();
+    long[] readsAt = new long[ROUNDS];
+    Arrays.setAll(
+        readsAt, round -> startNanos + nanos((round + 1) * ROUND_SECONDS - MEASURED_SECONDS));
+    CompletableFuture<String> traced =
+        runAsync(tail, MeasureEndToEndLatency.class, latencyClientArguments(servers, trace));
+    CompletableFuture<String> read =
+        runAsync(reader, MeasureCatchUpReads.class, readerArguments(servers, readsAt));
+    long[] stolenMs = new long[ROUNDS];
+    long[] diskBytes = new long[ROUNDS];
+    for (int round = 0; round < ROUNDS; round++) {
+      if (round == FIRST_PINNED_ROUND) {
+        LinuxHost.pinToDedicatedCpu(readerPid, others);
+      }
+      LinuxHost.evictFromPageCache(files(directory));
+      if (round >= WARM_UP_ROUNDS && System.nanoTime() > readsAt[round] - nanos(MEASURED_SECONDS)) {
+        throw new IllegalStateException(
+            "Round " + round + ": the log was not evicted from the page cache in time");
+      }
+      BenchmarkMain.sleepUntil(readsAt[round]);
+      stolenMs[round] = -LinuxHost.cpuStealMs();
+      diskBytes[round] = -LinuxHost.diskReadBytes(servers.kafka().pid());
+      BenchmarkMain.sleepUntil(readsAt[round] + nanos(MEASURED_SECONDS));
+      stolenMs[round] += LinuxHost.cpuStealMs();
+      diskBytes[round] += LinuxHost.diskReadBytes(servers.kafka().pid());
+    }
+    List<String> reads = read.join().lines().toList();
+    traced.join();
+    LongBuffer latencies = load(trace);
+    return IntStream.range(WARM_UP_ROUNDS, ROUNDS)
+        .mapToObj(
+            round -> roundLatency(latencies, reads.get(round), diskBytes[round], stolenMs[round]))
+        .toList();
+  }
+
+  private static List<Object> latencyClientArguments(ZkAndBroker servers, Path trace) {
+    return List.of(servers.bootstrap(), TOPIC, RATE, ROUNDS * ROUND_SECONDS, 0, "1", trace);
+  }
+
+  private static List<Object> readerArguments(ZkAndBroker servers, long[] readsAt) {
+    List<Object> arguments =
+        new ArrayList<>(List.of(servers.bootstrap(), TOPIC, RECORDS, MEASURED_SECONDS));
+    Arrays.stream(readsAt).forEach(arguments::add);
+    return arguments;
+  }
+
+  private static CompletableFuture<String> runAsync(
+      ToolRunner runner, Class<?> client, List<Object> arguments) {
+    String[] words = arguments.stream().map(String::valueOf).toArray(String[]::new);
+    return CompletableFuture.supplyAsync(
+        () -> LoadGenerator.run(runner, client, words), task -> new Thread(task).start());
+  }
+
+  /**
+   * Computes the results of one round.
+   *
+   * @param read a line of output from {@link MeasureCatchUpReads}
+   */
+  private static RoundLatency roundLatency(
+      LongBuffer latencies, String read, long diskBytes, long stolenMs) {
+    long[] words = Arrays.stream(read.split(" ", -1)).mapToLong(Long::parseLong).toArray();
+    long from = words[0];
+    long until = words[1];
+    double bytes = (double) words[2] * LoadGenerator.RECORD_SIZE;
+    if ((double) diskBytes < 0.9 * bytes) {
+      throw new IllegalStateException(
+          "The read was not cold; bytes read from disk: "
+              + diskBytes
+              + " (expected: about "
+              + (long) bytes
+              + ", the bytes consumed)");
+    }
+    return new RoundLatency(
+        p99Micros(latencies, from - nanos(MEASURED_SECONDS), from),
+        p99Micros(latencies, from, until),
+        Math.rint(bytes * 1e3 / (double) (until - from)),
+        stolenMs);
+  }
+
+  /** Returns the p99 latency of the records scheduled in a time range, or NaN if there are none. */
+  private static double p99Micros(LongBuffer latencies, long from, long until) {
+    long[] sorted =
+        IntStream.range(0, latencies.limit() / 2)
+            .filter(i -> latencies.get(2 * i) >= from && latencies.get(2 * i) < until)
+            .mapToLong(i -> latencies.get(2 * i + 1))
+            .sorted()
+            .toArray();
+    return sorted.length == 0 ? Double.NaN : Math.rint(sorted[sorted.length * 99 / 100] / 1e3);
+  }
+
+  private static long nanos(int seconds) {
+    return TimeUnit.SECONDS.toNanos(seconds);
+  }
+
+  private static LongBuffer load(Path trace) {
+    try {
+      return ByteBuffer.wrap(Files.readAllBytes(trace)).asLongBuffer();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the topic's segment and index files. */
+  private static List<Path> files(Path directory) {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files
+          .filter(file -> file.toString().matches(".*/" + TOPIC + "-0/[0-9]+\\.(log|index)"))
+          .toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package io.castellan.compat.bench;
+
+import io.castellan.compat.client.MeasureFailovers;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+
+/**
+ * Measures three brokers with 10,000 partitions: topic creation, controller failover, and leader
+ * failover after a broker other than the controller is killed.
+ */
+final class LargeClusterBenchmark {
+  private static final int PARTITIONS = Integer.getInteger("castellan.bench.partitions", 10_000);
+  private static final int REPLICAS = 2;
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "default.replication.factor=" + REPLICAS,
+          "auto.leader.rebalance.enable=false",
+          "controller.socket.timeout.ms=120000");
+
+  /** The durations measured on one cluster, in seconds. */
+  private record Measurements(double creation, double controller, double kill) {}
+
+  private final LoadGenerator loadGenerator;
+
+  LargeClusterBenchmark(LoadGenerator loadGenerator) {
+    this.loadGenerator = loadGenerator;
+  }
+
+  void run(Consumer<BenchmarkResult> rows) {
+    Measurements castellan = measure(false);
+    Measurements apache = measure(true);
+    String labelPrefix = String.format(Locale.ROOT, "%,d partitions: ", PARTITIONS);
+    rows.accept(
+        BenchmarkResult.atMost(
+            labelPrefix + "creation, s", apache.creation, castellan.creation, 0.3));
+    rows.accept(
+        BenchmarkResult.atMost(
+            labelPrefix + "controller failover, s", apache.controller, castellan.controller, 0.3));
+    rows.accept(
+        BenchmarkResult.atMost(
+            labelPrefix + "broker kill -9, s", apache.kill, castellan.kill, 0.3));
+  }
+
+  private Measurements measure(boolean apache) {
+    try (BenchmarkKafkaCluster cluster = new BenchmarkKafkaCluster(apache, "many", BROKER_CONFIG)) {
+      List<Double> seconds =
+          loadGenerator
+              .runKafkaClient(
+                  MeasureFailovers.class,
+                  cluster.bootstrap(),
+                  Integer.toString(cluster.zooKeeperPort()),
+                  Integer.toString(PARTITIONS),
+                  Long.toString(cluster.broker(0).pid()),
+                  Long.toString(cluster.broker(1).pid()),
+                  Long.toString(cluster.broker(2).pid()))
+              .lines()
+              .map(Double::valueOf)
+              .toList();
+      return new Measurements(seconds.get(0), seconds.get(1), seconds.get(2));
+    }
+  }
+}

@@ -1,0 +1,175 @@
+package io.castellan.compat.bench;
+
+import io.castellan.compat.client.RegisterExistsWatches;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ToolRunner;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Measures a standalone ZooKeeper server with millions of znodes. One server runs at a time, with a
+ * heap large enough for Apache ZooKeeper's data tree.
+ */
+final class LargeDataTreeBenchmark {
+  private static final List<String> HEAP = List.of("-Xmx3g");
+  private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(2);
+
+  /** A size between that of an empty server's snapshot and that of the large tree's snapshot. */
+  private static final long MIN_LARGE_SNAPSHOT_BYTES = 50_000_000;
+
+  private static final int NODES = 2_000_000;
+  private static final int RESTARTS = 2;
+  private static final int SNAPSHOT_NODES = 1_000_000;
+  private static final int WRITE_RATE = 500;
+  private static final int WARM_UP_WRITES = 5_000;
+  private static final int WRITES = 15_000;
+  private static final int WATCHES = 1_000_000;
+
+  /** Makes both servers take a snapshot every 3,000 to 6,000 transactions. */
+  private static final String SNAP_COUNT = "snapCount=6000";
+
+  private final LoadGenerator loadGenerator;
+
+  LargeDataTreeBenchmark(LoadGenerator loadGenerator) {
+    this.loadGenerator = loadGenerator;
+  }
+
+  /**
+   * The cost of a large data tree.
+   *
+   * @param bytesPerZnode heap bytes per znode with 100 bytes of data
+   * @param restartSeconds the time from process start to the first response, when loading a
+   *     snapshot
+   */
+  private record Footprint(double bytesPerZnode, double restartSeconds) {}
+
+  /** Measures heap usage and restart time with two million znodes of 100 bytes. */
+  List<BenchmarkResult> tree() {
+    Footprint apache = measureFootprint(false);
+    Footprint castellan = measureFootprint(true);
+    return List.of(
+        BenchmarkResult.atMost(
+            "ZooKeeper, heap bytes per 100-byte znode",
+            apache.bytesPerZnode,
+            castellan.bytesPerZnode,
+            0.5),
+        BenchmarkResult.atMost(
+            "ZooKeeper, restart with 2,000,000 znodes, s",
+            apache.restartSeconds,
+            castellan.restartSeconds,
+            0.4));
+  }
+
+  private Footprint measureFootprint(boolean castellan) {
+    try (TempWorkspace workspace = new TempWorkspace("bench-tree")) {
+      Path directory = workspace.directory(castellan ? "castellan" : "apache");
+      int port = PortAllocator.free();
+      double bytes;
+      try (ServerProcess server = start(castellan, directory, port)) {
+        long before = LiveHeapMeter.bytes(server);
+        loadGenerator.fillLargeTree(address(port), "/tree", NODES);
+        bytes = (double) (LiveHeapMeter.bytes(server) - before) / NODES;
+      }
+      // The first restart replays the transaction log and writes the snapshot that later restarts
+      // load.
+      try (ServerProcess server = start(castellan, directory, port)) {
+        Await.until(
+            "a snapshot of the data tree from process " + server.pid(),
+            SNAPSHOT_TIMEOUT,
+            () -> largeSnapshots(directory) > 0);
+      }
+      double seconds = Double.MAX_VALUE;
+      for (int i = 0; i < RESTARTS; i++) {
+        try (ServerProcess server = start(castellan, directory, port)) {
+          seconds = Math.min(seconds, BenchmarkTarget.seconds(server.startTime()));
+        }
+      }
+      return new Footprint(bytes, seconds);
+    }
+  }
+
+  /** Measures write latency while the server takes snapshots of a million znodes. */
+  BenchmarkResult snapshot() {
+    return BenchmarkResult.atMost(
+        "ZooKeeper set during snapshots, p99.9 µs",
+        writesDuringSnapshots(false),
+        writesDuringSnapshots(true),
+        0.5);
+  }
+
+  private double writesDuringSnapshots(boolean castellan) {
+    try (TempWorkspace workspace = new TempWorkspace("bench-snapshot")) {
+      Path directory = workspace.directory(castellan ? "castellan" : "apache");
+      int port = PortAllocator.free();
+      try (ServerProcess server = start(castellan, directory, port, SNAP_COUNT)) {
+        loadGenerator.fillLargeTree(address(port), "/tree", SNAPSHOT_NODES);
+        loadGenerator.timeZnodes(address(port), "set", WARM_UP_WRITES, WRITE_RATE, "/warm-up");
+        long before = largeSnapshots(directory);
+        String percentiles =
+            loadGenerator.timeZnodes(address(port), "set", WRITES, WRITE_RATE, "/timed");
+        if (largeSnapshots(directory) == before) {
+          throw new IllegalStateException(
+              "No snapshot was taken during the timed writes by process " + server.pid());
+        }
+        return Double.parseDouble(percentiles.split(" ", -1)[2]);
+      }
+    }
+  }
+
+  /** Measures heap usage per watch, with a million watches on distinct paths. */
+  BenchmarkResult watches() {
+    return BenchmarkResult.atMost(
+        "ZooKeeper, heap bytes per watch", bytesPerWatch(false), bytesPerWatch(true), 1);
+  }
+
+  private static double bytesPerWatch(boolean castellan) {
+    try (TempWorkspace workspace = new TempWorkspace("bench-watch")) {
+      int port = PortAllocator.free();
+      // Use a dedicated runner, because the session lasts as long as the runner's JVM.
+      try (ServerProcess server = start(castellan, workspace.directory("server"), port);
+          ToolRunner client = ToolRunner.forLoad(ApacheRelease.ZOOKEEPER_3_9_6)) {
+        long before = LiveHeapMeter.bytes(server);
+        LoadGenerator.run(
+            client, RegisterExistsWatches.class, address(port), Integer.toString(WATCHES));
+        return (double) (LiveHeapMeter.bytes(server) - before) / WATCHES;
+      }
+    }
+  }
+
+  private static ServerProcess start(boolean castellan, Path directory, int port, String... lines) {
+    return castellan
+        ? CastellanProcess.zooKeeper(directory, port, List.of(lines), HEAP)
+        : ApacheServers.zooKeeper(
+            ApacheRelease.ZOOKEEPER_3_9_6, directory, port, List.of(lines), HEAP);
+  }
+
+  private static String address(int port) {
+    return "127.0.0.1:" + port;
+  }
+
+  /**
+   * Counts the completed snapshots of the large tree. An incomplete snapshot has a different name
+   * or is still below the size threshold.
+   */
+  private static long largeSnapshots(Path directory) {
+    try (Stream<Path> files = Files.list(directory.resolve("data").resolve("version-2"))) {
+      return files
+          .filter(file -> file.getFileName().toString().matches("snapshot\\.[0-9a-f]+"))
+          .filter(file -> file.toFile().length() > MIN_LARGE_SNAPSHOT_BYTES)
+          .count();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,143 @@
+package io.castellan.compat.bench;
+
+import io.castellan.compat.client.AwaitGroupOffsets;
+import io.castellan.compat.client.FillGroupOffsets;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Measures how long the group coordinator takes to load committed offsets after a restart, in
+ * Castellan and Apache Kafka 3.4.1. The two cases are a million distinct offsets, and millions of
+ * commits to a few offsets.
+ */
+final class OffsetLoadBenchmark {
+  private static final int RESTARTS = 3;
+  private static final int PARTITIONS = 1_000;
+  private static final int GROUPS = 1_000;
+
+  /** The number of partition offsets that one group commits before the broker is killed. */
+  private static final int COMMITS = Integer.getInteger("castellan.bench.commits", 2_000_000);
+
+  /** Disables the log cleaner, so that the result does not depend on when it last ran. */
+  private static final List<String> CLEANER_DISABLED = List.of("log.cleaner.enable=false");
+
+  /**
+   * Allows for Castellan's checkpoint of coordinator state, which is written a minute after the
+   * state has grown. Real commits would not accumulate this quickly.
+   */
+  private static final Duration IDLE_PERIOD = Duration.ofSeconds(90);
+
+  private final LoadGenerator loadGenerator;
+
+  OffsetLoadBenchmark(LoadGenerator loadGenerator) {
+    this.loadGenerator = loadGenerator;
+  }
+
+  /**
+   * Runs both cases. The time for the same groups with minimal offsets is subtracted, to exclude
+   * startup and the offset requests themselves.
+   */
+  void run(Consumer<BenchmarkResult> rows) {
+    rows.accept(
+        BenchmarkResult.atMost(
+            "loading 1,000,000 offsets, s",
+            loadSeconds("apache", BenchmarkMain::startApache),
+            loadSeconds("castellan", BenchmarkMain::startCastellan),
+            0.2));
+    rows.accept(
+        BenchmarkResult.atMost(
+            String.format(Locale.ROOT, "loading %,d commits after kill -9, s", COMMITS),
+            loadSecondsAfterKill("apache", OffsetLoadBenchmark::startApache),
+            loadSecondsAfterKill(
+                "castellan",
+                directory -> ZkAndBroker.castellan(directory, CLEANER_DISABLED, List.of())),
+            0.2));
+  }
+
+  private static ZkAndBroker startApache(Path directory) {
+    return ZkAndBroker.apache(
+        ApacheRelease.KAFKA_3_4_1,
+        directory,
+        CLEANER_DISABLED,
+        BenchmarkMain.ZOOKEEPER_JVM,
+        BenchmarkMain.KAFKA_JVM);
+  }
+
+  private double loadSeconds(String name, Function<Path, ZkAndBroker> start) {
+    try (TempWorkspace workspace = new TempWorkspace("bench-offsets")) {
+      Path directory = workspace.directory(name);
+      try (ZkAndBroker servers = start.apply(directory)) {
+        loadGenerator.timeCreation(new BenchmarkTarget(name, servers), "t", PARTITIONS);
+        fill(servers, 1, GROUPS, 1);
+      }
+      double baselineSeconds = restartSeconds(directory, start, GROUPS, servers -> {});
+      try (ZkAndBroker servers = start.apply(directory)) {
+        fill(servers, PARTITIONS, GROUPS, 1);
+      }
+      return restartSeconds(directory, start, GROUPS, servers -> {}) - baselineSeconds;
+    }
+  }
+
+  private double loadSecondsAfterKill(String name, Function<Path, ZkAndBroker> start) {
+    try (TempWorkspace workspace = new TempWorkspace("bench-commits")) {
+      Path directory = workspace.directory(name);
+      try (ZkAndBroker servers = start.apply(directory)) {
+        loadGenerator.timeCreation(new BenchmarkTarget(name, servers), "t", PARTITIONS);
+        fill(servers, PARTITIONS, 1, 1);
+        ManyPartitionsBenchmark.kill(servers);
+      }
+      double baselineSeconds = restartSeconds(directory, start, 1, ManyPartitionsBenchmark::kill);
+      try (ZkAndBroker servers = start.apply(directory)) {
+        fill(servers, PARTITIONS, 1, COMMITS / PARTITIONS);
+        BenchmarkMain.sleep(IDLE_PERIOD);
+        ManyPartitionsBenchmark.kill(servers);
+      }
+      return restartSeconds(directory, start, 1, ManyPartitionsBenchmark::kill) - baselineSeconds;
+    }
+  }
+
+  private void fill(ZkAndBroker servers, int partitions, int groups, int times) {
+    loadGenerator.runKafkaClient(
+        FillGroupOffsets.class,
+        servers.bootstrap(),
+        "t",
+        Integer.toString(partitions),
+        Integer.toString(groups),
+        Integer.toString(times));
+  }
+
+  /**
+   * Returns the time from process start until every group can fetch a committed offset.
+   *
+   * @param stopServers kills the servers after each start, or does nothing for a clean shutdown
+   */
+  private double restartSeconds(
+      Path directory,
+      Function<Path, ZkAndBroker> start,
+      int groups,
+      Consumer<ZkAndBroker> stopServers) {
+    double minSeconds = Double.MAX_VALUE;
+    for (int i = 0; i < RESTARTS; i++) {
+      try (ZkAndBroker servers = start.apply(directory)) {
+        double seconds =
+            BenchmarkTarget.seconds(servers.startTime())
+                + Double.parseDouble(
+                    loadGenerator.runKafkaClient(
+                        AwaitGroupOffsets.class,
+                        servers.bootstrap(),
+                        "t",
+                        Integer.toString(groups)));
+        minSeconds = Math.min(minSeconds, seconds);
+        stopServers.accept(servers);
+      }
+    }
+    return minSeconds;
+  }
+}

@@ -1,0 +1,94 @@
+package io.castellan.compat.bench;
+
+import io.castellan.compat.harness.ToolRun;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Measures producing with acks=all to three brokers with a replication factor of 3. */
+final class ReplicationBenchmark {
+  private static final int PARTITIONS = 3;
+  private static final int WARM_UP_RECORDS = 200_000;
+  private static final int RECORDS = 300_000;
+
+  /** JIT compilation in all three brokers affects the first few rounds. */
+  private static final int ROUNDS = 5;
+
+  private static final Duration IDLE_PERIOD = Duration.ofSeconds(8);
+  private static final List<String> BROKER_CONFIG =
+      List.of("default.replication.factor=3", "min.insync.replicas=2");
+
+  /**
+   * The results for one cluster. CPU cost and throughput are the best of several rounds.
+   *
+   * @param idleMib resident memory before any client connected
+   */
+  private record Measurements(
+      double idleMib,
+      double cpuSecondsPerGb,
+      double megabytesPerSecond,
+      EndToEndLatencyBenchmark.TailLatency latency) {}
+
+  private final LoadGenerator loadGenerator;
+
+  ReplicationBenchmark(LoadGenerator loadGenerator) {
+    this.loadGenerator = loadGenerator;
+  }
+
+  void run(Consumer<BenchmarkResult> rows) {
+    Measurements apache = measure(true);
+    Measurements castellan = measure(false);
+    rows.accept(
+        BenchmarkResult.atMost(
+            "idle memory of 3 brokers, MiB", apache.idleMib, castellan.idleMib, 0.25));
+    rows.accept(
+        BenchmarkResult.atMost(
+            "produce acks=all, 3 replicas, CPU s/GB",
+            apache.cpuSecondsPerGb,
+            castellan.cpuSecondsPerGb,
+            0.5));
+    rows.accept(
+        BenchmarkResult.atLeast(
+            "produce acks=all, 3 replicas, MB/s",
+            apache.megabytesPerSecond,
+            castellan.megabytesPerSecond,
+            1.5));
+    rows.accept(
+        BenchmarkResult.atMost(
+            "end to end at 2,000/s, 3 replicas, p99 µs",
+            apache.latency.p99Micros(),
+            castellan.latency.p99Micros(),
+            0.4));
+    rows.accept(EndToEndLatencyBenchmark.baselineResult(apache.latency, castellan.latency));
+  }
+
+  private Measurements measure(boolean apache) {
+    try (BenchmarkKafkaCluster cluster =
+        new BenchmarkKafkaCluster(apache, "replication", BROKER_CONFIG)) {
+      BenchmarkMain.sleep(IDLE_PERIOD);
+      double idleMib = cluster.residentMib();
+      String bootstrap = cluster.bootstrap();
+      BenchmarkMain.requireSuccess(loadGenerator.createTopic(bootstrap, "replicated", PARTITIONS));
+      produce(bootstrap, WARM_UP_RECORDS);
+      double minCpu = Double.MAX_VALUE;
+      double maxMegabytes = 0;
+      for (int round = 0; round < ROUNDS; round++) {
+        Duration before = cluster.cpu();
+        ToolRun run = produce(bootstrap, RECORDS);
+        double gigabytes = RECORDS * (double) LoadGenerator.RECORD_SIZE / 1e9;
+        minCpu = Math.min(minCpu, BenchmarkTarget.seconds(cluster.cpu().minus(before)) / gigabytes);
+        maxMegabytes = Math.max(maxMegabytes, SingleBrokerBenchmark.megabytesPerSecond(run));
+      }
+      return new Measurements(
+          idleMib,
+          minCpu,
+          maxMegabytes,
+          new EndToEndLatencyBenchmark(loadGenerator).measure(bootstrap, "all"));
+    }
+  }
+
+  private ToolRun produce(String bootstrap, int records) {
+    return BenchmarkMain.requireSuccess(
+        loadGenerator.produce(bootstrap, "replicated", records, LoadGenerator.RECORD_SIZE, "all"));
+  }
+}

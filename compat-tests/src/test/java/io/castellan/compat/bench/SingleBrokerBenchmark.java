@@ -1,0 +1,199 @@
+package io.castellan.compat.bench;
+
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * Compares a single Castellan broker with the better of two Apache Kafka releases: 3.4.1 with
+ * ZooKeeper, and 4.4.0 in KRaft mode.
+ */
+final class SingleBrokerBenchmark implements AutoCloseable {
+  private static final int ROUNDS = 2;
+
+  /** Enough rounds for JIT compilation to finish, so that the steady-state cost is measured. */
+  private static final int PRODUCE_ROUNDS = 3;
+
+  /** Each round is only about 600 fetches, so JIT compilation takes more rounds. */
+  private static final int CONSUME_ROUNDS = 10;
+
+  private static final int WARM_UP_RECORDS = 300_000;
+  private static final int RECORDS = 600_000;
+  private static final int MORE_CONNECTIONS = 4_000;
+
+  private final LoadGenerator loadGenerator;
+  private final Consumer<BenchmarkResult> rows;
+  private final TempWorkspace workspace = new TempWorkspace("bench-brokers");
+  private final BenchmarkTarget castellan;
+  private final List<BenchmarkTarget> targets;
+
+  SingleBrokerBenchmark(LoadGenerator loadGenerator, Consumer<BenchmarkResult> rows) {
+    this.loadGenerator = loadGenerator;
+    this.rows = rows;
+    ZkAndBroker older = BenchmarkMain.startApache(workspace);
+    ZkAndBroker newer = BenchmarkMain.startApacheKraft(workspace.directory("4.4.0"));
+    this.castellan = new BenchmarkTarget("castellan", BenchmarkMain.startCastellan(workspace));
+    this.targets =
+        List.of(
+            new BenchmarkTarget("3.4.1", older), new BenchmarkTarget("4.4.0", newer), castellan);
+  }
+
+  void run(Set<BenchmarkPhase> phases) {
+    if (phases.contains(BenchmarkPhase.IDLE)) {
+      // runs first, because memory freed after a load would hide the connections' cost
+      idle();
+    }
+    if (phases.contains(BenchmarkPhase.PRODUCE) || phases.contains(BenchmarkPhase.CONSUME)) {
+      produce("bench", LoadGenerator.RECORD_SIZE, "produce, server CPU s/GB", 0.45);
+    }
+    if (phases.contains(BenchmarkPhase.SMALL)) {
+      produce("small", LoadGenerator.SMALL_RECORD_SIZE, "produce 100 bytes, server CPU s/GB", 0.5);
+    }
+    if (phases.contains(BenchmarkPhase.ACKSALL)) {
+      produceAcksAll();
+    }
+    if (phases.contains(BenchmarkPhase.CONSUME)) {
+      consume();
+    }
+    if (phases.contains(BenchmarkPhase.PRODUCE) || phases.contains(BenchmarkPhase.CONSUME)) {
+      compare(Math::min, 1, "resident memory under load, MiB", 0.3, BenchmarkTarget::residentMib);
+    }
+  }
+
+  /**
+   * Measures resident memory with idle connections, and also reports the small cost of each
+   * additional connection.
+   */
+  private void idle() {
+    double[] kibPerConnection = new double[targets.size()];
+    compare(
+        Math::min,
+        1,
+        "resident memory with 1,000 idle connections, MiB",
+        0.3,
+        target -> {
+          try (IdleConnections idle = new IdleConnections(target)) {
+            idle.open(1_000);
+            double withThousand = target.residentMib();
+            idle.open(MORE_CONNECTIONS);
+            kibPerConnection[targets.indexOf(target)] =
+                Math.max(0, target.residentMib() - withThousand) * 1024 / MORE_CONNECTIONS;
+            return withThousand;
+          }
+        });
+    rows.accept(
+        BenchmarkResult.withoutGoal(
+            "resident memory per extra connection, KiB",
+            Math.min(kibPerConnection[0], kibPerConnection[1]),
+            kibPerConnection[2]));
+  }
+
+  private void produce(String topic, int recordSize, String description, double goal) {
+    int warmUp = WARM_UP_RECORDS / 1000 * LoadGenerator.RECORD_SIZE / recordSize * 1000;
+    int records = RECORDS / 1000 * LoadGenerator.RECORD_SIZE / recordSize * 1000;
+    for (BenchmarkTarget target : targets) {
+      BenchmarkMain.requireSuccess(loadGenerator.createTopic(target, topic));
+      BenchmarkMain.requireSuccess(loadGenerator.produce(target, topic, warmUp, recordSize, "1"));
+    }
+    compare(
+        Math::min,
+        PRODUCE_ROUNDS,
+        description,
+        goal,
+        target ->
+            target.cpuSeconds(() -> loadGenerator.produce(target, topic, records, recordSize, "1"))
+                / gigabytes(records, recordSize));
+  }
+
+  private void produceAcksAll() {
+    Path payload = workspace.directory("payload").resolve("record");
+    try {
+      Files.writeString(payload, "x".repeat(LoadGenerator.RECORD_SIZE));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    for (BenchmarkTarget target : targets) {
+      BenchmarkMain.requireSuccess(loadGenerator.createTopic(target, "acksall"));
+      BenchmarkMain.requireSuccess(
+          loadGenerator.produceLines(target, "acksall", WARM_UP_RECORDS, payload));
+    }
+    compare(
+        Math::max,
+        ROUNDS,
+        "produce acks=all, MB/s",
+        1.5,
+        target ->
+            megabytesPerSecond(
+                BenchmarkMain.requireSuccess(
+                    loadGenerator.produceLines(target, "acksall", 2 * RECORDS, payload))));
+  }
+
+  /**
+   * Parses the throughput from producer-perf-test output, which ends with {@code … records/sec
+   * (12.34 MB/sec), …}.
+   */
+  static double megabytesPerSecond(ToolRun run) {
+    String out = run.out();
+    int end = out.lastIndexOf(" MB/sec");
+    return Double.parseDouble(out.substring(out.lastIndexOf('(', end) + 1, end));
+  }
+
+  private void consume() {
+    for (BenchmarkTarget target : targets) {
+      BenchmarkMain.requireSuccess(loadGenerator.consume(target, "bench", WARM_UP_RECORDS));
+    }
+    compare(
+        Math::min,
+        CONSUME_ROUNDS,
+        "consume, server CPU s/GB",
+        0.6,
+        target ->
+            target.cpuSeconds(() -> loadGenerator.consume(target, "bench", RECORDS))
+                / gigabytes(RECORDS, LoadGenerator.RECORD_SIZE));
+  }
+
+  /**
+   * Measures each target in turn and reports the best of several rounds, because noise only adds to
+   * a cost.
+   */
+  private void compare(
+      BiFunction<Double, Double, Double> better,
+      int rounds,
+      String description,
+      double goal,
+      ToDoubleFunction<BenchmarkTarget> measure) {
+    double[] best = new double[targets.size()];
+    for (int round = 0; round < rounds; round++) {
+      for (int i = 0; i < best.length; i++) {
+        double value = measure.applyAsDouble(targets.get(i));
+        best[i] = round == 0 ? value : better.apply(best[i], value);
+      }
+    }
+    double bestApache = better.apply(best[0], best[1]);
+    String text = description + (bestApache == best[0] ? " [3.4.1]" : " [4.4.0]");
+    rows.accept(
+        better.apply(1.0, 2.0) == 1.0
+            ? BenchmarkResult.atMost(text, bestApache, best[2], goal)
+            : BenchmarkResult.atLeast(text, bestApache, best[2], goal));
+  }
+
+  private static double gigabytes(int records, int recordSize) {
+    return (double) records * recordSize / 1e9;
+  }
+
+  @Override
+  public void close() {
+    try (workspace) {
+      targets.forEach(target -> target.servers().close());
+    }
+  }
+}

@@ -1,0 +1,179 @@
+package io.castellan.compat.bench;
+
+import io.castellan.compat.harness.TempWorkspace;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
+import java.util.stream.DoubleStream;
+
+/**
+ * Runs the same loads against a three-server Apache ZooKeeper ensemble and then a Castellan
+ * ensemble. They run separately because six servers would compete for the machine. Sessions are
+ * spread over all three servers, with at least two of every four on followers.
+ */
+final class ZkEnsembleBenchmark {
+  /** Enough rounds for JIT compilation to finish, so that peak throughput is measured. */
+  private static final int ROUNDS = 5;
+
+  private static final int WRITES = 40_000;
+  private static final int READS = 200_000;
+  private static final int WRITE_RATE = 2_000;
+
+  /** A rate at which the servers are nearly idle, so that disk latency dominates on both sides. */
+  private static final int LOW_RATE = 1_000;
+
+  private static final int TIMED_SECONDS = 10;
+
+  /** A single disk stall decides the p99.9, so one round is not enough. */
+  private static final int TIMED_ROUNDS = 3;
+
+  private static final int ELECTIONS = 7;
+
+  /** Makes each server take about seven snapshots of the existing data during the timed writes. */
+  private static final String FREQUENT_SNAPSHOTS = "snapCount=3000";
+
+  private final LoadGenerator loadGenerator;
+  private int rootCounter;
+
+  ZkEnsembleBenchmark(LoadGenerator loadGenerator) {
+    this.loadGenerator = loadGenerator;
+  }
+
+  /**
+   * The best throughput over several rounds, the CPU cost and the latency percentiles of one
+   * ensemble.
+   */
+  private record Measurements(
+      double creates,
+      double sets,
+      double gets,
+      double cpuMicros,
+      double p999,
+      double p999AtLowRate,
+      double p999OfDisk,
+      double p999DuringSnapshots) {}
+
+  /** Measures throughput, CPU cost and write latency of both ensembles. */
+  void underLoad(Consumer<BenchmarkResult> rows) {
+    Measurements apache = measure(true);
+    Measurements castellan = measure(false);
+    rows.accept(
+        BenchmarkResult.atLeast("3 servers, create, op/s", apache.creates, castellan.creates, 2));
+    rows.accept(BenchmarkResult.atLeast("3 servers, set, op/s", apache.sets, castellan.sets, 2));
+    rows.accept(BenchmarkResult.atLeast("3 servers, get, op/s", apache.gets, castellan.gets, 1.5));
+    rows.accept(
+        BenchmarkResult.atMost(
+            "3 servers, total CPU µs/write at " + WRITE_RATE + "/s",
+            apache.cpuMicros,
+            castellan.cpuMicros,
+            0.5));
+    String set = "3 servers, set at " + WRITE_RATE + "/s";
+    rows.accept(BenchmarkResult.atMost(set + ", p99.9 µs", apache.p999, castellan.p999, 0.5));
+    rows.accept(
+        BenchmarkResult.atMost(
+            set + " during snapshots, p99.9 µs",
+            apache.p999DuringSnapshots,
+            castellan.p999DuringSnapshots,
+            0.5));
+    String low = " at " + LOW_RATE + "/s, p99.9 µs";
+    rows.accept(
+        BenchmarkResult.atMost(
+            "3 servers, set" + low, apache.p999AtLowRate, castellan.p999AtLowRate, 0.5));
+    rows.accept(
+        BenchmarkResult.withoutGoal(
+            "disk baseline, fsync" + low, apache.p999OfDisk, castellan.p999OfDisk));
+  }
+
+  private Measurements measure(boolean apache) {
+    try (TempWorkspace workspace = new TempWorkspace("bench-ensemble");
+        BenchmarkZkEnsemble servers = new BenchmarkZkEnsemble(apache, workspace)) {
+      String connect = servers.connectString();
+      load(connect, "create", WRITES, 0);
+      load(connect, "set", WRITES, 0);
+      double creates = maxThroughput(connect, "create", WRITES);
+      double sets = maxThroughput(connect, "set", WRITES);
+      load(connect, "get", READS, 0);
+      double gets = maxThroughput(connect, "get", READS);
+      double cpuMicros = cpuMicros(servers, connect);
+      double p999AtLowRate = p999(servers, LOW_RATE);
+      double p999OfDisk =
+          median(() -> FsyncLatencyBaseline.p999(workspace, LOW_RATE, TIMED_SECONDS), TIMED_ROUNDS);
+      double p999 = p999(servers, WRITE_RATE);
+      servers.restart(FREQUENT_SNAPSHOTS);
+      load(servers.connectString(), "set", WRITES, 0);
+      return new Measurements(
+          creates,
+          sets,
+          gets,
+          cpuMicros,
+          p999,
+          p999AtLowRate,
+          p999OfDisk,
+          p999(servers, WRITE_RATE));
+    }
+  }
+
+  private double load(String connect, String operation, int count, int rate) {
+    return Double.parseDouble(
+        BenchmarkMain.requireSuccess(
+                loadGenerator.runZnodeLoad(
+                    connect, operation, count, rate, "/bench-" + ++rootCounter))
+            .out()
+            .strip());
+  }
+
+  private double maxThroughput(String connect, String operation, int count) {
+    double maximum = 0;
+    for (int round = 0; round < ROUNDS; round++) {
+      maximum = Math.max(maximum, load(connect, operation, count, 0));
+    }
+    return maximum;
+  }
+
+  private double cpuMicros(BenchmarkZkEnsemble servers, String connect) {
+    double before = BenchmarkTarget.seconds(servers.cpu());
+    load(connect, "set", WRITES / 2, WRITE_RATE);
+    return (BenchmarkTarget.seconds(servers.cpu()) - before) * 1e6 / (WRITES / 2.0);
+  }
+
+  private double p999(BenchmarkZkEnsemble servers, int rate) {
+    return median(() -> oneP999(servers, rate), TIMED_ROUNDS);
+  }
+
+  private static double median(DoubleSupplier measured, int rounds) {
+    return DoubleStream.generate(measured).limit(rounds).sorted().toArray()[rounds / 2];
+  }
+
+  private double oneP999(BenchmarkZkEnsemble servers, int rate) {
+    String percentiles =
+        loadGenerator.timeZnodes(
+            servers.followerAddress(),
+            "set",
+            TIMED_SECONDS * rate,
+            rate,
+            "/timed-" + ++rootCounter);
+    return Double.parseDouble(percentiles.split(" ", -1)[2]);
+  }
+
+  /** Measures the median time from killing the leader until a new leader is serving. */
+  static BenchmarkResult elections() {
+    return BenchmarkResult.atMost(
+        "3 servers, time to a new leader, ms", medianElection(true), medianElection(false), 0.5);
+  }
+
+  private static double medianElection(boolean apache) {
+    try (TempWorkspace workspace = new TempWorkspace("bench-election");
+        BenchmarkZkEnsemble servers = new BenchmarkZkEnsemble(apache, workspace)) {
+      double[] tookMs =
+          DoubleStream.generate(servers::replaceLeader).limit(ELECTIONS).sorted().toArray();
+      System.err.println(
+          (apache ? "apache" : "castellan") + ", election times, ms: " + rounded(tookMs));
+      return tookMs[ELECTIONS / 2];
+    }
+  }
+
+  private static List<Long> rounded(double[] values) {
+    return Arrays.stream(values).mapToObj(Math::round).toList();
+  }
+}

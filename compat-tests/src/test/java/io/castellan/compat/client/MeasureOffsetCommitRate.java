@@ -1,0 +1,53 @@
+package io.castellan.compat.client;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Runs {@code GROUPS} single-consumer groups that synchronously commit offsets for partition 0,
+ * {@code COUNT} in total, and prints the commits per second. Arguments: {@code BOOTSTRAP TOPIC
+ * GROUPS COUNT}.
+ */
+public final class MeasureOffsetCommitRate {
+  private MeasureOffsetCommitRate() {}
+
+  public static void main(String[] args) throws Exception {
+    int groups = Integer.parseInt(args[2]);
+    int commitsPerGroup = Integer.parseInt(args[3]) / groups;
+    ExecutorService threads = Executors.newFixedThreadPool(groups);
+    List<Future<Long>> running = new ArrayList<>();
+    for (int i = 0; i < groups; i++) {
+      String group = "committer-" + i;
+      running.add(threads.submit(() -> commit(args[0], args[1], group, commitsPerGroup)));
+    }
+    long longestNanos = 0;
+    for (Future<Long> result : running) {
+      longestNanos = Math.max(longestNanos, result.get());
+    }
+    threads.shutdown();
+    System.out.println(Math.round(commitsPerGroup * groups * 1e9 / longestNanos));
+  }
+
+  /** Returns the elapsed nanoseconds, excluding the first commit, which finds the coordinator. */
+  private static long commit(String bootstrap, String topic, String group, int count) {
+    TopicPartition partition = new TopicPartition(topic, 0);
+    try (KafkaConsumer<byte[], byte[]> consumer =
+        ByteArrayKafkaClients.consumer(
+            bootstrap, Map.of("group.id", group, "enable.auto.commit", "false"))) {
+      consumer.assign(List.of(partition));
+      consumer.commitSync(Map.of(partition, new OffsetAndMetadata(0)));
+      long startNanos = System.nanoTime();
+      for (int offset = 1; offset <= count; offset++) {
+        consumer.commitSync(Map.of(partition, new OffsetAndMetadata(offset)));
+      }
+      return System.nanoTime() - startNanos;
+    }
+  }
+}

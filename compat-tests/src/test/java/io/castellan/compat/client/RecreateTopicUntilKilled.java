@@ -1,0 +1,156 @@
+package io.castellan.compat.client;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+
+/**
+ * Repeatedly creates a single-partition topic, fills it, deletes its first records, fills it
+ * further and deletes it. It kills process {@code PID} during or just after step {@code COUNT},
+ * then prints {@code partition offset value} for every acknowledged record whose deletion was not
+ * requested. Each value starts with {@code RUN}, the topic's incarnation number and a dash.
+ * Arguments: {@code BOOTSTRAP TOPIC PID COUNT RUN}.
+ */
+public final class RecreateTopicUntilKilled {
+  private static final int RECORDS = 10;
+  private static final int TIMEOUT_SECONDS = 120;
+
+  private final Admin admin;
+  private final KafkaProducer<byte[], byte[]> producer;
+  private final TopicPartition partition;
+  private final ProcessHandle server;
+  private final int killAt;
+  private final NavigableMap<Long, String> expectedRecords = new ConcurrentSkipListMap<>();
+  private int steps;
+
+  private RecreateTopicUntilKilled(String[] args) {
+    this.admin = Admin.create(Map.of("bootstrap.servers", args[0]));
+    this.producer = ByteArrayKafkaClients.producer(args[0], Map.of("acks", "all"));
+    this.partition = new TopicPartition(args[1], 0);
+    this.server = ProcessHandle.of(Long.parseLong(args[2])).orElseThrow();
+    this.killAt = Integer.parseInt(args[3]);
+  }
+
+  public static void main(String[] args) throws Exception {
+    RecreateTopicUntilKilled work = new RecreateTopicUntilKilled(args);
+    CompletableFuture<Void> failure = new CompletableFuture<>();
+    Thread thread =
+        new Thread(
+            () -> {
+              try {
+                for (int i = 0; true; i++) {
+                  work.createFillAndDelete(args[4] + i + "-");
+                }
+              } catch (Exception e) {
+                failure.completeExceptionally(e);
+              }
+            });
+    thread.setDaemon(true);
+    thread.start();
+    try {
+      CompletableFuture.anyOf(failure, work.server.onExit()).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    } finally {
+      // otherwise both clients would retry the dead server forever
+      work.producer.close(Duration.ZERO);
+      work.admin.close(Duration.ZERO);
+    }
+    StringBuilder lines = new StringBuilder();
+    work.expectedRecords.forEach(
+        (offset, value) -> lines.append("0 " + offset + " " + value + "\n"));
+    System.out.print(lines);
+    System.out.flush();
+  }
+
+  private void createFillAndDelete(String values) throws Exception {
+    beginStep();
+    create();
+    beginStep();
+    fill(values, 0);
+    beginStep();
+    long until = RECORDS / 2;
+    expectedRecords.headMap(until).clear();
+    admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(until))).all().get();
+    beginStep();
+    fill(values, RECORDS);
+    beginStep();
+    expectedRecords.clear();
+    delete();
+  }
+
+  /** Schedules the kill after a short random delay if this is the chosen step. */
+  private void beginStep() {
+    if (++steps == killAt) {
+      int delayUs = new Random().nextInt(20_000);
+      CompletableFuture.delayedExecutor(delayUs, TimeUnit.MICROSECONDS)
+          .execute(server::destroyForcibly);
+    }
+  }
+
+  /**
+   * Creates the topic, retrying while a deletion is in progress and deleting a topic left by an
+   * earlier kill.
+   */
+  private void create() throws Exception {
+    NewTopic topic = new NewTopic(partition.topic(), 1, (short) 1);
+    while (!succeeds(admin.createTopics(List.of(topic)).all(), TopicExistsException.class)) {
+      delete();
+    }
+  }
+
+  private void delete() throws Exception {
+    succeeds(
+        admin.deleteTopics(List.of(partition.topic())).all(),
+        UnknownTopicOrPartitionException.class);
+  }
+
+  private static boolean succeeds(KafkaFuture<Void> future, Class<? extends Exception> tolerated)
+      throws Exception {
+    try {
+      future.get();
+      return true;
+    } catch (ExecutionException e) {
+      if (tolerated.isInstance(e.getCause())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private void fill(String values, int from) throws Exception {
+    List<Future<RecordMetadata>> sent = new ArrayList<>();
+    for (int i = from; i < from + RECORDS; i++) {
+      String value = values + i;
+      byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
+      sent.add(
+          producer.send(
+              new ProducerRecord<>(partition.topic(), bytes),
+              (record, e) -> {
+                if (e == null) {
+                  expectedRecords.put(record.offset(), value);
+                }
+              }));
+    }
+    for (Future<RecordMetadata> result : sent) {
+      result.get();
+    }
+  }
+}

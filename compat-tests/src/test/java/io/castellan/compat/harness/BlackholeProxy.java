@@ -1,0 +1,175 @@
+package io.castellan.compat.harness;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * A TCP proxy on 127.0.0.1 that can silently drop traffic in one or both directions while the
+ * connections stay open. This simulates a network partition, as opposed to a crashed server.
+ */
+public final class BlackholeProxy implements AutoCloseable {
+  private static final int BUFFER_BYTES = 1 << 16;
+  private static final long CONNECT_RETRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long CONNECT_RETRY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** Observes the bytes that one connection sends to the target. */
+  @FunctionalInterface
+  interface TrafficListener {
+    /** Called with the next {@code count} bytes, at the start of {@code bytes}. */
+    void onBytes(byte[] bytes, int count);
+  }
+
+  private final int targetPort;
+  private final Supplier<TrafficListener> trafficListeners;
+  private final ServerSocket listener;
+  private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+  private volatile boolean dropRequests;
+  private volatile boolean dropResponses;
+
+  /** Starts a proxy to a port, which need not be listening yet. */
+  public BlackholeProxy(int targetPort) {
+    this(targetPort, () -> (bytes, count) -> {});
+  }
+
+  /**
+   * Starts a proxy that reports the traffic sent to the target.
+   *
+   * @param trafficListeners supplies one listener per connection
+   */
+  BlackholeProxy(int targetPort, Supplier<TrafficListener> trafficListeners) {
+    this.targetPort = targetPort;
+    this.trafficListeners = trafficListeners;
+    try {
+      this.listener = new ServerSocket(PortAllocator.free(), 50, InetAddress.getLoopbackAddress());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    startThread("accept", this::accept);
+  }
+
+  /** Returns the port that the proxy listens on. */
+  public int port() {
+    return listener.getLocalPort();
+  }
+
+  /** Starts dropping traffic in both directions. */
+  public void dropAllTraffic() {
+    dropRequests = true;
+    dropResponses = true;
+  }
+
+  /** Starts dropping traffic from the target. The target still receives everything sent to it. */
+  public void dropResponses() {
+    dropResponses = true;
+  }
+
+  /** Stops dropping traffic. Existing connections may have lost data, so they are closed. */
+  public void restore() {
+    sockets.forEach(BlackholeProxy::close);
+    dropRequests = false;
+    dropResponses = false;
+  }
+
+  private void accept() {
+    try {
+      while (true) {
+        Socket clientSocket = listener.accept();
+        sockets.add(clientSocket);
+        if (!dropRequests) {
+          startThread("connect", () -> connect(clientSocket));
+        }
+      }
+    } catch (IOException closed) {
+      // The proxy was closed.
+    }
+  }
+
+  private void connect(Socket clientSocket) {
+    try {
+      Socket serverSocket = connectToTarget();
+      sockets.add(serverSocket);
+      clientSocket.setTcpNoDelay(true);
+      serverSocket.setTcpNoDelay(true);
+      startThread(
+          "back",
+          () -> forward(serverSocket, clientSocket, () -> dropResponses, (bytes, count) -> {}));
+      forward(clientSocket, serverSocket, () -> dropRequests, trafficListeners.get());
+    } catch (IOException error) {
+      close(clientSocket);
+    }
+  }
+
+  /**
+   * Connects to the target, retrying for a while if it is not listening yet. The client's
+   * connection has already been accepted, so it can no longer be refused.
+   */
+  private Socket connectToTarget() throws IOException {
+    long untilNanos = System.nanoTime() + CONNECT_RETRY_TIMEOUT_NANOS;
+    while (true) {
+      try {
+        return new Socket(InetAddress.getLoopbackAddress(), targetPort);
+      } catch (ConnectException error) {
+        if (dropRequests || System.nanoTime() > untilNanos) {
+          throw error;
+        }
+        LockSupport.parkNanos(CONNECT_RETRY_INTERVAL_NANOS);
+      }
+    }
+  }
+
+  private void forward(
+      Socket from, Socket to, BooleanSupplier isDropping, TrafficListener trafficListener) {
+    byte[] buffer = new byte[BUFFER_BYTES];
+    try {
+      for (int read = from.getInputStream().read(buffer);
+          read >= 0;
+          read = from.getInputStream().read(buffer)) {
+        if (!isDropping.getAsBoolean()) {
+          trafficListener.onBytes(buffer, read);
+          to.getOutputStream().write(buffer, 0, read);
+        }
+      }
+    } catch (IOException reset) {
+      // Handled below like end of stream.
+    }
+    if (!dropRequests && !dropResponses) {
+      close(from);
+      close(to);
+    }
+  }
+
+  private void startThread(String role, Runnable task) {
+    Thread thread = new Thread(task, "proxy-" + role + "-" + targetPort);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private static void close(Socket socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    dropAllTraffic();
+    try {
+      listener.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    sockets.forEach(BlackholeProxy::close);
+  }
+}

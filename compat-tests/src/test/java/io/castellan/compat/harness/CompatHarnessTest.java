@@ -1,0 +1,166 @@
+package io.castellan.compat.harness;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the harness itself, using only Apache servers and tools, because all other compatibility
+ * tests depend on it.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class CompatHarnessTest {
+
+  @Test
+  void isolatesToolsThatShareOneJvm(@TempDir Path directory) {
+    int port = PortAllocator.free();
+    try (ServerProcess server =
+            ApacheServers.zooKeeper(ApacheRelease.ZOOKEEPER_3_6_3, directory, port);
+        ToolRunner tools = new ToolRunner(ApacheRelease.ZOOKEEPER_3_4_14)) {
+      String connect = "127.0.0.1:" + port;
+
+      ToolRun first =
+          tools.runInteractive(
+              ApacheTool.ZK_CLI,
+              List.of("create /a x", "get /a true", "set /a y"),
+              "-server",
+              connect);
+      ToolRun second =
+          tools.runInteractive(ApacheTool.ZK_CLI, List.of("get /a", "quit"), "-server", connect);
+
+      assertTrue(first.out().contains("> create /a x\nCreated /a\n> get /a true\nx\n"), first::out);
+      assertTrue(first.events().contains("type:NodeDataChanged path:/a"), first::events);
+      assertEquals(0, second.exitCode());
+      assertTrue(second.out().contains("> get /a\ny\n"), second::out);
+      assertFalse(second.events().contains("NodeDataChanged"), second::events);
+      assertTrue(server.isAlive());
+    }
+  }
+
+  @Test
+  void reportsToolExitCodeAndOutputStreams() {
+    try (ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_3_4_1)) {
+      ToolRun wrong = tools.run(ApacheTool.TOPICS, "--create");
+      assertEquals(1, wrong.exitCode());
+      assertTrue(wrong.err().contains("--bootstrap-server"), wrong::err);
+      assertEquals("", wrong.out());
+    }
+  }
+
+  @Test
+  void runsToolShutdownHooksOnExit(@TempDir Path directory) {
+    int port = PortAllocator.free();
+    int zooKeeperPort = PortAllocator.free();
+    try (ServerProcess zooKeeper =
+            ApacheServers.zooKeeper(ApacheRelease.ZOOKEEPER_3_6_3, directory, zooKeeperPort);
+        ServerProcess broker =
+            ApacheServers.kafka(
+                ApacheRelease.KAFKA_2_7_2, directory, port, "127.0.0.1:" + zooKeeperPort);
+        ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_4_4_0)) {
+      String bootstrap = "127.0.0.1:" + port;
+      tools.runWithInput(
+          ApacheTool.CONSOLE_PRODUCER,
+          List.of("one", "two"),
+          "--bootstrap-server",
+          bootstrap,
+          "--topic",
+          "t");
+
+      // The console consumer prints its message count from a shutdown hook, or just before the exit
+      // that runs the hook.
+      ToolRun run =
+          tools.run(
+              ApacheTool.CONSOLE_CONSUMER,
+              "--bootstrap-server",
+              bootstrap,
+              "--topic",
+              "t",
+              "--from-beginning",
+              "--max-messages",
+              "2");
+
+      assertEquals(List.of("one", "two"), run.lines());
+      assertTrue(run.err().contains("Processed a total of 2 messages"), run::err);
+      assertTrue(zooKeeper.isAlive() && broker.isAlive());
+    }
+  }
+
+  @Test
+  void startFailureIncludesServerOutput(@TempDir Path directory) {
+    int port = PortAllocator.free();
+    IllegalStateException e =
+        assertThrows(
+            IllegalStateException.class,
+            () ->
+                ApacheServers.zooKeeper(
+                        ApacheRelease.ZOOKEEPER_3_6_3, directory, port, "tickTime=soon")
+                    .close());
+    assertTrue(e.toString().contains("soon"), e::toString);
+  }
+
+  @Test
+  void closeFailsIfServerExitedUnexpectedly(@TempDir Path directory) {
+    ServerProcess server =
+        ServerProcess.start(
+                "shortlived",
+                List.of("sh", "-c", "sleep 0.1; exit 3"),
+                directory,
+                Map.of(),
+                () -> true,
+                Duration.ofSeconds(10))
+            .withLogErrorCheck(LogErrorCheck.of());
+    Await.until("the process to exit", Duration.ofSeconds(10), () -> !server.isAlive());
+
+    IllegalStateException e = assertThrows(IllegalStateException.class, server::close);
+
+    assertTrue(e.toString().contains("shortlived exited unexpectedly with status 3"), e::toString);
+  }
+
+  @Test
+  void detectsUnexpectedErrorsInServerLog() {
+    String output =
+        """
+        2026-01-01 10:00:00,000 INFO  [main] A - fine
+        2026-01-01 10:00:00,001 ERROR [main] A - disk full
+        2026-01-01 10:00:00,002 ERROR [main] ResourceLeakDetector - LEAK: a buffer
+        """;
+
+    IllegalStateException e =
+        assertThrows(
+            IllegalStateException.class,
+            () -> LogErrorCheck.of("disk full").check("castellan", output));
+
+    assertTrue(e.toString().contains("LEAK: a buffer"), e::toString);
+    assertFalse(e.toString().contains("disk full"), e::toString);
+    LogErrorCheck.of("disk full", "a buffer").check("castellan", output);
+  }
+
+  @Test
+  void startTimesOutIfServerNeverBecomesReady(@TempDir Path directory) {
+    List<String> sleeper = List.of("sleep", "60");
+    IllegalStateException e =
+        assertThrows(
+            IllegalStateException.class,
+            () ->
+                ServerProcess.start(
+                    "sleeper", sleeper, directory, Map.of(), () -> false, Duration.ofMillis(50)));
+    assertTrue(e.toString().contains("sleeper to become ready"), e::toString);
+  }
+
+  @Test
+  void measuresProcessCpuAndMemory() {
+    ProcessUsage usage = ProcessUsage.of(ProcessHandle.current());
+    assertTrue(usage.cpu().compareTo(Duration.ofMillis(100)) > 0, usage::toString);
+    assertTrue(usage.residentBytes() > 10 << 20, usage::toString);
+    assertTrue(ProcessUsage.proportionalBytes(ProcessHandle.current()) > 10 << 20);
+  }
+}

@@ -1,0 +1,151 @@
+package io.castellan.compat.history;
+
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.raw.RawZkRequest;
+import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkResponse;
+import io.castellan.compat.raw.ReconnectingZkSession;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Runs concurrent clients against a ZooKeeper ensemble until stopped, and then checks their
+ * histories for consistency.
+ */
+public final class ZkConsistencyWorkload implements AutoCloseable {
+  /** The parent of all znodes that the clients use. */
+  static final String ROOT = "/work";
+
+  /** The number of znodes that all clients write to. */
+  static final int REGISTERS = 4;
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private final List<Integer> ports;
+  private final long pauseNanos;
+  private final AtomicLong acknowledged = new AtomicLong();
+  private final List<HistoryRecordingClient> clients = new ArrayList<>();
+  private final List<Thread> threads = new ArrayList<>();
+  private volatile boolean stopped;
+
+  /**
+   * Starts the clients.
+   *
+   * @param ports the client ports of the ensemble's servers
+   * @param count the number of clients
+   * @param pauseMicros the delay between a response and a client's next request
+   */
+  public ZkConsistencyWorkload(List<Integer> ports, int count, int pauseMicros) {
+    this.ports = List.copyOf(ports);
+    this.pauseNanos = TimeUnit.MICROSECONDS.toNanos(pauseMicros);
+    long seed = System.nanoTime();
+    call(RawZkRequests.create(ROOT, ""));
+    for (int i = 0; i < REGISTERS; i++) {
+      call(RawZkRequests.create(register(i), "new"));
+    }
+    for (int i = 0; i < count; i++) {
+      HistoryRecordingClient client = new HistoryRecordingClient(i, this, seed, acknowledged);
+      clients.add(client);
+      Thread thread = new Thread(client, "client-" + i);
+      thread.start();
+      threads.add(thread);
+    }
+  }
+
+  static String register(int number) {
+    return ROOT + "/register-" + number;
+  }
+
+  boolean isRunning() {
+    return !stopped;
+  }
+
+  List<Integer> ports() {
+    return ports;
+  }
+
+  long pauseNanos() {
+    return pauseNanos;
+  }
+
+  /** Returns the number of writes acknowledged so far. */
+  public long acknowledged() {
+    return acknowledged.get();
+  }
+
+  /**
+   * Waits until the given number of additional writes are acknowledged, which shows that the
+   * ensemble is available.
+   */
+  public void awaitProgress(int writes) {
+    long target = acknowledged() + writes;
+    Await.until(writes + " more acknowledged writes", TIMEOUT, () -> acknowledged() >= target);
+  }
+
+  /** Stops the clients and waits for their threads to end. */
+  public void stop() {
+    stopped = true;
+    try {
+      for (Thread thread : threads) {
+        thread.join();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("Interrupted while stopping the clients", e);
+    }
+  }
+
+  /** Returns the number of session expirations. Call it after {@link #stop}. */
+  public int expirations() {
+    return clients.stream().mapToInt(HistoryRecordingClient::expirations).sum();
+  }
+
+  /**
+   * Checks the histories for consistency, and against the final state of the znodes. Call it after
+   * {@link #stop}.
+   *
+   * @throws AssertionError describing the first violation
+   */
+  public void check() {
+    HistoryChecker checker =
+        new HistoryChecker(clients.stream().map(HistoryRecordingClient::events).toList());
+    checker.check();
+    for (int i = 0; i < REGISTERS; i++) {
+      String text = call(RawZkRequests.read(4, register(i), false)).text();
+      checker.checkFinal(
+          register(i), HistoryRecordingClient.mzxid(text), HistoryRecordingClient.data(text));
+    }
+    checker.checkCreated(call(RawZkRequests.read(8, ROOT, false)).text());
+  }
+
+  /** Runs an operation after a sync, in a new session on any available server. */
+  private RawZkResponse call(RawZkRequest op) {
+    List<RawZkResponse> responses = new ArrayList<>();
+    Await.until(
+        op.label(),
+        TIMEOUT,
+        () -> {
+          for (int port : ports) {
+            try (ReconnectingZkSession session = new ReconnectingZkSession(5_000)) {
+              session.connect(port);
+              session.call(RawZkRequests.sync("/"));
+              responses.add(session.call(op));
+              return true;
+            } catch (IOException unreachable) {
+              // Try the next server.
+            }
+          }
+          return false;
+        });
+    return responses.get(responses.size() - 1);
+  }
+
+  @Override
+  public void close() {
+    stop();
+  }
+}

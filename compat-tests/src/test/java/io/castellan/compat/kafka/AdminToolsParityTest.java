@@ -1,0 +1,80 @@
+package io.castellan.compat.kafka;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Runs the config, consumer group and record tools of several releases against Castellan and Apache
+ * Kafka 3.9.2, and compares their output.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
+class AdminToolsParityTest {
+  private static final TempWorkspace WORKSPACE = new TempWorkspace("admin");
+  private static final List<ZkAndBroker> PAIRS = new ArrayList<>();
+
+  @BeforeAll
+  static void startBoth() {
+    PAIRS.add(
+        ZkAndBroker.apache(ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("stock"), List.of()));
+    PAIRS.add(ZkAndBroker.castellan(WORKSPACE.directory("ours"), List.of()));
+  }
+
+  @AfterAll
+  static void stopBoth() {
+    PAIRS.forEach(ZkAndBroker::close);
+    WORKSPACE.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2", "KAFKA_4_4_0"})
+  void configsToolOutputMatchesApacheKafka(ApacheRelease release) {
+    Path files = WORKSPACE.directory("files");
+    compare(release, session -> ConfigsToolScript.run(session, files));
+  }
+
+  /** The group output of the 4.x tools is compared in {@link Kafka4ToolsParityTest}. */
+  @ParameterizedTest
+  @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2"})
+  void consumerGroupsToolOutputMatchesApacheKafka(ApacheRelease release) {
+    compare(
+        release, session -> ConsumerGroupsToolScript.run(session, WORKSPACE.directory("files")));
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      names = {
+        "KAFKA_0_9_0_1",
+        "KAFKA_0_10_0_1",
+        "KAFKA_0_10_2_2",
+        "KAFKA_0_11_0_3",
+        "KAFKA_1_1_1"
+      })
+  void oldConsumerGroupToolOutputMatchesApacheKafka(ApacheRelease release) {
+    compare(
+        release,
+        session -> LegacyConsumerGroupsToolScript.run(session, WORKSPACE.directory("files")));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2"})
+  void deleteRecordsToolOutputMatchesApacheKafka(ApacheRelease release) {
+    compare(release, session -> LogAdminToolsScript.run(session, WORKSPACE.directory("files"), 0));
+  }
+
+  private static void compare(ApacheRelease release, Consumer<ToolTranscriptSession> script) {
+    ToolTranscriptSession.compare(release, PAIRS, script);
+  }
+}

@@ -1,0 +1,153 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Tests Apache Kafka brokers on Castellan's ZooKeeper through restarts, a controller crash, a
+ * controller pause longer than its session timeout, topic deletion and config changes. Each run
+ * takes a minute or two, so the default build runs only {@link MixedBrokerAndZooKeeperTest}.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class ApacheBrokersOnCastellanZkTest {
+  private static final List<String> MESSAGES = List.of("one", "two", "three");
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      value = ApacheRelease.class,
+      names = {"KAFKA_2_7_2", "KAFKA_3_9_2"})
+  void apacheBrokersSurviveControllerFailuresAndRestarts(
+      ApacheRelease release, @TempDir Path directory) {
+    int port = PortAllocator.free();
+    try (ServerProcess zooKeeper = CastellanProcess.zooKeeper(directory, port);
+        ApacheBrokerPair pair = new ApacheBrokerPair(release, directory, "127.0.0.1:" + port)) {
+      pair.start(0);
+      pair.start(1);
+      pair.awaitRegistered(0, 1);
+      createAlterAndDeleteTopics(pair);
+      verifyControllerFailover(pair);
+      verifyPausedControllerLosesSession(pair);
+      verifyRollingRestart(pair);
+      pair.broker(1).stop();
+      pair.broker(0).stop();
+      zooKeeper.stop();
+    }
+  }
+
+  private static void createAlterAndDeleteTopics(ApacheBrokerPair pair) {
+    create(pair, "kept");
+    create(pair, "gone");
+    pair.runWithInput(0, ApacheTool.CONSOLE_PRODUCER, MESSAGES, "--topic kept");
+    pair.run(
+        0,
+        ApacheTool.CONFIGS,
+        "--alter --entity-type topics --entity-name kept --add-config retention.ms=86400000");
+    pair.run(
+        1,
+        ApacheTool.CONFIGS,
+        "--alter --entity-type brokers --entity-name 1 --add-config log.cleaner.threads=2");
+    assertTrue(
+        pair.znode("/config/topics/kept").contains("\"retention.ms\":\"86400000\""),
+        () -> pair.znode("/config/topics/kept"));
+    String described =
+        pair.run(0, ApacheTool.CONFIGS, "--describe --entity-type brokers --entity-name 1");
+    assertTrue(described.contains("log.cleaner.threads=2"), described);
+    pair.run(0, ApacheTool.TOPICS, "--alter --topic kept --partitions 5");
+    pair.awaitInSync("kept", 5);
+    pair.run(0, ApacheTool.TOPICS, "--delete --topic gone");
+    pair.awaitDeleted("/brokers/topics/gone");
+    pair.awaitDeleted("/admin/delete_topics/gone");
+    pair.awaitDeleted("/config/topics/gone");
+  }
+
+  private static void verifyControllerFailover(ApacheBrokerPair pair) {
+    int killed = pair.controller();
+    int other = 1 - killed;
+    pair.broker(killed).kill();
+    pair.awaitController(other);
+    pair.awaitRegistered(other);
+    pair.runWithInput(other, ApacheTool.CONSOLE_PRODUCER, MESSAGES, "--topic kept");
+    pair.start(killed);
+    pair.awaitRegistered(0, 1);
+    pair.awaitInSync("kept", 5);
+    assertEquals(other, pair.controller());
+  }
+
+  /** A paused process keeps its connection open, so only the session timeout detects it. */
+  private static void verifyPausedControllerLosesSession(ApacheBrokerPair pair) {
+    int paused = pair.controller();
+    int other = 1 - paused;
+    String session = pair.session(paused);
+    ServerProcess broker = pair.broker(paused);
+    long startNanos = System.nanoTime();
+    broker.pause();
+    try {
+      pair.awaitRegistered(other);
+      Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+      // The broker pinged at most a third of the timeout before the pause, and the server checks
+      // for expiry once per tick.
+      assertTrue(
+          elapsed.compareTo(ApacheBrokerPair.SESSION_TIMEOUT.multipliedBy(2).dividedBy(3)) > 0,
+          elapsed::toString);
+      assertTrue(
+          elapsed.compareTo(ApacheBrokerPair.SESSION_TIMEOUT.plus(Duration.ofSeconds(14))) < 0,
+          elapsed::toString);
+      pair.awaitController(other);
+    } finally {
+      broker.resume();
+    }
+    pair.awaitRegistered(0, 1);
+    assertNotEquals(session, pair.session(paused));
+    pair.awaitInSync("kept", 5);
+    assertEquals(other, pair.controller());
+  }
+
+  private static void verifyRollingRestart(ApacheBrokerPair pair) {
+    for (int id : new int[] {0, 1}) {
+      pair.broker(id).stop();
+      pair.awaitRegistered(1 - id);
+      pair.start(id);
+      pair.awaitRegistered(0, 1);
+      pair.awaitInSync("kept", 5);
+    }
+    String consumed =
+        pair.run(
+            1,
+            ApacheTool.CONSOLE_CONSUMER,
+            "--topic kept --from-beginning --max-messages 6 --timeout-ms 20000");
+    assertEquals(
+        List.of("one", "one", "three", "three", "two", "two"), consumed.lines().sorted().toList());
+    String topics = pair.run(0, ApacheTool.TOPICS, "--list");
+    assertEquals(List.of("kept"), topics.lines().filter(topic -> !topic.startsWith("__")).toList());
+  }
+
+  private static void create(ApacheBrokerPair pair, String topic) {
+    pair.run(
+        0,
+        ApacheTool.TOPICS,
+        "--create --topic " + topic + " --partitions 4 --replication-factor 2");
+    pair.awaitInSync(topic, 4);
+  }
+}

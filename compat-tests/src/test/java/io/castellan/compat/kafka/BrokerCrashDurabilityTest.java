@@ -1,0 +1,158 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.client.ListRecordValues;
+import io.castellan.compat.client.ProduceUntilKilled;
+import io.castellan.compat.client.RecreateTopicUntilKilled;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Repeatedly kills a broker with SIGKILL under load and restarts it on the same directory. */
+@ExtendWith(ProcessLeakCheck.class)
+class BrokerCrashDurabilityTest {
+  private static final int ROUNDS = CompatibilityMatrix.isFull() ? 20 : 2;
+  private static final String TOPIC = "load";
+  private static final Duration MAX_RESTART_TIME = Duration.ofSeconds(15);
+
+  @Test
+  void keepsEveryAcknowledgedRecord(@TempDir Path directory) {
+    List<Set<String>> acknowledged = new ArrayList<>();
+    try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
+      for (int round = 0; round < ROUNDS; round++) {
+        // Use small segments so that some kills happen near a segment roll.
+        try (ZkAndBroker servers =
+            ZkAndBroker.castellan(directory, List.of("log.segment.bytes=300000"))) {
+          assertTrue(
+              servers.startTime().compareTo(MAX_RESTART_TIME) < 0,
+              () -> "restart took " + servers.startTime());
+          acknowledged.add(Set.copyOf(loadUntilKilled(client, servers, round)));
+        }
+        assertNoRecordLost(client, directory, acknowledged, round);
+      }
+      for (int round = 0; round < ROUNDS; round++) {
+        // still present after all later kills
+        assertNoRecordLost(client, directory, acknowledged, round);
+      }
+    }
+  }
+
+  /**
+   * Kills the broker while the topic is being created, written, trimmed with DeleteRecords or
+   * deleted.
+   */
+  @Test
+  void keepsEveryAcknowledgedRecordOfRecreatedTopic(@TempDir Path directory) {
+    // Checkpoint log start offsets often enough that most incarnations of the topic appear in the
+    // checkpoint.
+    List<String> lines = List.of("log.flush.start.offset.checkpoint.interval.ms=1000");
+    try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
+      for (int round = 0; round < ROUNDS; round++) {
+        int killAt = 52 + 7 * round; // hits each of the five steps in turn
+        List<String> acknowledged;
+        try (ZkAndBroker servers = ZkAndBroker.castellan(directory, lines)) {
+          acknowledged =
+              untilKilled(client, RecreateTopicUntilKilled.class, servers, killAt, round);
+        }
+        if (!acknowledged.isEmpty()) {
+          Set<String> stored = stored(client, directory, round);
+          Set<String> lost = new HashSet<>(acknowledged);
+          lost.removeAll(stored);
+          assertEquals(Set.of(), lost, "records lost in round " + round);
+          assertEquals(
+              1,
+              stored.stream().map(BrokerCrashDurabilityTest::topicIncarnation).distinct().count(),
+              () -> "records from several incarnations of the topic: " + stored);
+        }
+      }
+    }
+  }
+
+  private static void assertNoRecordLost(
+      ToolRunner client, Path directory, List<Set<String>> acknowledged, int round) {
+    Set<String> lost = new HashSet<>(acknowledged.get(round));
+    lost.removeAll(stored(client, directory, round));
+    assertEquals(Set.of(), lost, "records lost in round " + round);
+  }
+
+  private static List<String> loadUntilKilled(ToolRunner client, ZkAndBroker servers, int round) {
+    if (round == 0) {
+      ToolRun created =
+          client.run(
+              ApacheTool.TOPICS,
+              "--bootstrap-server",
+              servers.bootstrap(),
+              "--create",
+              "--topic",
+              TOPIC,
+              "--partitions",
+              "3");
+      assertEquals(0, created.exitCode(), created::err);
+    }
+    int killAfter = 5_000 + 1_371 * round;
+    List<String> acknowledged =
+        untilKilled(client, ProduceUntilKilled.class, servers, killAfter, round);
+    assertTrue(acknowledged.size() >= killAfter, () -> acknowledged.size() + " acknowledged");
+    return acknowledged;
+  }
+
+  private static List<String> untilKilled(
+      ToolRunner client, Class<?> program, ZkAndBroker servers, int killAfter, int round) {
+    ToolRun run =
+        client.run(
+            program.getName(),
+            List.of(
+                servers.bootstrap(),
+                TOPIC,
+                Long.toString(servers.kafka().pid()),
+                Integer.toString(killAfter),
+                valuePrefix(round)),
+            List.of(),
+            false);
+    assertEquals(0, run.exitCode(), run::err);
+    servers.kafka().kill();
+    return run.lines();
+  }
+
+  /** Restarts the server and returns the round's records as {@code partition offset value}. */
+  private static Set<String> stored(ToolRunner client, Path directory, int round) {
+    try (ZkAndBroker servers = ZkAndBroker.castellan(directory, List.of())) {
+      ToolRun run =
+          client.run(
+              ListRecordValues.class.getName(),
+              List.of(servers.bootstrap(), TOPIC, valuePrefix(round)),
+              List.of(),
+              false);
+      assertEquals(0, run.exitCode(), run::err);
+      return Set.copyOf(run.lines());
+    }
+  }
+
+  /**
+   * Extracts the topic incarnation from a line of the form {@code partition offset
+   * run-1-topic-record}.
+   */
+  private static String topicIncarnation(String line) {
+    return line.substring(line.lastIndexOf(' ') + 1, line.lastIndexOf('-'));
+  }
+
+  /** Returns the prefix of the round's record values. */
+  private static String valuePrefix(int round) {
+    return "run-" + round + "-";
+  }
+}

@@ -1,0 +1,114 @@
+package io.castellan.compat.kafka;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeMap;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Kills brokers at random while producers write, and checks that no acknowledged record is lost.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class BrokerFailoverTest {
+  private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_4_1;
+  private static final int KILLS =
+      Integer.getInteger("castellan.kills", CompatibilityMatrix.isFull() ? 100 : 4);
+  private static final int PARTITIONS = 3;
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "zookeeper.session.timeout.ms=6000",
+          "inter.broker.protocol.version=3.4",
+          "replica.lag.time.max.ms=3000",
+          "offsets.topic.replication.factor=3",
+          "offsets.topic.num.partitions=3");
+
+  /**
+   * The implementation of each broker (O for Castellan, S for Apache Kafka), and the lowest broker
+   * id that may be killed.
+   */
+  enum ClusterLayout {
+    ALL_CASTELLAN("OOO", 0),
+    APACHE_CONTROLS_CASTELLAN("SOO", 1),
+    APACHE_CONTROLS_BOTH("SOS", 1),
+    CASTELLAN_CONTROLS_BOTH("OSO", 1),
+    ANY_CONTROLS("OSO", 0);
+
+    private final String brokers;
+    private final int firstVictim;
+
+    ClusterLayout(String brokers, int firstVictim) {
+      this.brokers = brokers;
+      this.firstVictim = firstVictim;
+    }
+  }
+
+  /** Returns one layout in the default build and all of them in the full matrix. */
+  static List<ClusterLayout> layouts() {
+    return CompatibilityMatrix.isFull()
+        ? List.of(ClusterLayout.values())
+        : List.of(ClusterLayout.ALL_CASTELLAN);
+  }
+
+  @ParameterizedTest
+  @MethodSource("layouts")
+  void losesNoAcknowledgedRecords(ClusterLayout layout, @TempDir Path directory) {
+    long seed = Long.getLong("castellan.seed", System.nanoTime());
+    Random random = new Random(seed);
+    int port = PortAllocator.free();
+    try (ServerProcess zooKeeper =
+            CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedCluster cluster =
+            new MixedCluster(directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
+      TreeMap<Integer, ServerProcess> alive = new TreeMap<>();
+      for (int id = 0; id < 3; id++) {
+        alive.put(id, start(cluster, layout, id));
+      }
+      cluster.createFullyReplicatedTopic("t", PARTITIONS);
+      try (VerifyingProducers records =
+          new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
+        for (int kill = 0; kill < KILLS; kill++) {
+          records.awaitMore(100);
+          int victim = layout.firstVictim + random.nextInt(3 - layout.firstVictim);
+          ServerProcess killed = alive.remove(victim);
+          if (killed != null) {
+            killed.kill();
+          }
+          if (random.nextBoolean() && !alive.isEmpty()) {
+            records.awaitMore(1 + random.nextInt(300));
+          }
+          for (int id = 0; id < 3; id++) {
+            if (!alive.containsKey(id) && (id == victim || random.nextBoolean())) {
+              alive.put(id, start(cluster, layout, id));
+            }
+          }
+        }
+        records.stopAndVerify();
+      }
+      cluster.awaitInSync("t", 3, PARTITIONS);
+      alive.values().forEach(ServerProcess::stop);
+      ReplicaLogAssertions.assertReplicasIdentical(
+          List.of(cluster.directory(0), cluster.directory(1), cluster.directory(2)),
+          "t",
+          PARTITIONS);
+      zooKeeper.stop();
+    } catch (RuntimeException | AssertionError e) {
+      throw new AssertionError("seed " + seed, e);
+    }
+  }
+
+  private static ServerProcess start(MixedCluster cluster, ClusterLayout layout, int id) {
+    return layout.brokers.charAt(id) == 'S'
+        ? cluster.startApache(id, APACHE_RELEASE)
+        : cluster.startCastellan(id);
+  }
+}

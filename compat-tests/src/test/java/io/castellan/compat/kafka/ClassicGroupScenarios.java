@@ -1,0 +1,486 @@
+package io.castellan.compat.kafka;
+
+import io.castellan.compat.harness.Await;
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.DescribeGroups;
+import io.castellan.kafka.protocol.message.JoinGroup;
+import io.castellan.kafka.protocol.message.LeaveGroup.Request.MemberIdentity;
+import io.castellan.kafka.protocol.message.OffsetFetch;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.ToIntFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Sends every classic group request to a broker, both valid and invalid: with unknown member ids,
+ * stale or future generations, unsupported protocols and empty group ids. It runs in rounds, each
+ * with its own groups. Round n sends each request in version n, or in the nearest supported
+ * version.
+ */
+@SuppressWarnings("NullAway") // the broker is expected to respond
+final class ClassicGroupScenarios implements AutoCloseable {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Pattern MEMBER_ID =
+      Pattern.compile("(tests|i)-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+  private static final int FIRST_STATIC_MEMBERSHIP_VERSION = 5;
+
+  private final List<RawKafkaConnection> sessions = new ArrayList<>();
+  private final Map<String, Uuid> topics = new HashMap<>();
+  private final ResponsesByVersion table = new ResponsesByVersion();
+
+  /** Stable aliases for the generated member ids, in order of first appearance in a round. */
+  private final Map<String, String> memberAliases = new HashMap<>();
+
+  private final boolean groupMaxSizeIsThree;
+  private int round;
+  private ToIntFunction<ApiKey> versions = api -> 0;
+
+  /**
+   * Connects to the broker and creates the test topic.
+   *
+   * @param groupMaxSizeIsThree whether the broker has {@code group.max.size=3}
+   */
+  ClassicGroupScenarios(int port, boolean groupMaxSizeIsThree) throws IOException {
+    this.groupMaxSizeIsThree = groupMaxSizeIsThree;
+    for (int i = 0; i < 4; i++) {
+      sessions.add(new RawKafkaConnection(port));
+    }
+    topics.put("t", ConsumerGroupHeartbeatParityTest.createTopic(sessions.get(0), "t", 2));
+    Await.until(
+        "a coordinator",
+        TIMEOUT,
+        () -> ConsumerGroupHeartbeatParityTest.hasCoordinator(sessions.get(0)));
+  }
+
+  /** Returns the formatted table of responses. */
+  String transcript() {
+    return table.toString();
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (RawKafkaConnection session : sessions) {
+      session.close();
+    }
+  }
+
+  /**
+   * Runs all scenarios once.
+   *
+   * @param number the round number
+   * @param versionByApi the version to use for each API
+   */
+  void runRound(int number, ToIntFunction<ApiKey> versionByApi) throws IOException {
+    round = number;
+    versions = versionByApi;
+    memberAliases.clear();
+    unknownGroup(newClient(0, "unknown"));
+    offsetsWithoutMembers(newClient(0, "simple"));
+    emptyGroupId(newClient(0, "").withMemberId(""));
+    invalidJoins(newClient(0, "refusing"));
+    oneMember();
+    twoMembers();
+    if (groupMaxSizeIsThree && versions.applyAsInt(ApiKey.JOIN_GROUP) < 4) {
+      groupAtMaxSize(); // later versions add pending members, which delay the rebalance
+    }
+    if (versions.applyAsInt(ApiKey.JOIN_GROUP) >= FIRST_STATIC_MEMBERSHIP_VERSION) {
+      staticMembers();
+    }
+  }
+
+  /** Returns a client for the group once its coordinator has finished loading. */
+  private ClassicGroupClient newClient(int session, String group) {
+    String name = group.isEmpty() ? "" : group + "-r" + round;
+    ClassicGroupClient client =
+        new ClassicGroupClient(sessions.get(session), versions, topics, name);
+    ClassicGroupClient probe =
+        new ClassicGroupClient(sessions.get(session), api -> 7, topics, name);
+    Await.until("the coordinator of " + name, TIMEOUT, () -> probe.fetch("t", 0).errorCode() == 0);
+    return client;
+  }
+
+  private void record(String scenario, Object response) {
+    Matcher ids = MEMBER_ID.matcher(String.valueOf(response));
+    String text =
+        ids.replaceAll(
+            id ->
+                memberAliases.computeIfAbsent(
+                    id.group(), any -> id.group(1) + "-" + memberAliases.size()));
+    table.add(scenario, round, text.replace("-r" + round, "").replace(idOfTopic(), "TOPIC_ID"));
+  }
+
+  private String idOfTopic() {
+    return topics.get("t").toString();
+  }
+
+  // ---- groups without members ----
+
+  private void unknownGroup(ClassicGroupClient nonMember) throws IOException {
+    ClassicGroupClient unknownMember = nonMember.withMemberId("m").withGeneration(1);
+    record("unknown group, join with an id", unknownMember.join());
+    record("unknown group, sync", unknownMember.sync());
+    record("unknown group, heartbeat", unknownMember.heartbeat());
+    record("unknown group, leave", unknownMember.leave());
+    record("unknown group, commit of a member", unknownMember.commit());
+    record("unknown group, fetch", unknownMember.fetch("t", 0, 7));
+    record("unknown group, describe", unknownMember.describe());
+    record("unknown group, delete", unknownMember.delete());
+  }
+
+  private void offsetsWithoutMembers(ClassicGroupClient nonMember) throws IOException {
+    record("simple, commit", nonMember.commit());
+    record("simple, commit without metadata", nonMember.commit("t", 1, null));
+    record("simple, commit with oversized metadata", nonMember.commit("t", 1, "x".repeat(5000)));
+    record("simple, commit for no such partition", nonMember.commit("t", 7, ""));
+    record("simple, commit for no such topic", nonMember.commit("unknown", 0, ""));
+    record("simple, commit under an id", nonMember.withMemberId("m").commit("t", 1, "m"));
+    record("simple, commit of a generation", nonMember.withGeneration(0).commit("t", 1, "g"));
+    record(
+        "simple, commit of a member",
+        nonMember.withMemberId("m").withGeneration(1).commit("t", 1, "both"));
+    record("simple, fetch", nonMember.fetch("t", 0, 1, 7));
+    record("simple, fetch for no such topic", nonMember.fetch("unknown", 0));
+    if (versions.applyAsInt(ApiKey.OFFSET_FETCH) >= 2) {
+      record("simple, fetch all", sorted(nonMember.fetch(null)));
+    }
+    record("simple, heartbeat", nonMember.withMemberId("m").withGeneration(0).heartbeat());
+    record("simple, sync", nonMember.withMemberId("m").withGeneration(0).sync());
+    record("simple, leave", nonMember.withMemberId("m").leave());
+    record("simple, join with an id", nonMember.withMemberId("m").join());
+    record("simple, describe", nonMember.describe());
+    record("simple, delete", nonMember.delete());
+    record("simple, fetch when deleted", nonMember.fetch("t", 0));
+    record("simple, describe when deleted", nonMember.describe());
+  }
+
+  private static String sorted(OffsetFetch.Response response) {
+    List<String> found = new ArrayList<>();
+    response
+        .topics()
+        .forEach(topic -> topic.partitions().forEach(one -> found.add(topic.name() + one)));
+    for (OffsetFetch.Response.Group group : response.groups()) {
+      group
+          .topics()
+          .forEach(
+              topic ->
+                  topic
+                      .partitions()
+                      .forEach(one -> found.add(topic.name() + topic.topicId() + one)));
+      found.add(" error " + group.errorCode());
+    }
+    found.sort(Comparator.naturalOrder());
+    return response.errorCode() + " " + found;
+  }
+
+  private void emptyGroupId(ClassicGroupClient nonMember) throws IOException {
+    record("no group, join", nonMember.join());
+    record("no group, sync", nonMember.withMemberId("m").withGeneration(1).sync());
+    record("no group, heartbeat", nonMember.withMemberId("m").withGeneration(1).heartbeat());
+    record("no group, leave", nonMember.withMemberId("m").leave());
+    record("no group, delete before it has offsets", nonMember.delete());
+    if (versions.applyAsInt(ApiKey.OFFSET_COMMIT) == 0) {
+      return; // would be a znode with an empty name
+    }
+    record("no group, commit", nonMember.commit());
+    record("no group, commit of a member", nonMember.withMemberId("m").withGeneration(1).commit());
+    record("no group, fetch", nonMember.fetch("t", 0));
+    record("no group, describe", nonMember.describe());
+    record("no group, delete", nonMember.delete());
+    record("no group, fetch when deleted", nonMember.fetch("t", 0));
+  }
+
+  private void invalidJoins(ClassicGroupClient nonMember) throws IOException {
+    String type = ClassicGroupClient.TYPE;
+    String protocol = ClassicGroupClient.PROTOCOL;
+    record("join, with too short a session", nonMember.join(1, type, protocol));
+    record("join, with too long a session", nonMember.join(100_000_000, type, protocol));
+    record("join, without a protocol", nonMember.join(10_000, type));
+    record("join, without a type", nonMember.join(10_000, "", protocol));
+    record("join, with an id", nonMember.withMemberId("m").join());
+  }
+
+  // ---- groups with members ----
+
+  /** Joins as a real client does, retrying with the assigned id after MEMBER_ID_REQUIRED. */
+  private ClassicGroupClient joinGroup(String label, ClassicGroupClient member) throws IOException {
+    JoinGroup.Response response = member.join();
+    record(label + " joins", response);
+    if (response.errorCode() == ErrorCode.MEMBER_ID_REQUIRED.code()) {
+      response = member.withMemberId(response.memberId()).join();
+      record(label + " joins with its id", response);
+    }
+    return member.withMemberId(response.memberId()).withGeneration(response.generationId());
+  }
+
+  private void oneMember() throws IOException {
+    ClassicGroupClient one = joinGroup("single member,", newClient(0, "one"));
+    record("single member, before SyncGroup, heartbeat", one.heartbeat());
+    record("single member, before SyncGroup, commit", one.commit());
+    record(
+        "single member, before SyncGroup, commit without a member id",
+        one.withMemberId("").withGeneration(-1).commit());
+    record("single member, before SyncGroup, joins again", one.join());
+    record("single member, before SyncGroup, describe", describeSorted(one));
+    invalidSyncs("single member, before SyncGroup", one);
+    record("single member, is in sync", one.sync("consumer", "range", Map.of(one.id(), 3, "z", 4)));
+    record("single member, repeats SyncGroup", one.sync());
+    record("single member, assigns again", one.sync("consumer", "range", Map.of(one.id(), 5)));
+    invalidSyncs("single member, after SyncGroup", one);
+    everyMemberIdAndGeneration("single member, after SyncGroup", one);
+    record("single member, describe", describeSorted(one));
+    record("single member, delete", one.delete());
+    incompatibleJoins(one);
+    JoinGroup.Response again = one.join();
+    record("single member, joins again", again);
+    one = one.withGeneration(again.generationId());
+    record("single member, in sync again", one.sync("consumer", "range", Map.of(one.id(), 6)));
+    one = one.withMetadataBytes(8);
+    again = one.join();
+    record("single member, joins with other metadata", again);
+    record("single member, joins with no session", one.join(1, "consumer", "range"));
+    record("single member, joins with another type", one.join(10_000, "connect", "range"));
+    record("single member, joins without a protocol", one.join(10_000, "consumer"));
+    record("single member, the generation before", one.sync());
+    one = one.withGeneration(again.generationId());
+    invalidLeaves(one);
+    record("single member, leaves", one.leave());
+    record("single member, leaves again", one.leave());
+    record("single member, heartbeat after that", one.heartbeat());
+    record("single member, join after that", one.join());
+    record("single member, sync after that", one.sync());
+    record("single member, commit after that", one.commit());
+    record(
+        "single member, commit without a member id after that",
+        one.withMemberId("").withGeneration(-1).commit());
+    record("single member, describe after that", describeSorted(one));
+    record("single member, delete after that", one.delete());
+    record("single member, heartbeat when deleted", one.heartbeat());
+    record("single member, describe when deleted", describeSorted(one));
+  }
+
+  private void invalidSyncs(String phase, ClassicGroupClient one) throws IOException {
+    record(phase + ", sync of an unknown member", one.withMemberId("z").sync());
+    record(phase + ", sync without a member id", one.withMemberId("").sync());
+    record(phase + ", sync of a later generation", one.withGeneration(one.generation() + 1).sync());
+    record(phase + ", sync of no generation", one.withGeneration(-1).sync());
+    record(phase + ", sync of an unknown instance", one.withInstanceId("j").sync());
+    if (versions.applyAsInt(ApiKey.SYNC_GROUP) >= 5) {
+      record(phase + ", sync of another type", one.sync("connect", "range", Map.of()));
+      record(phase + ", sync of another protocol", one.sync("consumer", "best", Map.of()));
+    }
+  }
+
+  /** Sends heartbeats and commits with every combination of member id and generation. */
+  private void everyMemberIdAndGeneration(String phase, ClassicGroupClient one) throws IOException {
+    for (String id : List.of(one.id(), "z", "")) {
+      for (int generation = -1; generation <= one.generation() + 1; generation++) {
+        ClassicGroupClient variant = one.withMemberId(id).withGeneration(generation);
+        String label =
+            phase + ", '" + (id.equals(one.id()) ? "its own id" : id) + "' at " + generation;
+        record(label + ", heartbeat", variant.heartbeat());
+        record(label + ", commit", variant.commit());
+      }
+    }
+    record(phase + ", heartbeat of an unknown instance", one.withInstanceId("j").heartbeat());
+    record(phase + ", commit of an unknown instance", one.withInstanceId("j").commit());
+  }
+
+  private void incompatibleJoins(ClassicGroupClient one) throws IOException {
+    ClassicGroupClient other = newClient(1, "one");
+    recordRejectedJoin("of another type", other, other.join(10_000, "connect", "range"));
+    recordRejectedJoin("of another protocol", other, other.join(10_000, "consumer", "best"));
+    record("single member, heartbeat after newcomers", one.heartbeat());
+  }
+
+  /**
+   * Records a rejected join. A pending member id is released, because the group would otherwise
+   * wait for it.
+   */
+  private void recordRejectedJoin(
+      String label, ClassicGroupClient other, JoinGroup.Response response) throws IOException {
+    record("single member, a newcomer " + label, response);
+    if (response.errorCode() == ErrorCode.MEMBER_ID_REQUIRED.code()) {
+      record(
+          "single member, a newcomer " + label + " gives its id back",
+          other.withMemberId(response.memberId()).leave());
+    }
+  }
+
+  private void invalidLeaves(ClassicGroupClient one) throws IOException {
+    record("single member, an unknown member leaves", one.withMemberId("z").leave());
+    record("single member, leave without a member id", one.withMemberId("").leave());
+    if (versions.applyAsInt(ApiKey.LEAVE_GROUP) >= 3) {
+      record(
+          "single member, an unknown instance leaves",
+          one.withMemberId("").withInstanceId("j").leave());
+      record("single member, it leaves as an instance", one.withInstanceId("j").leave());
+      record("single member, none leave", one.leave(new MemberIdentity[0]));
+      record(
+          "single member, unknown members leave",
+          one.leave(new MemberIdentity("z", null, "why"), new MemberIdentity("z", "j", null)));
+    }
+  }
+
+  private void twoMembers() throws IOException {
+    ClassicGroupClient first = joinGroup("two members, the first", newClient(0, "two"));
+    record(
+        "two members, the first has all", first.sync("consumer", "range", Map.of(first.id(), 1)));
+    ClassicGroupClient second = newClient(1, "two").withMetadataBytes(2);
+    if (versions.applyAsInt(ApiKey.JOIN_GROUP) >= 4) {
+      second = second.withMemberId(second.join().memberId());
+    }
+    second.beginJoin();
+    awaitRebalance(first);
+    record("two members, preparing, sync", first.sync());
+    record("two members, preparing, commit", first.commit());
+    record(
+        "two members, preparing, commit without a member id",
+        first.withMemberId("").withGeneration(-1).commit());
+    record("two members, preparing, describe", describeSorted(first));
+    record("two members, preparing, delete", first.delete());
+    everyMemberIdAndGeneration("two members, preparing", first);
+    JoinGroup.Response joined = first.join();
+    record("two members, the first joins again", withSortedMembers(joined));
+    first = first.withGeneration(joined.generationId());
+    joined = second.endJoin();
+    record("two members, the second has joined", joined);
+    second = second.withMemberId(joined.memberId()).withGeneration(joined.generationId());
+    record("two members, completing, describe", describeSorted(first));
+    record("two members, completing, the second joins again", second.join());
+    everyMemberIdAndGeneration("two members, completing", second);
+    second.beginSync();
+    record(
+        "two members, completing, the first assigns",
+        first.sync("consumer", "range", Map.of(first.id(), 1, second.id(), 2)));
+    record("two members, completing, the second has its part", second.endSync());
+    record("two members, stable, describe", describeSorted(first));
+    record("two members, stable, the second joins again", second.join());
+    record(
+        "two members, stable, the second assigns",
+        second.sync("consumer", "range", Map.of("z", 9)));
+    record("two members, stable, the second leaves", second.leave());
+    record("two members, the second leaves again", second.leave());
+    record("two members, the first sees the rebalance", first.heartbeat());
+    record("two members, the first leaves", first.leave());
+    record("two members, the group is empty", describeSorted(first));
+  }
+
+  /** Waits until the group is preparing a rebalance. */
+  private static void awaitRebalance(ClassicGroupClient member) {
+    Await.until(
+        "a rebalance",
+        TIMEOUT,
+        () -> member.heartbeat().errorCode() == ErrorCode.REBALANCE_IN_PROGRESS.code());
+  }
+
+  /** Joins one member more than {@code group.max.size} allows. */
+  private void groupAtMaxSize() throws IOException {
+    ClassicGroupClient first = joinGroup("full group, the first", newClient(0, "crowd"));
+    record("full group, the first has all", first.sync("consumer", "range", Map.of(first.id(), 1)));
+    ClassicGroupClient second = newClient(1, "crowd").withMetadataBytes(2);
+    ClassicGroupClient third = newClient(2, "crowd").withMetadataBytes(3);
+    ClassicGroupClient fourth = newClient(3, "crowd").withMetadataBytes(4);
+    second.beginJoin();
+    awaitRebalance(first);
+    third.beginJoin();
+    Await.until(
+        "three members", TIMEOUT, () -> first.describe().groups().get(0).members().size() == 3);
+    // Only members that await a JoinGroup response count toward the limit, so a fourth fits until
+    // the first rejoins.
+    fourth.beginJoin();
+    Await.until(
+        "four members", TIMEOUT, () -> first.describe().groups().get(0).members().size() == 4);
+    record("full group, the first is too late", first.join());
+    for (ClassicGroupClient other : List.of(second, third, fourth)) {
+      JoinGroup.Response joined = other.endJoin(); // any of them may be the leader
+      record("full group, another", joined.errorCode() + " generation " + joined.generationId());
+    }
+    record("full group, the first comes back", first.withMemberId("").join());
+    record("full group, describe", describeSorted(first));
+  }
+
+  private void staticMembers() throws IOException {
+    ClassicGroupClient one = joinGroup("static, it", newClient(0, "static").withInstanceId("i"));
+    record("static, it has all", one.sync("consumer", "range", Map.of(one.id(), 1)));
+    everyMemberIdAndGeneration("static", one);
+    JoinGroup.Response joined = one.withMemberId("").join();
+    record("static, it comes back", joined);
+    ClassicGroupClient next =
+        one.withMemberId(joined.memberId()).withGeneration(joined.generationId());
+    record("static, it has its part", next.sync());
+    record("static, fenced member, heartbeat", one.heartbeat());
+    record("static, fenced member, heartbeat without a name", one.withInstanceId(null).heartbeat());
+    record("static, fenced member, sync", one.sync());
+    record("static, fenced member, commit", one.commit());
+    record("static, fenced member, join", one.join());
+    record("static, fenced member, leave", one.leave());
+    record("static, another name", next.withInstanceId("j").join());
+    record("static, describe", describeSorted(next));
+    joined = next.join();
+    record("static, it joins again", joined);
+    next = next.withGeneration(joined.generationId());
+    record("static, it assigns again", next.sync("consumer", "range", Map.of(next.id(), 2)));
+    joined = next.withMemberId("").withMetadataBytes(5).join();
+    record("static, it comes back with other metadata", joined);
+    next = next.withMemberId(joined.memberId()).withGeneration(joined.generationId());
+    record(
+        "static, it assigns after the rebalance",
+        next.sync("consumer", "range", Map.of(next.id(), 3)));
+    record("static, it leaves without its name", next.withInstanceId(null).leave());
+    record("static, it is removed by its name", next.withMemberId("").leave());
+    record("static, it is removed again", next.withMemberId("").leave());
+    record("static, describe when removed", describeSorted(next));
+  }
+
+  // ---- normalizing unordered fields ----
+
+  /** Sorts the members, which the leader receives in no particular order. */
+  private static JoinGroup.Response withSortedMembers(JoinGroup.Response response) {
+    return new JoinGroup.Response(
+        response.throttleTimeMs(),
+        response.errorCode(),
+        response.generationId(),
+        response.protocolType(),
+        response.protocolName(),
+        response.leader(),
+        response.skipAssignment(),
+        response.memberId(),
+        response.members().stream()
+            .sorted(Comparator.comparingInt(member -> member.metadata().size()))
+            .toList());
+  }
+
+  private String describeSorted(ClassicGroupClient client) throws IOException {
+    DescribeGroups.Response response = client.describe();
+    DescribeGroups.Response.DescribedGroup group = response.groups().get(0);
+    // Members without an alias yet sort last.
+    Map<String, String> members = new TreeMap<>();
+    group
+        .members()
+        .forEach(
+            one -> members.put(memberAliases.getOrDefault(one.memberId(), "~"), one.toString()));
+    return "error="
+        + group.errorCode()
+        + " "
+        + group.errorMessage()
+        + " state="
+        + group.groupState()
+        + " type="
+        + group.protocolType()
+        + " protocol="
+        + group.protocolData()
+        + " operations="
+        + group.authorizedOperations()
+        + " members="
+        + members.values();
+  }
+}

@@ -1,0 +1,254 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.client.FillCompactedTopic;
+import io.castellan.compat.client.ReadRecords;
+import io.castellan.compat.client.WriteRecords;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+import org.apache.kafka.common.record.internal.FileRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Compacts copies of one log directory, with transactions and every codec, on Apache Kafka and on
+ * Castellan, and checks that the same segments, batches and records remain.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class CompactionParityTest {
+  private static final String TOPIC = "compacted";
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final ToolRunner CLIENT = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
+
+  /** Broker config that gives every topic small segments and compacts them immediately. */
+  private static final List<String> COMPACTION_CONFIG =
+      List.of(
+          "log.cleanup.policy=compact",
+          "log.segment.bytes=4000",
+          "log.cleaner.min.cleanable.ratio=0",
+          "log.cleaner.backoff.ms=100");
+
+  @AfterAll
+  static void closeClient() {
+    CLIENT.close();
+  }
+
+  @Test
+  void compactionResultMatchesApacheKafka(@TempDir Path root) throws Exception {
+    String seed = Long.toString(System.nanoTime());
+    Path original = Files.createDirectory(root.resolve("original"));
+    try (ZkAndBroker apache = ZkAndBroker.apache(original, List.of("log.cleaner.enable=false"))) {
+      run(apache, seed);
+    }
+    List<String> before = dump(partition(original));
+    Path apacheDir = copy(original, root.resolve("stock"));
+    Path castellanDir = copy(original, root.resolve("castellan"));
+    List<List<String>> expected = compactTwice(ZkAndBroker::apache, apacheDir);
+    List<List<String>> found = compactTwice(ZkAndBroker::castellan, castellanDir);
+    assertEquals(expected.get(0), found.get(0), "first pass, seed " + seed);
+    assertEquals(expected.get(1), found.get(1), "second pass, seed " + seed);
+    assertTrue(found.get(0).size() < before.size() / 2, "most records were removed, seed " + seed);
+    assertTrue(found.get(1).size() < found.get(0).size(), "tombstones were removed, seed " + seed);
+  }
+
+  /**
+   * Covers the message formats that were kept for old consumers, which only brokers before 3.0 can
+   * write.
+   */
+  @ParameterizedTest
+  @ValueSource(strings = {"0.9.0", "0.10.2"})
+  void compactionOfOldMessageFormatMatchesApacheKafka(String format, @TempDir Path root)
+      throws Exception {
+    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
+    BiFunction<Path, List<String>, ZkAndBroker> oldFormatBroker =
+        (path, lines) -> {
+          List<String> all = new ArrayList<>(lines);
+          all.add("log.message.format.version=" + format);
+          return ZkAndBroker.apache(ApacheRelease.KAFKA_2_7_2, path, all);
+        };
+    List<String> uncleaned = new ArrayList<>(COMPACTION_CONFIG);
+    uncleaned.add("log.cleaner.enable=false");
+    Path original = Files.createDirectory(root.resolve("original"));
+    try (ZkAndBroker apache = oldFormatBroker.apply(original, uncleaned);
+        ToolRunner old = ToolRunner.withTestClients(ApacheRelease.KAFKA_0_10_2_2)) {
+      for (int i = 0; i < 8; i++) {
+        String codec = List.of("none", "gzip", "snappy", "lz4").get(i % 4);
+        write(old, apache, codec);
+      }
+    }
+    List<String> before = dump(partition(original));
+    Path apacheDir = copy(original, root.resolve("stock"));
+    Path castellanDir = copy(original, root.resolve("castellan"));
+    List<String> expected = compactAndRead(oldFormatBroker, apacheDir);
+    assertEquals(expected, compactAndRead(ZkAndBroker::castellan, castellanDir));
+    assertTrue(recordCount(expected) < recordCount(before), "overwritten records were removed");
+    assertEquals(
+        expected,
+        compactAndRead(oldFormatBroker, castellanDir),
+        "after Apache Kafka reopened the directory");
+  }
+
+  private static void write(ToolRunner client, ZkAndBroker servers, String codec) {
+    ToolRun run =
+        client.run(
+            WriteRecords.class.getName(),
+            List.of(servers.bootstrap(), "old", "30", "1700000000000", TOPIC + "=" + codec),
+            List.of(),
+            false);
+    assertEquals(0, run.exitCode(), run::err);
+  }
+
+  private static long recordCount(List<String> dump) {
+    return dump.stream().filter(line -> line.startsWith("  record")).count();
+  }
+
+  /** Compacts the log, then returns its contents on disk followed by what a consumer reads. */
+  private static List<String> compactAndRead(
+      BiFunction<Path, List<String>, ZkAndBroker> start, Path directory) throws IOException {
+    Path partition = partition(directory);
+    try (ZkAndBroker servers = start.apply(directory, COMPACTION_CONFIG)) {
+      awaitCompaction(partition);
+      List<String> remaining = dump(partition);
+      long count = recordCount(remaining);
+      ToolRun read =
+          CLIENT.run(
+              ReadRecords.class.getName(),
+              List.of(servers.bootstrap(), String.valueOf(count), TOPIC),
+              List.of(),
+              false);
+      assertEquals(0, read.exitCode(), read::err);
+      remaining.addAll(read.lines());
+      return remaining;
+    }
+  }
+
+  /**
+   * Returns the log's contents after one cleaner pass, and after a second pass in which every
+   * delete horizon has passed.
+   */
+  private static List<List<String>> compactTwice(
+      BiFunction<Path, List<String>, ZkAndBroker> start, Path directory) throws Exception {
+    List<List<String>> remaining = new ArrayList<>();
+    Path partition = partition(directory);
+    try (ZkAndBroker servers = start.apply(directory, List.of("log.cleaner.backoff.ms=100"))) {
+      awaitCompaction(partition);
+      remaining.add(dump(partition));
+      run(servers, "roll");
+      awaitCompaction(partition);
+      remaining.add(dump(partition));
+    }
+    return remaining;
+  }
+
+  private static void run(ZkAndBroker servers, String command) {
+    ToolRun run =
+        CLIENT.run(
+            FillCompactedTopic.class.getName(),
+            List.of(servers.bootstrap(), TOPIC, command),
+            List.of(),
+            false);
+    assertEquals(0, run.exitCode(), run::err);
+  }
+
+  private static Path partition(Path directory) {
+    return directory.resolve("kafka").resolve("logs").resolve(TOPIC + "-0");
+  }
+
+  /**
+   * Waits until the cleaner checkpoint reaches the active segment's base offset, at which point all
+   * older segments are clean.
+   */
+  private static void awaitCompaction(Path partition) {
+    Path checkpoint = partition.resolveSibling("cleaner-offset-checkpoint");
+    Await.until(
+        "compaction of " + partition,
+        TIMEOUT,
+        () -> {
+          List<Path> segments = segments(partition);
+          String active = segments.get(segments.size() - 1).getFileName().toString();
+          long base = Long.parseLong(active.substring(0, active.indexOf('.')));
+          return Files.readAllLines(checkpoint).contains(TOPIC + " 0 " + base);
+        });
+  }
+
+  private static List<Path> segments(Path partition) throws IOException {
+    try (Stream<Path> files = Files.list(partition)) {
+      return files.filter(file -> file.toString().endsWith(".log")).sorted().toList();
+    }
+  }
+
+  /** Returns every field that a consumer can observe, except the exact delete horizon. */
+  private static List<String> dump(Path partition) throws IOException {
+    List<String> lines = new ArrayList<>();
+    for (Path segment : segments(partition)) {
+      lines.add(segment.getFileName().toString());
+      try (FileRecords records = FileRecords.open(segment.toFile())) {
+        for (RecordBatch batch : records.batches()) {
+          batch.ensureValid();
+          lines.add(
+              " batch %d to %d count %d producer %d epoch %d sequence %d to %d%s%s horizon %s %s %s"
+                  .formatted(
+                      batch.baseOffset(),
+                      batch.lastOffset(),
+                      batch.countOrNull(),
+                      batch.producerId(),
+                      batch.producerEpoch(),
+                      batch.baseSequence(),
+                      batch.lastSequence(),
+                      batch.isTransactional() ? " transactional" : "",
+                      batch.isControlBatch() ? " control" : "",
+                      batch.deleteHorizonMs().isPresent(),
+                      batch.compressionType(),
+                      batch.maxTimestamp()));
+          for (Record record : batch) {
+            lines.add(
+                "  record %d at %d %s = %s"
+                    .formatted(
+                        record.offset(),
+                        record.timestamp(),
+                        text(record.key()),
+                        text(record.value())));
+          }
+        }
+      }
+    }
+    return lines;
+  }
+
+  private static String text(ByteBuffer bytes) {
+    return bytes == null ? "null" : StandardCharsets.ISO_8859_1.decode(bytes).toString();
+  }
+
+  private static Path copy(Path from, Path to) throws IOException {
+    try (Stream<Path> all = Files.walk(from)) {
+      for (Path file : all.toList()) {
+        Files.copy(file, to.resolve(from.relativize(file).toString()));
+      }
+    }
+    return to;
+  }
+}

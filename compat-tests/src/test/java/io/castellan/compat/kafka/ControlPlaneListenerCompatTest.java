@@ -1,0 +1,243 @@
+package io.castellan.compat.kafka;
+
+import static io.castellan.kafka.protocol.ApiKey.ALTER_PARTITION;
+import static io.castellan.kafka.protocol.ApiKey.FETCH;
+import static io.castellan.kafka.protocol.ApiKey.LEADER_AND_ISR;
+import static io.castellan.kafka.protocol.ApiKey.STOP_REPLICA;
+import static io.castellan.kafka.protocol.ApiKey.UPDATE_METADATA;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.KafkaRequestRecorder;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.kafka.protocol.ApiKey;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Tests the control plane listener, which separates traffic between the controller and the brokers
+ * (KIP-291). With Apache Kafka brokers, every broker must have the listener before any sets {@code
+ * control.plane.listener.name}.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ControlPlaneListenerCompatTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_9_2;
+  private static final int PARTITIONS = 2;
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "zookeeper.session.timeout.ms=6000",
+          "auto.leader.rebalance.enable=false",
+          "controlled.shutdown.retry.backoff.ms=500",
+          "listener.security.protocol.map=CLIENTS:PLAINTEXT,BROKERS:PLAINTEXT,CONTROL:PLAINTEXT",
+          "inter.broker.listener.name=BROKERS");
+
+  /**
+   * Whether a broker lacks the listener, only opens it, or also names it in {@code
+   * control.plane.listener.name}.
+   */
+  enum ListenerSetup {
+    NONE,
+    LISTENER_ONLY,
+    CONTROL_PLANE
+  }
+
+  /**
+   * The brokers of a test cluster. Broker 0 is the controller, broker 1 the partition leader and
+   * broker 2 a follower.
+   *
+   * @param brokerTypes one letter per broker: O for Castellan, S for Apache Kafka
+   */
+  record ClusterLayout(
+      String brokerTypes, ApacheRelease apacheRelease, List<ListenerSetup> listenerSetups) {
+    boolean isApache(int id) {
+      return brokerTypes.charAt(id) == 'S';
+    }
+
+    /**
+     * Returns whether one broker sends its controller traffic to the other's control plane
+     * listener.
+     */
+    boolean usesControlPlane(int from, int to) {
+      return listenerSetups.get(from) == ListenerSetup.CONTROL_PLANE
+          && listenerSetups.get(to) != ListenerSetup.NONE;
+    }
+  }
+
+  /**
+   * Returns the layouts to test. The default build uses only Castellan brokers, one of which does
+   * not have the listener yet.
+   */
+  static List<ClusterLayout> layouts() {
+    List<ClusterLayout> layouts = new ArrayList<>();
+    layouts.add(
+        new ClusterLayout(
+            "OOO",
+            APACHE_RELEASE,
+            List.of(ListenerSetup.CONTROL_PLANE, ListenerSetup.CONTROL_PLANE, ListenerSetup.NONE)));
+    if (CompatibilityMatrix.isFull()) {
+      layouts.add(
+          new ClusterLayout(
+              "OOO",
+              APACHE_RELEASE,
+              List.of(
+                  ListenerSetup.NONE, ListenerSetup.CONTROL_PLANE, ListenerSetup.CONTROL_PLANE)));
+      List<ListenerSetup> all =
+          List.of(
+              ListenerSetup.CONTROL_PLANE,
+              ListenerSetup.CONTROL_PLANE,
+              ListenerSetup.CONTROL_PLANE);
+      layouts.add(new ClusterLayout("SSS", APACHE_RELEASE, all));
+      for (ApacheRelease apache : List.of(ApacheRelease.KAFKA_3_4_1, APACHE_RELEASE)) {
+        layouts.add(new ClusterLayout("OSO", apache, all));
+        layouts.add(new ClusterLayout("SOS", apache, all));
+      }
+      layouts.add(
+          new ClusterLayout(
+              "OSO",
+              APACHE_RELEASE,
+              List.of(
+                  ListenerSetup.LISTENER_ONLY,
+                  ListenerSetup.CONTROL_PLANE,
+                  ListenerSetup.CONTROL_PLANE)));
+      layouts.add(
+          new ClusterLayout(
+              "SOS",
+              APACHE_RELEASE,
+              List.of(
+                  ListenerSetup.LISTENER_ONLY,
+                  ListenerSetup.CONTROL_PLANE,
+                  ListenerSetup.LISTENER_ONLY)));
+    }
+    String filter = System.getProperty("castellan.cast", "");
+    layouts.removeIf(layout -> !layout.toString().contains(filter));
+    return layouts;
+  }
+
+  /**
+   * The requests that a broker received on its control plane listener and on its inter-broker
+   * listener.
+   */
+  private record ReceivedRequests(KafkaRequestRecorder control, KafkaRequestRecorder data) {
+    ReceivedRequests() {
+      this(new KafkaRequestRecorder(), new KafkaRequestRecorder());
+    }
+
+    void assertReceived(ApiKey request, boolean onControlPlane) {
+      KafkaRequestRecorder expected = onControlPlane ? control : data;
+      KafkaRequestRecorder other = onControlPlane ? data : control;
+      assertTrue(
+          expected.apiKeys().contains(request), () -> request + " among " + expected.apiKeys());
+      assertFalse(other.apiKeys().contains(request), () -> request + " among " + other.apiKeys());
+    }
+
+    void close() {
+      control.close();
+      data.close();
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("layouts")
+  void controllerTrafficUsesOnlyControlPlaneListener(
+      ClusterLayout layout, @TempDir Path directory) {
+    int port = PortAllocator.free();
+    List<ReceivedRequests> received =
+        List.of(new ReceivedRequests(), new ReceivedRequests(), new ReceivedRequests());
+    try (ServerProcess zooKeeper =
+            CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedCluster cluster =
+            new MixedCluster(directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
+      List<String[]> listeners = new ArrayList<>();
+      for (int id = 0; id < received.size(); id++) {
+        listeners.add(listeners(layout.listenerSetups.get(id), cluster.port(id), received.get(id)));
+        start(cluster, layout, id, listeners.get(id));
+      }
+      runTopicLifecycle(cluster, () -> start(cluster, layout, 2, listeners.get(2)));
+      for (int id = received.size() - 1; id >= 0; id--) {
+        cluster.broker(id).stop();
+      }
+      zooKeeper.stop();
+      for (int id : new int[] {1, 2}) {
+        for (ApiKey request : List.of(LEADER_AND_ISR, UPDATE_METADATA, STOP_REPLICA)) {
+          received.get(id).assertReceived(request, layout.usesControlPlane(0, id));
+        }
+      }
+      received.get(1).assertReceived(FETCH, false);
+      received.get(0).assertReceived(ALTER_PARTITION, layout.usesControlPlane(1, 0));
+    } finally {
+      received.forEach(ReceivedRequests::close);
+    }
+  }
+
+  /**
+   * Creates a topic, restarts a follower and deletes the topic, so that both the controller and the
+   * leader send requests.
+   */
+  private static void runTopicLifecycle(MixedCluster cluster, Runnable startFollower) {
+    cluster.run(1, ApacheTool.TOPICS, "--create --topic t --replica-assignment 1:2:0,1:0:2");
+    cluster.awaitInSync("t", 3, PARTITIONS);
+    try (VerifyingProducers records =
+        new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
+      records.awaitMore(100);
+      cluster.broker(2).stop();
+      cluster.awaitInSync("t", 2, PARTITIONS);
+      records.awaitMore(100);
+      startFollower.run();
+      cluster.awaitInSync("t", 3, PARTITIONS); // the leader sends AlterPartition
+      records.stopAndVerify();
+    }
+    cluster.run(2, ApacheTool.TOPICS, "--delete --topic t");
+    Await.until(
+        "the replicas to be deleted",
+        TIMEOUT,
+        () ->
+            IntStream.range(0, 3)
+                .noneMatch(id -> ReplicaLogAssertions.hasReplica(cluster.directory(id), "t-0")));
+  }
+
+  /**
+   * Returns the listener config. The inter-broker and control plane listeners are advertised
+   * through proxies that record requests.
+   */
+  private static String[] listeners(ListenerSetup setup, int clients, ReceivedRequests received) {
+    int brokers = PortAllocator.free();
+    int control = PortAllocator.free();
+    String listeners = "CLIENTS://127.0.0.1:" + clients + ",BROKERS://127.0.0.1:" + brokers;
+    String advertised =
+        listeners.replace(
+            String.valueOf(brokers), String.valueOf(received.data.proxyTo(brokers).port()));
+    if (setup != ListenerSetup.NONE) {
+      listeners += ",CONTROL://127.0.0.1:" + control;
+      advertised += ",CONTROL://127.0.0.1:" + received.control.proxyTo(control).port();
+    }
+    List<String> lines =
+        new ArrayList<>(List.of("listeners=" + listeners, "advertised.listeners=" + advertised));
+    if (setup == ListenerSetup.CONTROL_PLANE) {
+      lines.add("control.plane.listener.name=CONTROL");
+    }
+    return lines.toArray(new String[0]);
+  }
+
+  private static void start(MixedCluster cluster, ClusterLayout layout, int id, String... lines) {
+    if (layout.isApache(id)) {
+      cluster.startApache(id, layout.apacheRelease, lines);
+    } else {
+      cluster.startCastellan(id, lines);
+    }
+  }
+}

@@ -1,0 +1,150 @@
+package io.castellan.compat.kafka;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ToolRunner;
+import io.castellan.compat.harness.TranscriptAssertions;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Tests that a listener can be added, advertised and removed on a running broker and survives a
+ * restart, as in Apache Kafka, while a producer on another listener loses nothing. Runs only in the
+ * full matrix, because the server module has its own tests for every build.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class DynamicListenersParityTest {
+  private static final TempWorkspace WORKSPACE = new TempWorkspace("listeners");
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final ApacheRelease RELEASE = ApacheRelease.KAFKA_3_9_2;
+  private static final String BROKER = "--entity-type brokers --entity-name 0";
+  private static final List<String> BROKER_CONFIG =
+      List.of("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,OUT:PLAINTEXT");
+
+  private final int zooKeeperPort = PortAllocator.free();
+
+  /** Starts a broker, or restarts it on the same directory. */
+  private interface BrokerStarter {
+    ServerProcess start(Path directory, int port, String connect);
+  }
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  @AfterAll
+  static void stop() {
+    WORKSPACE.close();
+  }
+
+  @Test
+  @SuppressWarnings("try") // the ZooKeeper resource only needs to stay open
+  void dynamicListenerChangesMatchApacheKafka() {
+    try (ServerProcess zooKeeper =
+            CastellanProcess.zooKeeper(WORKSPACE.directory("zookeeper"), zooKeeperPort);
+        ToolRunner tools = new ToolRunner(RELEASE)) {
+      String apache =
+          runScenario(
+              tools,
+              "stock",
+              (directory, port, connect) ->
+                  ApacheServers.kafka(
+                      RELEASE,
+                      directory,
+                      port,
+                      connect,
+                      BROKER_CONFIG,
+                      JavaCommand.LIGHTWEIGHT_OPTIONS));
+      String castellan =
+          runScenario(
+              tools,
+              "ours",
+              (directory, port, connect) ->
+                  CastellanProcess.kafka(
+                      directory, port, connect, BROKER_CONFIG, JavaCommand.LIGHTWEIGHT_OPTIONS));
+      TranscriptAssertions.assertEqual("$ ", apache, castellan);
+    }
+  }
+
+  @SuppressWarnings("try") // the restarted broker is used only through its ports
+  private String runScenario(ToolRunner tools, String name, BrokerStarter starter) {
+    Path directory = WORKSPACE.directory(name);
+    int port = PortAllocator.free();
+    int addedPort = PortAllocator.free();
+    String connect = "127.0.0.1:" + zooKeeperPort + "/" + name;
+    String originalListener = "PLAINTEXT://127.0.0.1:" + port;
+    String both = originalListener + ",OUT://127.0.0.1:" + addedPort;
+    ToolTranscriptSession session = new ToolTranscriptSession(tools, "127.0.0.1:" + port, connect);
+    ToolTranscriptSession external =
+        new ToolTranscriptSession(tools, "127.0.0.1:" + addedPort, connect);
+    try (ServerProcess broker = starter.start(directory, port, connect)) {
+      session.run(ApacheTool.TOPICS, "--create --topic t --partitions 1");
+      try (VerifyingProducers records = new VerifyingProducers("127.0.0.1:" + port, "t", 1)) {
+        records.awaitMore(100);
+        addConfig(session, "listeners=[" + both + "],advertised.listeners=[" + both + "]");
+        external.await(ApacheTool.TOPICS, "--describe --topic t", "Leader: 0");
+        tryInvalidChanges(session, both);
+        describe(session);
+        records.awaitMore(100);
+        broker.stop();
+        try (ServerProcess restarted = starter.start(directory, port, connect)) {
+          external.await(ApacheTool.TOPICS, "--describe --topic t", "Leader: 0");
+          describe(external);
+          session.run(
+              ApacheTool.CONFIGS,
+              BROKER + " --alter --delete-config listeners,advertised.listeners");
+          Await.until("the listener to close", TIMEOUT, () -> !isOpen(addedPort));
+          records.awaitMore(100);
+          records.stopAndVerify();
+        }
+      }
+    }
+    // The wording of validation errors differs, so it is not compared.
+    return (session.transcript() + external.transcript())
+        .replaceAll("(InvalidRequestException: ).*", "$1...");
+  }
+
+  private static void tryInvalidChanges(ToolTranscriptSession session, String both) {
+    String external = both.substring(both.indexOf(',') + 1);
+    addConfig(session, "listeners=" + external);
+    addConfig(session, "listeners=[" + both + ",NEW://127.0.0.1:1]");
+    addConfig(session, "advertised.listeners=[" + both + ",NEW://127.0.0.1:1]");
+    addConfig(session, "listener.security.protocol.map=[PLAINTEXT:SASL_PLAINTEXT,OUT:PLAINTEXT]");
+    // accepted; takes effect on restart
+    addConfig(session, "listener.name.out.sasl.enabled.mechanisms=PLAIN");
+  }
+
+  private static void addConfig(ToolTranscriptSession session, String added) {
+    session.run(ApacheTool.CONFIGS, BROKER + " --alter --add-config " + added);
+  }
+
+  private static void describe(ToolTranscriptSession session) {
+    session.run(ApacheTool.CONFIGS, BROKER + " --describe");
+  }
+
+  private static boolean isOpen(int port) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      return socket.isConnected();
+    } catch (IOException refused) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,108 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.SelfSignedKeyStore;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Tests key store passwords that are stored encrypted in ZooKeeper. Apache Kafka and Castellan must
+ * each decrypt what the other wrote, and key stores can be replaced on a running broker.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class EncryptedConfigCompatTest {
+  private static final TempWorkspace WORKSPACE = new TempWorkspace("passwords");
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final ApacheRelease RELEASE = ApacheRelease.KAFKA_3_9_2;
+  private static final String KEYSTORE_PREFIX = "listener.name.ssl.ssl.keystore.";
+
+  private final int zooKeeperPort = PortAllocator.free();
+  private final int plainPort = PortAllocator.free();
+  private final int tlsPort = PortAllocator.free();
+  private final Path files = WORKSPACE.directory("files");
+  private final Path broker = WORKSPACE.directory("broker");
+  private final SelfSignedKeyStore first = SelfSignedKeyStore.generate(files, "first");
+  private final SelfSignedKeyStore second = SelfSignedKeyStore.generate(files, "second");
+
+  @AfterAll
+  static void stop() {
+    WORKSPACE.close();
+  }
+
+  @Test
+  @SuppressWarnings("try") // the server resources only need to stay open
+  void apacheKafkaAndCastellanDecryptEachOthersPasswords() {
+    String connect = "127.0.0.1:" + zooKeeperPort;
+    String listeners = "PLAINTEXT://127.0.0.1:" + plainPort + ",SSL://127.0.0.1:" + tlsPort;
+    List<String> lines =
+        List.of(
+            "listeners=" + listeners,
+            "advertised.listeners=" + listeners,
+            "password.encoder.secret=of-the-cluster",
+            "ssl.keystore.type=PKCS12",
+            "ssl.allow.dn.changes=true",
+            KEYSTORE_PREFIX + "location=" + first.keys());
+    try (ToolRunner tools = new ToolRunner(RELEASE);
+        ServerProcess zooKeeper =
+            CastellanProcess.zooKeeper(WORKSPACE.directory("zookeeper"), zooKeeperPort)) {
+      String password = KEYSTORE_PREFIX + "password=" + SelfSignedKeyStore.PASSWORD;
+      alter(tools, "--zookeeper " + connect, password + ",password.encoder.secret=of-the-cluster");
+
+      try (ServerProcess castellan =
+          CastellanProcess.kafka(
+              broker, plainPort, connect, lines, JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+        awaitCertificate(first, "Castellan to use the password written by Apache's tool");
+        alter(
+            tools,
+            "--bootstrap-server 127.0.0.1:" + plainPort,
+            KEYSTORE_PREFIX + "location=" + second.keys() + "," + password);
+        awaitCertificate(second, "the running broker to use the new key store");
+      }
+      try (ServerProcess apache =
+          ApacheServers.kafka(
+              RELEASE, broker, plainPort, connect, lines, JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+        awaitCertificate(second, "Apache Kafka to use the password written by Castellan");
+      }
+    }
+  }
+
+  private static void alter(ToolRunner tools, String connectionOptions, String configs) {
+    ToolRun run =
+        tools.run(
+            ApacheTool.CONFIGS,
+            (connectionOptions
+                    + " --entity-type brokers --entity-name 0 --alter --add-config "
+                    + configs)
+                .split(" "));
+    assertEquals(0, run.exitCode(), run::toString);
+  }
+
+  /**
+   * Waits until a TLS handshake with the given certificate succeeds. The broker then closes the
+   * connection on the invalid request.
+   */
+  private void awaitCertificate(SelfSignedKeyStore server, String description) {
+    Path trust = SelfSignedKeyStore.writeTrustStore(files.resolve("trust.p12"), server);
+    Await.until(
+        description,
+        TIMEOUT,
+        () -> server.sendOverTls(trust, tlsPort, "GET / HTTP/1.1\r\n\r\n").isEmpty());
+  }
+}

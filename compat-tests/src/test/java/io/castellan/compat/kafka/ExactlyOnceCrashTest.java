@@ -1,0 +1,190 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Runs a transactional consume-transform-produce loop while the broker and the client are killed.
+ * read_committed consumers must see every record exactly once and in order.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ExactlyOnceCrashTest {
+  /**
+   * The full matrix injects every fault at every step; the default build injects only the first
+   * three faults, once each.
+   */
+  private static final int FAULT_COUNT = CompatibilityMatrix.isFull() ? 12 : 3;
+
+  private static final int RECORDS = 3_000;
+
+  /**
+   * Lower than the number of transactions in the copy, and higher than the number of producer
+   * restarts.
+   */
+  private static final int EPOCH_THRESHOLD = 50;
+
+  /**
+   * The points at which a fault is injected: while a transaction ends, while it sends, and between
+   * two transactions.
+   */
+  private static final List<String> STEPS = List.of("ending", "sending", "copied");
+
+  /** A short session timeout, so that a killed member is detected quickly. */
+  private static final List<String> CONSUMER_CONFIG =
+      List.of("session.timeout.ms=3000", "heartbeat.interval.ms=500");
+
+  private static final String[] BROKER_CONFIG = {
+    "group.initial.rebalance.delay.ms=0",
+    "group.min.session.timeout.ms=3000",
+    "offsets.topic.num.partitions=3",
+    "transaction.state.log.num.partitions=3"
+  };
+
+  private enum Fault {
+    BOTH_KILLED,
+    /** A new client takes over from a paused one. */
+    CLIENT_FENCED,
+    BROKER_KILLED,
+    CLIENT_KILLED
+  }
+
+  private static final List<Fault> FAULTS = List.of(Fault.values());
+
+  private final int zooKeeperPort = PortAllocator.free();
+  private final int kafkaPort = PortAllocator.free();
+  private final String bootstrap = "127.0.0.1:" + kafkaPort;
+
+  @TempDir Path directory;
+
+  /**
+   * The client under test.
+   *
+   * @param release the Java client's release, or null for librdkafka
+   * @param transactionV2 whether the cluster has finalized transaction.version=2 (KIP-890)
+   */
+  record Client(@Nullable ApacheRelease release, boolean transactionV2) {
+    TransactionalCopyLauncher launcher() throws Exception {
+      return release == null
+          ? TransactionalCopyLauncher.librdkafka()
+          : TransactionalCopyLauncher.of(release);
+    }
+
+    /** Returns whether every commit or abort bumps the producer epoch. */
+    boolean bumpsEpochPerTransaction() {
+      return transactionV2 && release != null && release.isAtLeast(4, 0);
+    }
+
+    /**
+     * Returns the fault to inject. Before KIP-447, a consumer could fetch offsets that a pending
+     * transaction was about to change, so such clients must not share a group even with a fenced
+     * client.
+     */
+    Fault fault(int faultIndex) {
+      Fault fault = FAULTS.get(faultIndex % FAULTS.size());
+      return fault == Fault.CLIENT_FENCED && release != null && !release.isAtLeast(2, 5)
+          ? Fault.CLIENT_KILLED
+          : fault;
+    }
+  }
+
+  static List<Client> clients() {
+    return CompatibilityMatrix.isFull()
+        ? List.of(
+            new Client(null, false),
+            new Client(ApacheRelease.KAFKA_0_11_0_3, false),
+            new Client(ApacheRelease.KAFKA_2_7_2, true),
+            new Client(ApacheRelease.KAFKA_3_4_1, false),
+            new Client(ApacheRelease.KAFKA_3_9_2, false),
+            new Client(ApacheRelease.KAFKA_3_9_2, true),
+            new Client(ApacheRelease.KAFKA_4_4_0, false),
+            new Client(ApacheRelease.KAFKA_4_4_0, true))
+        : List.of(new Client(null, false), new Client(ApacheRelease.KAFKA_4_4_0, true));
+  }
+
+  @ParameterizedTest
+  @MethodSource("clients")
+  void copiesExactlyOnceAcrossCrashes(Client client) throws Exception {
+    TransactionalCopyLauncher launcher = client.launcher();
+    try (ServerProcess zooKeeper =
+            CastellanProcess.zooKeeper(
+                Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);
+        KafkaSetupClient testClient = new KafkaSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+      Files.createDirectory(directory.resolve("kafka"));
+      ServerProcess broker = startBroker();
+      try {
+        if (client.transactionV2()) {
+          testClient.run(ApacheTool.FEATURES, bootstrap, "upgrade --feature transaction.version=2");
+        }
+        try (ExactlyOnceCopyFixture copy =
+            new ExactlyOnceCopyFixture(
+                launcher, bootstrap, 1, RECORDS, directory.resolve("clients"), CONSUMER_CONFIG)) {
+          for (int faultIndex = 0; faultIndex < FAULT_COUNT; faultIndex++) {
+            copy.awaitProgress(faultIndex + 1, FAULT_COUNT + 1);
+            copy.awaitStep(STEPS.get(faultIndex % STEPS.size()));
+            switch (client.fault(faultIndex)) {
+              case BOTH_KILLED -> {
+                copy.killClient();
+                broker = killAndRestart(broker);
+                copy.startClient();
+              }
+              case CLIENT_FENCED -> copy.fencePausedClient();
+              case BROKER_KILLED -> broker = killAndRestart(broker);
+              case CLIENT_KILLED -> {
+                copy.killClient();
+                copy.startClient();
+              }
+            }
+          }
+          copy.awaitCompletionAndVerify();
+        }
+        assertTrue(broker.isAlive(), broker::output);
+        int epoch = epochOf(testClient);
+        assertEquals(
+            client.bumpsEpochPerTransaction(),
+            epoch > EPOCH_THRESHOLD,
+            () -> "epoch after all transactions: " + epoch);
+      } finally {
+        broker.close();
+      }
+      zooKeeper.stop();
+    }
+  }
+
+  /** Returns the producer epoch, which is high only if every transaction bumped it. */
+  private int epochOf(KafkaSetupClient testClient) {
+    String text =
+        testClient.run(
+            ApacheTool.TRANSACTIONS,
+            bootstrap,
+            "describe --transactional-id " + ExactlyOnceCopyFixture.ID);
+    List<List<String>> table =
+        text.strip().lines().map(line -> List.of(line.strip().split("\\s+", -1))).toList();
+    return Integer.parseInt(table.get(1).get(table.get(0).indexOf("ProducerEpoch")));
+  }
+
+  private ServerProcess killAndRestart(ServerProcess broker) {
+    broker.kill();
+    return startBroker();
+  }
+
+  private ServerProcess startBroker() {
+    return CastellanProcess.kafka(
+        directory.resolve("kafka"), kafkaPort, "127.0.0.1:" + zooKeeperPort, BROKER_CONFIG);
+  }
+}

@@ -1,0 +1,100 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Tests transaction.version=2, which in ZooKeeper mode only Castellan brokers support. It cannot be
+ * finalized while an Apache Kafka broker is in the cluster, and no Apache broker can join once it
+ * is finalized. Runs only in the full matrix.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class FinalizedFeatureCompatTest {
+  private static final String FEATURE = "--feature transaction.version";
+
+  static List<ApacheRelease> releases() {
+    return List.of(ApacheRelease.KAFKA_2_7_2, ApacheRelease.KAFKA_3_4_1, ApacheRelease.KAFKA_3_9_2);
+  }
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void transactionVersion2IsIncompatibleWithApacheBrokers(
+      ApacheRelease release, @TempDir Path directory) {
+    int port = PortAllocator.free();
+    try (ServerProcess zooKeeper =
+            CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedCluster cluster =
+            new MixedCluster(
+                directory,
+                "127.0.0.1:" + port,
+                List.of( // a mixed cluster uses the oldest broker's protocol
+                    "zookeeper.session.timeout.ms=6000", "inter.broker.protocol.version=2.7"),
+                release);
+        ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_4_4_0)) {
+      ServerProcess castellan = cluster.startCastellan(0);
+      ServerProcess apache = cluster.startApache(1, release);
+      String bootstrap = "127.0.0.1:" + cluster.port(0);
+      ToolRun rejected = features(tools, bootstrap, "upgrade " + FEATURE + "=2");
+      assertEquals(1, rejected.exitCode(), rejected::toString);
+      assertTrue(
+          (rejected.out() + rejected.err()).contains("incompatible versions for the feature"),
+          rejected::toString);
+
+      apache.stop();
+      Await.until(
+          "the feature upgrade to succeed without the Apache broker",
+          Duration.ofSeconds(60),
+          () -> features(tools, bootstrap, "upgrade " + FEATURE + "=2").exitCode() == 0);
+      assertCannotStart(cluster, release);
+
+      ToolRun disabled = features(tools, bootstrap, "disable " + FEATURE);
+      assertEquals(0, disabled.exitCode(), disabled::toString);
+      cluster.startApache(1, release).stop();
+      castellan.stop();
+      zooKeeper.stop();
+    }
+  }
+
+  /**
+   * Asserts that an Apache broker exits with code 1. A 2.7 broker briefly listens before it checks
+   * the finalized features.
+   */
+  private static void assertCannotStart(MixedCluster cluster, ApacheRelease release) {
+    try {
+      assertEquals(1, cluster.startApache(1, release).awaitExit());
+    } catch (IllegalStateException exited) {
+      assertTrue(
+          String.valueOf(exited.getMessage()).startsWith(release.id() + " ended with 1"),
+          exited::toString);
+    }
+  }
+
+  private static ToolRun features(ToolRunner tools, String bootstrap, String arguments) {
+    return tools.run(
+        ApacheTool.FEATURES, ("--bootstrap-server " + bootstrap + " " + arguments).split(" ", -1));
+  }
+}

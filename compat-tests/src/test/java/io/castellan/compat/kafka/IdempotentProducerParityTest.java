@@ -1,0 +1,137 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Tests the responses to idempotent producers that are unknown to the broker, send duplicates or
+ * skip sequence numbers. They must match Apache Kafka 3.4.1, which the full matrix also runs. An
+ * unknown producer is accepted (KIP-360) instead of getting {@code UNKNOWN_PRODUCER_ID} as before
+ * 2.5.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class IdempotentProducerParityTest {
+  private static final String TOPIC = "odd";
+
+  private static final Map<Short, String> ERRORS =
+      Map.of(
+          (short) 0, "NONE",
+          (short) 45, "OUT_OF_ORDER_SEQUENCE_NUMBER",
+          (short) 46, "DUPLICATE_SEQUENCE_NUMBER",
+          (short) 47, "INVALID_PRODUCER_EPOCH",
+          (short) 59, "UNKNOWN_PRODUCER_ID");
+
+  /** A batch to send: its producer id, epoch and base sequence, and the Produce version. */
+  private record BatchSpec(long producerId, int epoch, int sequence, int version) {}
+
+  private static final List<BatchSpec> BATCHES =
+      List.of(
+          new BatchSpec(7, 0, 40, 3), // unknown producer
+          new BatchSpec(7, 0, 42, 3),
+          new BatchSpec(7, 0, 42, 3), // duplicate
+          new BatchSpec(7, 0, 46, 3), // sequence gap
+          new BatchSpec(7, 0, 46, 8),
+          new BatchSpec(7, 0, 44, 8),
+          new BatchSpec(7, 0, 46, 8),
+          new BatchSpec(7, 0, 48, 8),
+          new BatchSpec(7, 0, 50, 8),
+          new BatchSpec(7, 0, 52, 8),
+          new BatchSpec(7, 0, 40, 3), // duplicate older than the last five batches
+          new BatchSpec(7, 0, 46, 3), // duplicate within the last five batches
+          new BatchSpec(7, 1, 5, 7), // a new epoch must start at sequence 0
+          new BatchSpec(7, 1, 0, 7),
+          new BatchSpec(7, 0, 54, 7), // fenced epoch
+          new BatchSpec(7, 0, 54, 8),
+          new BatchSpec(8, 3, 0, 5),
+          new BatchSpec(8, 3, Integer.MAX_VALUE, 5),
+          new BatchSpec(9, 0, Integer.MAX_VALUE - 1, 5), // the sequence wraps around
+          new BatchSpec(9, 0, 0, 5));
+
+  /** The error code and base offset that Apache Kafka 3.4.1 returns for each batch. */
+  private static final List<String> EXPECTED_RESPONSES =
+      List.of(
+          "NONE 0",
+          "NONE 2",
+          "NONE 2",
+          "OUT_OF_ORDER_SEQUENCE_NUMBER -1",
+          "OUT_OF_ORDER_SEQUENCE_NUMBER -1",
+          "NONE 4",
+          "NONE 6",
+          "NONE 8",
+          "NONE 10",
+          "NONE 12",
+          "OUT_OF_ORDER_SEQUENCE_NUMBER -1",
+          "NONE 6",
+          "OUT_OF_ORDER_SEQUENCE_NUMBER -1",
+          "NONE 14",
+          "INVALID_PRODUCER_EPOCH -1",
+          "INVALID_PRODUCER_EPOCH -1",
+          "NONE 16",
+          "OUT_OF_ORDER_SEQUENCE_NUMBER -1",
+          "NONE 18",
+          "NONE 20");
+
+  @Test
+  void sequenceAndEpochErrorsMatchApacheKafka() throws Exception {
+    try (TempWorkspace workspace = new TempWorkspace("odd-producers");
+        ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_3_4_1)) {
+      if (CompatibilityMatrix.isFull()) {
+        try (ZkAndBroker apache = ZkAndBroker.apache(workspace.directory("stock"), List.of())) {
+          assertEquals(EXPECTED_RESPONSES, sendBatches(apache, tools), "on Apache Kafka");
+        }
+      }
+      try (ZkAndBroker castellan = ZkAndBroker.castellan(workspace.directory("ours"), List.of())) {
+        assertEquals(EXPECTED_RESPONSES, sendBatches(castellan, tools));
+      }
+    }
+  }
+
+  private static List<String> sendBatches(ZkAndBroker servers, ToolRunner tools)
+      throws IOException {
+    ToolRun created =
+        tools.run(
+            ApacheTool.TOPICS,
+            "--bootstrap-server",
+            servers.bootstrap(),
+            "--create",
+            "--topic",
+            TOPIC,
+            "--partitions",
+            "1");
+    assertEquals(0, created.exitCode(), created::err);
+    List<String> responses = new ArrayList<>();
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), servers.kafkaPort())) {
+      for (BatchSpec batch : BATCHES) {
+        responses.add(produce(socket, batch));
+      }
+    }
+    return responses;
+  }
+
+  /** Sends a batch and returns the response's error code and base offset. */
+  private static String produce(Socket socket, BatchSpec batch) throws IOException {
+    ByteBuffer response =
+        new RawRecordBatch(
+                batch.producerId, batch.epoch, batch.sequence, System.currentTimeMillis(), null)
+            .produce(socket, TOPIC, batch.version);
+    short error = response.getShort();
+    return ERRORS.getOrDefault(error, "error " + error) + " " + response.getLong();
+  }
+}

@@ -1,0 +1,80 @@
+package io.castellan.compat.kafka;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Runs the Kafka 4.x tools against Castellan and Apache Kafka 4.4.0 in KRaft mode, and compares
+ * their output.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
+class Kafka4ToolsParityTest {
+  private static final TempWorkspace WORKSPACE = new TempWorkspace("new-tools");
+  private static final List<ZkAndBroker> PAIRS = new ArrayList<>();
+
+  /** The same id as the Apache Kafka broker. */
+  private static final int BROKER_ID = 1;
+
+  @BeforeAll
+  static void startBoth() {
+    PAIRS.add(
+        ZkAndBroker.kraft(
+            ApacheRelease.KAFKA_4_4_0,
+            WORKSPACE.directory("stock"),
+            JavaCommand.LIGHTWEIGHT_OPTIONS));
+    PAIRS.add(
+        ZkAndBroker.castellan(
+            WORKSPACE.directory("ours"),
+            List.of(
+                "broker.id=" + BROKER_ID,
+                "share.coordinator.state.topic.replication.factor=1",
+                "share.coordinator.state.topic.min.isr=1",
+                "share.coordinator.state.topic.num.partitions=5")));
+  }
+
+  @AfterAll
+  static void stopBoth() {
+    PAIRS.forEach(ZkAndBroker::close);
+    WORKSPACE.close();
+  }
+
+  @Test
+  void shareAndStreamsGroupToolsMatchApacheKafka() {
+    compare(session -> Kafka4ToolsScript.run(session, WORKSPACE.directory("files")));
+  }
+
+  @Test
+  void consumerGroupsToolMatchesApacheKafkaForKip848Groups() {
+    compare(
+        session ->
+            ConsumerGroupsToolScript.run(
+                session, WORKSPACE.directory("files"), "group.protocol=consumer"));
+  }
+
+  @Test
+  void clientMetricsToolOf39MatchesApacheKafka() {
+    ToolTranscriptSession.compare(
+        ApacheRelease.KAFKA_3_9_2, PAIRS, Kafka4ToolsScript::manageClientMetrics);
+  }
+
+  @Test
+  void deleteRecordsToolMatchesApacheKafka() {
+    compare(session -> LogAdminToolsScript.run(session, WORKSPACE.directory("files"), BROKER_ID));
+  }
+
+  private static void compare(Consumer<ToolTranscriptSession> script) {
+    ToolTranscriptSession.compare(ApacheRelease.KAFKA_4_4_0, PAIRS, script);
+  }
+}

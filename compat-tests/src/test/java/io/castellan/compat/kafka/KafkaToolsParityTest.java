@@ -1,0 +1,46 @@
+package io.castellan.compat.kafka;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Tests that the tools of several Kafka releases print the same output against Castellan as against
+ * Apache Kafka.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class KafkaToolsParityTest {
+  private static final TempWorkspace WORKSPACE = new TempWorkspace("tools");
+  private static final List<ZkAndBroker> PAIRS = new ArrayList<>();
+
+  @BeforeAll
+  static void startBoth() {
+    // The default build and the full matrix compare with different releases, so that both are
+    // covered.
+    ApacheRelease apacheRelease =
+        CompatibilityMatrix.isFull() ? ApacheRelease.KAFKA_3_9_2 : ApacheRelease.KAFKA_3_4_1;
+    PAIRS.add(ZkAndBroker.apache(apacheRelease, WORKSPACE.directory("stock"), List.of()));
+    PAIRS.add(ZkAndBroker.castellan(WORKSPACE.directory("ours"), List.of()));
+  }
+
+  @AfterAll
+  static void stopBoth() {
+    PAIRS.forEach(ZkAndBroker::close);
+    WORKSPACE.close();
+  }
+
+  @ParameterizedTest
+  @MethodSource("io.castellan.compat.harness.ApacheRelease#kafka")
+  void toolOutputMatchesApacheKafka(ApacheRelease release) {
+    ToolTranscriptSession.compare(release, PAIRS, BasicToolsScript::run);
+  }
+}

@@ -1,0 +1,47 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests that {@code castellan lag} also works against Apache Kafka brokers. */
+@ExtendWith(ProcessLeakCheck.class)
+class LagToolOnApacheKafkaTest {
+  static List<ApacheRelease> releases() {
+    return CompatibilityMatrix.isFull()
+        ? List.of(ApacheRelease.KAFKA_2_7_2, ApacheRelease.KAFKA_3_4_1, ApacheRelease.KAFKA_3_9_2)
+        : List.of(ApacheRelease.KAFKA_2_7_2);
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void reportsConsumerGroupLag(ApacheRelease release, @TempDir Path directory) {
+    try (ZkAndBroker apache = ZkAndBroker.apache(release, directory, List.of());
+        KafkaSetupClient testClient = new KafkaSetupClient()) {
+      testClient.createTopic(apache.bootstrap(), "t", 1);
+      testClient.write(apache.bootstrap(), "t", 10);
+      testClient.run(
+          ApacheTool.CONSUMER_GROUPS,
+          apache.bootstrap(),
+          "--reset-offsets --topic t --execute --group slow --to-offset 2");
+      ToolRun lag = CastellanProcess.tool("lag", "--bootstrap-server", apache.bootstrap());
+      assertEquals(0, lag.exitCode(), lag::toString);
+      assertEquals(
+          List.of("GROUP TOPIC LAG", "slow t 8"),
+          lag.lines().stream().map(line -> line.strip().replaceAll("\\s+", " ")).toList(),
+          lag::toString);
+    }
+  }
+}

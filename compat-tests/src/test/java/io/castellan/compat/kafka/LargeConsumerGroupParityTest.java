@@ -1,0 +1,97 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Measures how long a KIP-848 group takes to assign partitions to a thousand members, and then to a
+ * hundred more.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class LargeConsumerGroupParityTest {
+  private static final Logger log = LoggerFactory.getLogger(LargeConsumerGroupParityTest.class);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final int MEMBERS = 1000;
+  private static final int EXTRA_MEMBERS = 100;
+  private static final int PARTITIONS = 2000;
+
+  /** The time until the initial members were assigned, and the time of the following rebalance. */
+  private record Durations(Duration initialJoin, Duration rebalance) {}
+
+  @Test
+  void assignsThousandMembersAtLeastAsFastAsApacheKafka() throws Exception {
+    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
+    try (TempWorkspace workspace = new TempWorkspace("crowd")) {
+      Durations castellan;
+      Durations apache;
+      try (ZkAndBroker servers = ZkAndBroker.castellan(workspace.directory("ours"), List.of())) {
+        castellan = measure(servers);
+      }
+      try (ZkAndBroker servers =
+          ZkAndBroker.kraft(
+              ApacheRelease.KAFKA_4_4_0,
+              workspace.directory("stock"),
+              JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+        apache = measure(servers);
+      }
+      log.info(
+          "Assignment times for a group of {} members castellan={} apache={}",
+          MEMBERS,
+          castellan,
+          apache);
+      assertTrue(
+          castellan
+                  .initialJoin
+                  .plus(castellan.rebalance)
+                  .compareTo(apache.initialJoin.plus(apache.rebalance))
+              <= 0,
+          () -> "Castellan: " + castellan + ", Apache Kafka: " + apache);
+    }
+  }
+
+  private static Durations measure(ZkAndBroker servers) throws Exception {
+    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
+      ConsumerGroupHeartbeatParityTest.createTopic(session, "t", PARTITIONS);
+      Await.until(
+          "a coordinator", TIMEOUT, () -> ConsumerGroupHeartbeatParityTest.hasCoordinator(session));
+      new ConsumerHeartbeatRecorder(session).awaitCoordinator("crowd");
+    }
+    try (SimulatedGroupMembers simulatedMembers =
+        new SimulatedGroupMembers(servers.kafkaPort(), "crowd", "t")) {
+      long startNanos = System.nanoTime();
+      simulatedMembers.join(MEMBERS);
+      await(simulatedMembers, MEMBERS);
+      long joinedNanos = System.nanoTime();
+      simulatedMembers.join(EXTRA_MEMBERS);
+      await(simulatedMembers, MEMBERS + EXTRA_MEMBERS);
+      return new Durations(
+          Duration.ofNanos(joinedNanos - startNanos),
+          Duration.ofNanos(System.nanoTime() - joinedNanos));
+    }
+  }
+
+  private static void await(SimulatedGroupMembers simulatedMembers, int members) {
+    try {
+      Await.until(
+          members + " members to be assigned partitions",
+          TIMEOUT,
+          () -> simulatedMembers.isAssigned(members, PARTITIONS));
+    } catch (IllegalStateException timeout) {
+      throw new AssertionError(simulatedMembers.toString(), timeout);
+    }
+  }
+}

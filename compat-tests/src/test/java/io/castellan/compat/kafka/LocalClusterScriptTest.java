@@ -1,0 +1,180 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.ScriptInstallation;
+import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkSession;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests {@code castellan run --cluster} and {@code --ensemble}, which start several servers on one
+ * machine and stop them all on one signal.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledOnOs({OS.LINUX, OS.MAC})
+class LocalClusterScriptTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final int ZOOKEEPER = 2181;
+  private static final int BROKER = 9092;
+  private static final int[] PORTS = {
+    ZOOKEEPER, 2182, 2183, 2888, 2889, 2890, 3888, 3889, 3890, BROKER, 9093, 9094
+  };
+
+  /** The exit code of a process that was terminated by SIGTERM. */
+  private static final int SIGTERM_EXIT_CODE = 143;
+
+  @Test
+  void clusterKeepsRecordsAcrossRestart(@TempDir Path directory) throws Exception {
+    int offset = PortAllocator.offset(PORTS);
+    ScriptInstallation installation = ScriptInstallation.create(directory);
+    String bootstrap =
+        IntStream.range(BROKER + offset, BROKER + offset + 3)
+            .mapToObj(port -> "127.0.0.1:" + port)
+            .collect(Collectors.joining(","));
+    VerifyingProducers records;
+    try (ScriptProcess servers = new ScriptProcess(installation, directory, "cluster", offset)) {
+      for (int i = 0; i < 3; i++) {
+        servers.await(ReadinessProbe.zooKeeper(ZOOKEEPER + offset + i)::isReady);
+        servers.await(ReadinessProbe.kafka(BROKER + offset + i)::isReady);
+      }
+      try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+        servers.await(() -> admin.describeCluster().nodes().get().size() == 3);
+        admin.createTopics(List.of(new NewTopic("t", 3, (short) 3))).all().get();
+        servers.await(() -> isInSync(admin));
+      }
+      records = produceAndVerify(bootstrap);
+      servers.terminateAndVerify();
+    }
+    try (ScriptProcess servers = new ScriptProcess(installation, directory, "cluster", offset)) {
+      try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+        servers.await(() -> isInSync(admin));
+      }
+      records.stopAndVerify();
+      servers.terminateAndVerify();
+    }
+  }
+
+  @Test
+  void ensembleKeepsZnodesAcrossRestart(@TempDir Path directory) throws Exception {
+    int offset = PortAllocator.offset(PORTS);
+    ScriptInstallation installation = ScriptInstallation.create(directory);
+    try (ScriptProcess servers = new ScriptProcess(installation, directory, "ensemble", offset)) {
+      servers.await(ReadinessProbe.zooKeeper(ZOOKEEPER + offset)::isReady);
+      assertEquals(0, createOrReadZnode(ZOOKEEPER + offset, true));
+      servers.terminateAndVerify();
+    }
+    try (ScriptProcess servers = new ScriptProcess(installation, directory, "ensemble", offset)) {
+      servers.await(ReadinessProbe.zooKeeper(ZOOKEEPER + offset + 2)::isReady);
+      assertEquals(0, createOrReadZnode(ZOOKEEPER + offset + 2, false));
+      servers.terminateAndVerify();
+    }
+  }
+
+  /** Creates or reads a znode and returns the error code. */
+  private static int createOrReadZnode(int port, boolean create) {
+    try (RawZkSession session = RawZkSession.open(port)) {
+      int error =
+          session
+              .exchange(
+                  create
+                      ? RawZkRequests.create("/kept", "x")
+                      : RawZkRequests.read(3, "/kept", false))
+              .responses()
+              .get(0)
+              .error();
+      session.exchange(RawZkRequests.closeSession());
+      return error;
+    }
+  }
+
+  private static VerifyingProducers produceAndVerify(String bootstrap) {
+    try (VerifyingProducers records = new VerifyingProducers(bootstrap, "t", 3)) {
+      records.awaitMore(300);
+      records.stopAndVerify();
+      return records;
+    }
+  }
+
+  private static boolean isInSync(Admin admin) throws Exception {
+    TopicDescription topic = admin.describeTopics(List.of("t")).allTopicNames().get().get("t");
+    return topic != null
+        && topic.partitions().stream().allMatch(partition -> partition.isr().size() == 3);
+  }
+
+  /** The script's process and the servers that it started. */
+  private static final class ScriptProcess implements AutoCloseable {
+    private final Process script;
+    private final Path output;
+    private final Thread shutdownHook = new Thread(this::close, "end-servers");
+
+    ScriptProcess(ScriptInstallation installation, Path directory, String kind, int offset)
+        throws IOException {
+      output = directory.resolve("script.out");
+      ProcessBuilder builder =
+          new ProcessBuilder(
+              installation.command(
+                  "castellan", "run", "--" + kind, "3", "--port-offset", String.valueOf(offset)));
+      builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+      builder.environment().put("CASTELLAN_OPTS", "-Xmx192m -XX:TieredStopAtLevel=1");
+      script = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
+      Runtime.getRuntime().addShutdownHook(shutdownHook);
+    }
+
+    /** Waits for a condition, failing early if the script exits. */
+    void await(Await.Condition condition) throws IOException {
+      Await.until(
+          "the servers logging to " + output,
+          TIMEOUT,
+          () -> !script.isAlive() || condition.holds());
+      if (!script.isAlive()) {
+        throw new AssertionError("the script exited early\n" + Files.readString(output));
+      }
+    }
+
+    /**
+     * Sends SIGTERM to the script, as an init system would, and asserts that no server is left
+     * running.
+     */
+    void terminateAndVerify() throws InterruptedException {
+      Set<ProcessHandle> servers = script.descendants().collect(Collectors.toSet());
+      assertEquals(3, servers.size(), servers::toString);
+      script.destroy();
+      assertTrue(
+          script.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "the script is still running");
+      assertEquals(SIGTERM_EXIT_CODE, script.exitValue());
+      assertTrue(servers.stream().noneMatch(ProcessHandle::isAlive), "a server is still running");
+    }
+
+    @Override
+    public void close() {
+      script.descendants().forEach(ProcessHandle::destroyForcibly);
+      script.destroyForcibly();
+      if (Thread.currentThread() != shutdownHook) {
+        Runtime.getRuntime().removeShutdownHook(shutdownHook);
+      }
+    }
+  }
+}

@@ -1,0 +1,275 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.client.ProduceToAllPartitions;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests one consumer group whose members use many client releases and libraries, while members join
+ * and leave and the coordinator is killed. No acknowledged commit may be lost, so no member may
+ * start before a committed offset.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class MixedClientConsumerGroupTest {
+  private static final Duration TIMEOUT =
+      Duration.ofSeconds(CompatibilityMatrix.isFull() ? 120 : 60);
+  private static final String GROUP = "shared-group";
+  private static final String TOPIC = "shared";
+  private static final int RECORDS = 2_000;
+
+  private static final String[] BROKER_CONFIG = {
+    "group.initial.rebalance.delay.ms=0",
+    "offsets.topic.num.partitions=5",
+    "group.consumer.min.heartbeat.interval.ms=300",
+    "group.consumer.heartbeat.interval.ms=300"
+  };
+
+  @TempDir Path directory;
+
+  @Test
+  void clientsOfAllReleasesShareGroupAcrossCoordinatorCrash() throws Exception {
+    List<ApacheRelease> releases =
+        CompatibilityMatrix.isFull()
+            ? ApacheRelease.kafkaClients().stream().filter(r -> r.isAtLeast(0, 9)).toList()
+            : List.of(
+                ApacheRelease.KAFKA_0_9_0_1, ApacheRelease.KAFKA_2_7_2, ApacheRelease.KAFKA_4_4_0);
+    try (GroupFixture group = new GroupFixture(24)) {
+      group.join(releases.get(0), "java-" + releases.get(0).version(), 1);
+      group.awaitAssigned(1);
+      for (ApacheRelease release : releases.subList(1, releases.size())) {
+        group.join(release, "java-" + release.version(), 1);
+      }
+      int members = releases.size() + (group.joinLibrdkafka("librdkafka") ? 1 : 0);
+      group.awaitAssigned(members);
+      group.produce(RECORDS);
+      group.awaitRead(RECORDS);
+      group.leave("java-" + releases.get(0).version());
+      group.awaitAssigned(members - 1);
+      group.restartCoordinatorDuringConsumption();
+      group.awaitRead(2 * RECORDS);
+      group.awaitAssigned(members - 1);
+      group.join(releases.get(0), "again", 1);
+      group.awaitAssigned(members);
+      group.assertNoCommitWasLost();
+    }
+  }
+
+  @Test
+  void cooperativeRebalanceKeepsUnmovedPartitions() throws Exception {
+    String[] cooperative = {
+      "partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor"
+    };
+    try (GroupFixture group = new GroupFixture(12)) {
+      group.join(ApacheRelease.KAFKA_4_4_0, "first", 1, cooperative);
+      group.awaitAssigned(1);
+      group.join(ApacheRelease.KAFKA_2_7_2, "second", 1, cooperative);
+      group.awaitAssigned(2);
+      // Six of the twelve partitions moved once. A member does not restart the partitions that it
+      // keeps.
+      assertEquals(12 + 6, group.journals.startCount());
+    }
+  }
+
+  /** Upgrades the group from the classic protocol to KIP-848 and downgrades it again. */
+  @Test
+  void groupMigratesProtocolWhileConsuming() throws Exception {
+    String consumerProtocol = "group.protocol=consumer";
+    try (GroupFixture group = new GroupFixture(6);
+        KafkaSetupClient testClient = new KafkaSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+      group.join(ApacheRelease.KAFKA_2_7_2, "old", 1);
+      group.awaitAssigned(1);
+      group.awaitType(testClient, "Classic");
+      group.join(ApacheRelease.KAFKA_4_4_0, "new", 1, consumerProtocol);
+      group.awaitAssigned(2);
+      group.awaitType(testClient, "Consumer");
+      group.produce(RECORDS);
+      group.awaitRead(RECORDS);
+      group.leave("old");
+      group.awaitAssigned(1);
+      group.restartCoordinatorDuringConsumption();
+      group.awaitRead(2 * RECORDS);
+      group.join(ApacheRelease.KAFKA_2_7_2, "again", 1);
+      group.awaitAssigned(2);
+      group.awaitType(testClient, "Consumer");
+      group.leave("new");
+      group.awaitAssigned(1);
+      group.awaitType(testClient, "Classic");
+      group.produce(RECORDS);
+      group.awaitRead(3 * RECORDS);
+      group.assertNoCommitWasLost();
+    }
+  }
+
+  @Test
+  void hundredsOfMembersShareOneGroup() throws Exception {
+    int members = CompatibilityMatrix.isFull() ? 300 : 30;
+    try (GroupFixture group = new GroupFixture(members)) {
+      group.join(ApacheRelease.KAFKA_3_9_2, "many", members * 2 / 3);
+      group.join(ApacheRelease.KAFKA_4_4_0, "more", members - members * 2 / 3);
+      group.awaitAssigned(members);
+      group.produce(RECORDS);
+      group.awaitRead(RECORDS);
+      group.restartCoordinatorDuringConsumption();
+      group.awaitRead(2 * RECORDS);
+      group.leave("more");
+      group.awaitAssigned(members * 2 / 3);
+      group.assertNoCommitWasLost();
+    }
+  }
+
+  /** A broker, the group's consumers and their journals. */
+  private final class GroupFixture implements AutoCloseable {
+    private final int partitions;
+    private final int zooKeeperPort = PortAllocator.free();
+    private final int kafkaPort = PortAllocator.free();
+    private final ServerProcess zooKeeper;
+    private ServerProcess broker;
+    private final ConsumerProcesses consumers;
+    private final ConsumerJournals journals;
+    private final ToolRunner tools = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
+    private Map<Integer, Long> committed = Map.of();
+    private Map<Path, Integer> before = Map.of();
+
+    GroupFixture(int partitions) throws Exception {
+      this.partitions = partitions;
+      Path journalDirectory = Files.createDirectory(directory.resolve("journals"));
+      journals = new ConsumerJournals(journalDirectory);
+      zooKeeper =
+          CastellanProcess.zooKeeper(
+              Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);
+      Files.createDirectory(directory.resolve("kafka"));
+      broker = startBroker();
+      consumers = new ConsumerProcesses("127.0.0.1:" + kafkaPort, TOPIC, GROUP, journalDirectory);
+      run(
+          ApacheTool.TOPICS.mainClass(tools.release()),
+          "--bootstrap-server",
+          "127.0.0.1:" + kafkaPort,
+          "--create",
+          "--topic",
+          TOPIC,
+          "--partitions",
+          String.valueOf(partitions));
+    }
+
+    private ServerProcess startBroker() {
+      return CastellanProcess.kafka(
+          directory.resolve("kafka"), kafkaPort, "127.0.0.1:" + zooKeeperPort, BROKER_CONFIG);
+    }
+
+    private void run(String mainClass, String... arguments) {
+      ToolRun run = tools.run(mainClass, List.of(arguments), List.of(), false);
+      assertEquals(0, run.exitCode(), run::err);
+    }
+
+    void join(ApacheRelease release, String name, int count, String... configs) {
+      consumers.join(release, name, count, configs);
+    }
+
+    boolean joinLibrdkafka(String name) throws Exception {
+      return consumers.joinLibrdkafka(name);
+    }
+
+    void leave(String name) {
+      journals.stop(name);
+      consumers.awaitExit(name);
+    }
+
+    void produce(int count) {
+      run(
+          ProduceToAllPartitions.class.getName(),
+          "127.0.0.1:" + kafkaPort,
+          TOPIC,
+          String.valueOf(count));
+    }
+
+    void awaitAssigned(int members) {
+      await(
+          members + " members to be assigned partitions",
+          () -> journals.isFullyAssigned(members, partitions));
+    }
+
+    void awaitType(KafkaSetupClient testClient, String type) {
+      await(
+          "a group of type " + type,
+          () ->
+              testClient
+                  .run(ApacheTool.GROUPS, "127.0.0.1:" + kafkaPort, "--list")
+                  .matches("(?s).*" + GROUP + " +" + type + " .*"));
+    }
+
+    void awaitRead(int count) {
+      await(count + " records read", () -> journals.readCount() == count);
+    }
+
+    private void await(String description, Await.Condition condition) {
+      try {
+        Await.until(description, TIMEOUT, () -> consumers.allRunning() && condition.holds());
+      } catch (IllegalStateException e) {
+        throw new AssertionError(
+            e.getMessage() + ": " + journals.assignments() + consumers.exitErrors(), e);
+      }
+    }
+
+    /**
+     * Produces records, waits until some of them are committed, then kills and restarts the broker.
+     */
+    void restartCoordinatorDuringConsumption() {
+      Map<Integer, Long> earlier = journals.committed();
+      produce(RECORDS);
+      await("a commit of the new records", () -> !journals.committed().equals(earlier));
+      broker.kill();
+      committed = journals.committed();
+      before = journals.lengths();
+      broker = startBroker();
+    }
+
+    void assertNoCommitWasLost() {
+      List<long[]> starts = journals.starts(before);
+      assertFalse(starts.isEmpty(), "no member was assigned a partition after the restart");
+      for (long[] start : starts) {
+        long acknowledged = committed.getOrDefault((int) start[0], 0L);
+        assertTrue(
+            start[1] >= acknowledged,
+            () ->
+                "partition "
+                    + start[0]
+                    + " started at offset "
+                    + start[1]
+                    + ", committed "
+                    + acknowledged);
+      }
+    }
+
+    @Override
+    public void close() {
+      try (tools;
+          zooKeeper;
+          ServerProcess last = broker;
+          consumers) {
+        consumers.names().forEach(journals::stop);
+        consumers.names().forEach(consumers::awaitExit);
+        assertTrue(last.isAlive(), last::output);
+      }
+    }
+  }
+}

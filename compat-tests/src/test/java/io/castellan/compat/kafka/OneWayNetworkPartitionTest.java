@@ -1,0 +1,46 @@
+package io.castellan.compat.kafka;
+
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests a one-way network failure in which a broker's responses to other brokers are dropped,
+ * although it still receives their requests and its own requests succeed. The controller is
+ * affected first and, in the full matrix, another broker next.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class OneWayNetworkPartitionTest {
+  private static final int PARTITIONS = 3;
+
+  @Test
+  void losesNoRecordsAndRestoresIsrAfterResponsesAreDropped(@TempDir Path directory) {
+    try (FaultInjectionCluster faultCluster = new FaultInjectionCluster(directory)) {
+      MixedCluster cluster = faultCluster.cluster();
+      cluster.createFullyReplicatedTopic("t", PARTITIONS);
+      cluster.awaitInSync("t", FaultInjectionCluster.BROKERS, PARTITIONS);
+      try (VerifyingProducers records =
+          new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
+        for (int isolated : CompatibilityMatrix.isFull() ? List.of(0, 1) : List.of(0)) {
+          records.awaitMore(100);
+          faultCluster.interBrokerProxy(isolated).dropResponses();
+          cluster.awaitOnlyIsrMember("t", isolated);
+          records.awaitMore(100); // on the partitions that other brokers lead
+          faultCluster.interBrokerProxy(isolated).restore();
+          cluster.awaitInSync("t", FaultInjectionCluster.BROKERS, PARTITIONS);
+        }
+        records.stopAndVerify();
+      }
+      faultCluster.stopAll();
+      ReplicaLogAssertions.assertReplicasIdentical(
+          IntStream.range(0, FaultInjectionCluster.BROKERS).mapToObj(cluster::directory).toList(),
+          "t",
+          PARTITIONS);
+    }
+  }
+}

@@ -1,0 +1,115 @@
+package io.castellan.compat.kafka;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ToolRunner;
+import io.castellan.compat.harness.TranscriptAssertions;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Compares the reassignment and leader election tools on three Apache Kafka 3.9.2 brokers and on
+ * three Castellan brokers. The clusters run one after the other, because six brokers would overload
+ * the machine.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
+class ReassignmentToolsParityTest {
+  /** The last release whose tools also work through ZooKeeper, and the newest release. */
+  private static final List<ApacheRelease> RELEASES =
+      List.of(ApacheRelease.KAFKA_2_7_2, ApacheRelease.KAFKA_4_4_0);
+
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "zookeeper.session.timeout.ms=6000",
+          "auto.leader.rebalance.enable=false",
+          "controlled.shutdown.retry.backoff.ms=500",
+          // A throttled replica gets its first fetch immediately, so keep fetches small.
+          "replica.fetch.max.bytes=1000");
+
+  @Test
+  void reassignmentsAndElectionsMatchApacheKafka() {
+    TranscriptAssertions.assertEqual("$ ", runScenario(true), runScenario(false));
+  }
+
+  private static String runScenario(boolean useApache) {
+    StringBuilder transcripts = new StringBuilder();
+    int port = PortAllocator.free();
+    String connect = "127.0.0.1:" + port;
+    try (TempWorkspace workspace = new TempWorkspace("replicas");
+        ServerProcess zooKeeper =
+            CastellanProcess.zooKeeper(
+                workspace.directory("zookeeper"), port, "minSessionTimeout=1000");
+        MixedCluster cluster =
+            new MixedCluster(
+                workspace.directory("brokers"),
+                connect,
+                BROKER_CONFIG,
+                ApacheRelease.KAFKA_3_9_2)) {
+      for (int id = 0; id < 3; id++) {
+        start(cluster, id, useApache);
+      }
+      for (ApacheRelease release : RELEASES) {
+        try (ToolRunner tools = new ToolRunner(release)) {
+          ToolTranscriptSession session =
+              new ToolTranscriptSession(tools, cluster.bootstrap(), connect);
+          ReassignmentToolsScript.run(session, workspace.directory("files"));
+          transcripts.append(session.transcript());
+        }
+      }
+      try (ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_3_9_2)) {
+        ToolTranscriptSession session =
+            new ToolTranscriptSession(tools, "127.0.0.1:" + cluster.port(0), connect);
+        runUncleanElection(session, cluster, useApache);
+        transcripts.append(session.transcript());
+      }
+      for (int id = 0; id < 3; id++) {
+        cluster.broker(id).stop();
+      }
+      zooKeeper.stop();
+    }
+    return transcripts.toString();
+  }
+
+  private static ServerProcess start(MixedCluster cluster, int id, boolean useApache) {
+    return useApache
+        ? cluster.startApache(id, ApacheRelease.KAFKA_3_9_2)
+        : cluster.startCastellan(id);
+  }
+
+  /** Kills the last in-sync replica and runs an unclean election for the other one. */
+  private static void runUncleanElection(
+      ToolTranscriptSession session, MixedCluster cluster, boolean useApache) {
+    String topic = " --topic lost";
+    String unclean = "--election-type unclean --partition 0" + topic;
+    session.run(ApacheTool.TOPICS, "--create --replica-assignment 1:2" + topic);
+    session.produce(
+        List.of("on both"), "--bootstrap-server", "--request-required-acks all" + topic);
+    cluster.broker(2).stop();
+    cluster.awaitOnlyIsrMember("lost", 1);
+    session.produce(List.of("on one"), "--bootstrap-server", topic.strip());
+    cluster.broker(1).kill();
+    session.await(ApacheTool.TOPICS, "--describe" + topic, "Leader: none");
+    session.run(ApacheTool.LEADER_ELECTION, unclean);
+    start(cluster, 2, useApache);
+    session.run(ApacheTool.TOPICS, "--describe" + topic);
+    session.run(ApacheTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
+    session.run(ApacheTool.LEADER_ELECTION, unclean);
+    session.run(ApacheTool.TOPICS, "--describe" + topic);
+    session.produce(List.of("later"), "--bootstrap-server", topic.strip());
+    start(cluster, 1, useApache).expectLogError("Truncating committed records");
+    cluster.awaitInSync("lost", 2, 1);
+    session.run(ApacheTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
+    session.run(ApacheTool.TOPICS, "--describe" + topic);
+    session.run(
+        ApacheTool.CONSOLE_CONSUMER,
+        "--from-beginning --timeout-ms 20000 --max-messages 2" + topic);
+  }
+}

@@ -1,0 +1,122 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Tests a Castellan broker as follower and leader in a cluster whose controller is an Apache Kafka
+ * broker.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ReplicaInApacheClusterTest {
+  /**
+   * The Apache Kafka brokers of the cluster.
+   *
+   * @param protocol the {@code inter.broker.protocol.version} of all brokers
+   */
+  private record ApacheBrokers(ApacheRelease release, String protocol) {}
+
+  private static final int BATCH = 200;
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "zookeeper.session.timeout.ms=3000",
+          "offsets.topic.replication.factor=3",
+          "offsets.topic.num.partitions=3",
+          "controlled.shutdown.enable=false",
+          "auto.leader.rebalance.enable=false");
+
+  /**
+   * Before protocol 2.7, followers truncate with OffsetForLeaderEpoch and leaders write the ISR to
+   * ZooKeeper themselves.
+   */
+  static List<ApacheBrokers> apacheBrokers() {
+    List<ApacheBrokers> all =
+        List.of(
+            new ApacheBrokers(ApacheRelease.KAFKA_3_4_1, "3.4"),
+            new ApacheBrokers(ApacheRelease.KAFKA_3_9_2, "3.9"),
+            new ApacheBrokers(ApacheRelease.KAFKA_2_7_2, "2.7"),
+            new ApacheBrokers(ApacheRelease.KAFKA_2_7_2, "2.6"),
+            new ApacheBrokers(ApacheRelease.KAFKA_2_7_2, "0.11.0"));
+    String filter =
+        System.getProperty("castellan.protocol", CompatibilityMatrix.isFull() ? "" : "3.4");
+    return all.stream().filter(apacheBrokers -> apacheBrokers.protocol.startsWith(filter)).toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("apacheBrokers")
+  void followsAndLeadsWithoutLosingAcknowledgedRecords(
+      ApacheBrokers apacheBrokers, @TempDir Path directory) {
+    ApacheRelease apacheRelease = apacheBrokers.release;
+    List<String> lines = new ArrayList<>(BROKER_CONFIG);
+    lines.add("inter.broker.protocol.version=" + apacheBrokers.protocol);
+    int port = PortAllocator.free();
+    try (ServerProcess zooKeeper =
+            CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedCluster cluster =
+            new MixedCluster(directory, "127.0.0.1:" + port, lines, apacheRelease)) {
+      ServerProcess controller = cluster.startApache(0, apacheRelease);
+      ServerProcess other = cluster.startApache(1, apacheRelease);
+      ServerProcess castellan = cluster.startCastellan(2);
+      cluster.run(
+          0, ApacheTool.TOPICS, "--create --topic t --replica-assignment 1:2:0,1:2:0,0:2:1");
+      produce(cluster, 0, 1);
+      cluster.awaitDescribed(2, "t", "Leader: 1", "Leader: 1", "Leader: 0");
+
+      other.kill();
+      cluster.awaitDescribed(
+          2,
+          "t",
+          "Leader: 2 Replicas: 1,2,0 Isr: 2,0",
+          "Leader: 2 Replicas: 1,2,0 Isr: 2,0",
+          "Leader: 0 Replicas: 0,2,1 Isr: 0,2");
+      produce(cluster, 2, 2);
+      other = cluster.startApache(1, apacheRelease);
+      cluster.awaitDescribed(0, "t", "Isr: 2,0,1", "Isr: 2,0,1", "Isr: 0,2,1");
+      produce(cluster, 1, 3);
+      assertEquals(3 * BATCH, consume(cluster, 2, 3 * BATCH));
+      assertEquals(3 * BATCH, consume(cluster, 0, 3 * BATCH));
+
+      castellan.stop();
+      other.stop();
+      controller.stop();
+      ReplicaLogAssertions.assertReplicasIdentical(
+          List.of(cluster.directory(0), cluster.directory(1), cluster.directory(2)), "t", 3);
+      zooKeeper.stop();
+    }
+  }
+
+  private static void produce(MixedCluster cluster, int broker, int round) {
+    cluster.run(
+        broker,
+        ApacheTool.CONSOLE_PRODUCER,
+        IntStream.range(0, BATCH).mapToObj(i -> "round " + round + " record " + i).toList(),
+        "--topic t --request-required-acks all --max-partition-memory-bytes 500");
+  }
+
+  /** Consumes the topic and returns the number of distinct records. */
+  private static long consume(MixedCluster cluster, int broker, int count) {
+    return cluster
+        .run(
+            broker,
+            ApacheTool.CONSOLE_CONSUMER,
+            "--topic t --from-beginning --timeout-ms 20000 --max-messages " + count)
+        .lines()
+        .distinct()
+        .count();
+  }
+}

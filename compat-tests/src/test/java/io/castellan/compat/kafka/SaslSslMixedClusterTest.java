@@ -1,0 +1,145 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.SelfSignedKeyStore;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests a Castellan broker and an Apache Kafka broker that replicate over SASL_SSL and connect to
+ * Castellan's ZooKeeper over TLS.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
+class SaslSslMixedClusterTest {
+  private static final List<String> MESSAGES = List.of("one", "two", "three");
+
+  private static List<String> storeConfig(
+      String prefix, SelfSignedKeyStore certificate, Path trust) {
+    return List.of(
+        prefix + "keystore.location=" + certificate.keys(),
+        prefix + "keystore.password=" + SelfSignedKeyStore.PASSWORD,
+        prefix + "keystore.type=PKCS12",
+        prefix + "truststore.location=" + trust,
+        prefix + "truststore.password=" + SelfSignedKeyStore.PASSWORD,
+        prefix + "truststore.type=PKCS12");
+  }
+
+  private static List<String> brokerConfig(
+      int id, int port, SelfSignedKeyStore certificate, Path trust) {
+    String listeners =
+        "PLAINTEXT://127.0.0.1:" + port + ",SASL_SSL://127.0.0.1:" + PortAllocator.free();
+    List<String> lines = new ArrayList<>();
+    lines.add("broker.id=" + id);
+    lines.add("listeners=" + listeners);
+    lines.add("advertised.listeners=" + listeners);
+    lines.add("inter.broker.protocol.version=3.4");
+    lines.add("security.inter.broker.protocol=SASL_SSL");
+    lines.add("sasl.mechanism.inter.broker.protocol=PLAIN");
+    lines.add("sasl.enabled.mechanisms=PLAIN");
+    lines.add(
+        "listener.name.sasl_ssl.plain.sasl.jaas.config="
+            + "org.apache.kafka.common.security.plain.PlainLoginModule required"
+            + " username=\"broker\" password=\"secret\" user_broker=\"secret\";");
+    // KIP-368: many SASL sessions expire during the test, and no inter-broker request may fail
+    // because of that.
+    lines.add("listener.name.sasl_ssl.plain.connections.max.reauth.ms=3000");
+    lines.add("authorizer.class.name=kafka.security.authorizer.AclAuthorizer");
+    lines.add("super.users=User:broker;User:ANONYMOUS");
+    lines.addAll(storeConfig("ssl.", certificate, trust));
+    lines.addAll(storeConfig("zookeeper.ssl.", certificate, trust));
+    lines.add("zookeeper.ssl.client.enable=true");
+    lines.add("zookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty");
+    return lines;
+  }
+
+  @Test
+  void castellanAndApacheBrokersReplicateOverSaslSsl(@TempDir Path directory) throws IOException {
+    SelfSignedKeyStore certificate = SelfSignedKeyStore.generate(directory, "member");
+    Path trust = SelfSignedKeyStore.writeTrustStore(directory.resolve("trust.p12"), certificate);
+    int tls = PortAllocator.free();
+    int first = PortAllocator.free();
+    int second = PortAllocator.free();
+    String connect = "localhost:" + tls;
+    try (ServerProcess zooKeeper =
+            CastellanProcess.zooKeeper(
+                Files.createDirectory(directory.resolve("zk")),
+                PortAllocator.free(),
+                "secureClientPort=" + tls,
+                "ssl.keyStore.location=" + certificate.keys(),
+                "ssl.keyStore.password=" + SelfSignedKeyStore.PASSWORD,
+                "ssl.trustStore.location=" + trust,
+                "ssl.trustStore.password=" + SelfSignedKeyStore.PASSWORD);
+        ServerProcess castellan =
+            CastellanProcess.kafka(
+                Files.createDirectory(directory.resolve("ours")),
+                first,
+                connect,
+                brokerConfig(0, first, certificate, trust).toArray(String[]::new));
+        ServerProcess apache =
+            ApacheServers.kafka(
+                ApacheRelease.KAFKA_3_4_1,
+                Files.createDirectory(directory.resolve("stock")),
+                second,
+                connect,
+                brokerConfig(1, second, certificate, trust),
+                JavaCommand.LIGHTWEIGHT_OPTIONS);
+        ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_3_9_2)) {
+      String bootstrap = "--bootstrap-server 127.0.0.1:" + first;
+      run(tools, ApacheTool.TOPICS, bootstrap + " --create --topic t --replica-assignment 0:1,1:0");
+      Await.until(
+          "both replicas to be in sync",
+          Duration.ofSeconds(60),
+          () ->
+              // The tool may contact either broker, and one may not know the topic yet.
+              tools
+                  .run(ApacheTool.TOPICS, (bootstrap + " --describe --topic t").split(" "))
+                  .out()
+                  .matches("(?s).*Isr: 0,1.*Isr: 1,0.*"));
+      ToolRun produced =
+          tools.runWithInput(
+              ApacheTool.CONSOLE_PRODUCER, MESSAGES, (bootstrap + " --topic t").split(" "));
+      assertEquals(0, produced.exitCode(), produced::toString);
+      String consumed =
+          run(
+                  tools,
+                  ApacheTool.CONSOLE_CONSUMER,
+                  "--bootstrap-server 127.0.0.1:"
+                      + second
+                      + " --topic t --from-beginning --max-messages 3 --timeout-ms 20000")
+              .out();
+      assertEquals(
+          MESSAGES.stream().sorted().toList(), consumed.lines().sorted().toList(), consumed);
+      assertFalse(castellan.output().contains("closed the connection"), castellan::output);
+      assertTrue(zooKeeper.isAlive() && castellan.isAlive() && apache.isAlive());
+    }
+  }
+
+  private static ToolRun run(ToolRunner tools, ApacheTool tool, String arguments) {
+    ToolRun run = tools.run(tool, arguments.split(" "));
+    assertEquals(0, run.exitCode(), run::toString);
+    return run;
+  }
+}

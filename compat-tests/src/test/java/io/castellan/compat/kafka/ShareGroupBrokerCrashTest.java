@@ -1,0 +1,68 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.client.ShareConsumeUntilKilled;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Kills the broker while a share group reads committed records, starting from one hour ago. No
+ * accepted record may be redelivered and no record may be lost.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ShareGroupBrokerCrashTest {
+  private static final String RECORDS = "3000";
+  private final int zooKeeperPort = PortAllocator.free();
+  private final int port = PortAllocator.free();
+
+  @Test
+  void shareGroupResumesAfterBrokerCrash(@TempDir Path directory) throws Exception {
+    Path data = Files.createDirectory(directory.resolve("kafka"));
+    try (ServerProcess zooKeeper =
+            CastellanProcess.zooKeeper(
+                Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);
+        KafkaSetupClient testClient = new KafkaSetupClient(ApacheRelease.KAFKA_4_4_0);
+        ServerProcess first = start(data)) {
+      CompletableFuture<String> result =
+          CompletableFuture.supplyAsync(
+              () ->
+                  testClient.run(
+                      ShareConsumeUntilKilled.class,
+                      "127.0.0.1:" + port,
+                      "t",
+                      "g",
+                      RECORDS,
+                      Long.toString(first.pid())),
+              task -> new Thread(task, "members").start());
+      first.awaitExit();
+      first.kill();
+      try (ServerProcess second = start(data)) {
+        assertEquals("lost: []\ntwice: []\nunwanted: []\n", result.get());
+        assertTrue(second.isAlive(), second::output);
+        second.stop();
+      }
+      zooKeeper.stop();
+    }
+  }
+
+  private ServerProcess start(Path data) {
+    return CastellanProcess.kafka(
+        data,
+        port,
+        "127.0.0.1:" + zooKeeperPort,
+        "share.coordinator.state.topic.replication.factor=1",
+        "share.coordinator.state.topic.min.isr=1",
+        "share.coordinator.state.topic.num.partitions=3");
+  }
+}

@@ -1,0 +1,137 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.client.ShareGroupScenario;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests share groups (KIP-932) with the clients and tools of Apache Kafka 4.4. */
+@ExtendWith(ProcessLeakCheck.class)
+class ShareGroupCompatTest {
+  private static final String[] BROKER_CONFIG = {
+    "share.coordinator.state.topic.replication.factor=1",
+    "share.coordinator.state.topic.min.isr=1",
+    "share.coordinator.state.topic.num.partitions=5"
+  };
+
+  /** The expected output, which {@link #stockDoesTheSame} checks against Apache Kafka 4.4.0. */
+  private static final String EXPECTED_TRANSCRIPT =
+      """
+      first: {0=1, 1=1, 2=1, 3=1, 4=1, 5=1, 6=1, 7=1, 8=1, 9=1}
+      first again: {1=2, 4=2, 7=2}
+      first keeps: {0=1, 1=1, 2=1, 3=1, 4=1, 5=1}
+      second: {0=2, 1=2, 2=2, 3=2, 4=2, 5=2}
+      state: Empty
+      partitions: [shared-0]
+      """;
+
+  @TempDir Path directory;
+
+  @Test
+  void shareConsumersAndShareGroupToolsWork() throws Exception {
+    int port = PortAllocator.free();
+    try (ServerProcess server =
+        CastellanProcess.combined(
+            directory,
+            PortAllocator.free(),
+            port,
+            List.of(BROKER_CONFIG),
+            JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+      runScenario("127.0.0.1:" + port);
+      assertTrue(server.isAlive(), server::output);
+    }
+  }
+
+  @Test
+  void apacheKafkaProducesSameTranscript() throws Exception {
+    if (CompatibilityMatrix.isFull()) {
+      int port = PortAllocator.free();
+      try (ServerProcess server =
+          ApacheServers.kraft(
+              ApacheRelease.KAFKA_4_4_0,
+              Files.createDirectory(directory.resolve("stock")),
+              port,
+              PortAllocator.free(),
+              JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+        runScenario("127.0.0.1:" + port);
+        assertTrue(server.isAlive(), server::output);
+      }
+    }
+  }
+
+  private static void runScenario(String bootstrap) {
+    try (ToolRunner tools = ToolRunner.forLoad(ApacheRelease.KAFKA_4_4_0)) {
+      ToolRun clientRun =
+          tools.run(
+              ShareGroupScenario.class.getName(),
+              List.of(bootstrap, "shared", "g"),
+              List.of(),
+              false);
+      assertEquals(EXPECTED_TRANSCRIPT, clientRun.out(), clientRun::err);
+      String[] group = {"--bootstrap-server", bootstrap, "--group", "g"};
+      ToolRun reset = run(tools, group, "--reset-offsets --topic shared --to-earliest --execute");
+      assertEquals("g shared 0 0", lastRow(reset), reset::err);
+      ToolRun read = read(tools, bootstrap);
+      assertEquals(10, read.lines().size(), read::err);
+      assertEquals(
+          "g shared 0", lastRow(run(tools, group, "--describe")).replaceAll(" \\d+ \\d+$", ""));
+      assertEquals(0, run(tools, group, "--delete").exitCode());
+      // A new group with the same name has no state from the deleted one.
+      String alterOptions = "--alter --entity-type groups --entity-name g --add-config ";
+      tools.run(
+          ApacheTool.CONFIGS,
+          ("--bootstrap-server "
+                  + bootstrap
+                  + " "
+                  + alterOptions
+                  + "share.auto.offset.reset=earliest")
+              .split(" ", -1));
+      assertEquals(10, read(tools, bootstrap).lines().size());
+    }
+  }
+
+  private static ToolRun read(ToolRunner tools, String bootstrap) {
+    return tools.run(
+        ApacheTool.CONSOLE_SHARE_CONSUMER,
+        "--bootstrap-server",
+        bootstrap,
+        "--group",
+        "g",
+        "--topic",
+        "shared",
+        "--max-messages",
+        "10",
+        "--timeout-ms",
+        "60000");
+  }
+
+  private static ToolRun run(ToolRunner tools, String[] group, String options) {
+    return tools.run(
+        ApacheTool.SHARE_GROUPS,
+        Stream.concat(Stream.of(group), Stream.of(options.split(" ", -1))).toArray(String[]::new));
+  }
+
+  /** Returns the last row of a table, with single spaces between its columns. */
+  private static String lastRow(ToolRun run) {
+    List<String> rows = run.lines().stream().filter(line -> !line.isBlank()).toList();
+    return rows.isEmpty() ? "" : rows.get(rows.size() - 1).strip().replaceAll(" +", " ");
+  }
+}

@@ -1,0 +1,124 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.client.WriteMixedTransactions;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ZkAndBroker;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Compares the output of {@code kafka-transactions.sh} and {@code kafka-features.sh} from several
+ * releases on Castellan and on Apache Kafka 3.9.2.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
+class TransactionToolsParityTest {
+  private static final String TOKENS_EXCEPT_TIMESTAMPS = "(?<!\\S)(?!\\d{13})\\S+";
+
+  /** A transaction's duration is the column after its start time. */
+  private static final String TOKENS_EXCEPT_TIMESTAMPS_AND_DURATIONS =
+      "(?<!\\d{13} )" + TOKENS_EXCEPT_TIMESTAMPS;
+
+  private static final TempWorkspace WORKSPACE = new TempWorkspace("transaction-tools");
+  private static final List<ZkAndBroker> PAIRS = new ArrayList<>();
+
+  @BeforeAll
+  static void startBoth() {
+    List<String> lines =
+        List.of(
+            "transaction.state.log.num.partitions=1",
+            "transaction.state.log.replication.factor=1",
+            "transaction.state.log.min.isr=1",
+            // Keep open transactions from being aborted, however slow the tools are.
+            "transaction.abort.timed.out.transaction.cleanup.interval.ms=3600000");
+    PAIRS.add(ZkAndBroker.apache(ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("stock"), lines));
+    PAIRS.add(ZkAndBroker.castellan(WORKSPACE.directory("ours"), lines));
+    try (KafkaSetupClient testClient = new KafkaSetupClient()) {
+      for (ZkAndBroker pair : PAIRS) {
+        testClient.createTopic(pair.bootstrap(), "t", 1);
+        testClient.run(WriteMixedTransactions.class, pair.bootstrap(), "t", "value", "1");
+      }
+    }
+  }
+
+  @AfterAll
+  static void stopBoth() {
+    PAIRS.forEach(ZkAndBroker::close);
+    WORKSPACE.close();
+  }
+
+  /** The 3.9.2 tool is compared in {@link TransactionStateSwapTest}. */
+  @ParameterizedTest
+  @EnumSource(names = {"KAFKA_3_4_1", "KAFKA_4_4_0"})
+  void transactionsToolOutputMatchesApacheKafka(ApacheRelease release) {
+    ToolTranscriptSession.compare(
+        release,
+        PAIRS,
+        session -> {
+          String listed = session.runSorted(ApacheTool.TRANSACTIONS, "list").out();
+          assertTrue(listed.contains("Ongoing"), listed);
+          for (String outcome : List.of("open", "committed", "aborted", "nobody")) {
+            session.run(
+                ApacheTool.TRANSACTIONS,
+                "describe --transactional-id to-be-" + outcome,
+                TOKENS_EXCEPT_TIMESTAMPS_AND_DURATIONS);
+          }
+          session.run(
+              ApacheTool.TRANSACTIONS,
+              "describe-producers --topic t --partition 0",
+              TOKENS_EXCEPT_TIMESTAMPS);
+          session.run(ApacheTool.TRANSACTIONS, "find-hanging --broker-id 0");
+          session.run(ApacheTool.TRANSACTIONS, "abort --topic t --partition 0 --start-offset 99");
+        });
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1"})
+  void oldFeaturesToolOutputMatchesApacheKafka(ApacheRelease release) {
+    String describe = release.isAtLeast(3, 3) ? "describe" : "--describe";
+    ToolTranscriptSession.compare(
+        release,
+        PAIRS,
+        session -> assertEquals(0, session.run(ApacheTool.FEATURES, describe).exitCode()));
+  }
+
+  /**
+   * Features with a minimum version of 0 are reported only from ApiVersions v4 on (KAFKA-17011).
+   */
+  @Test
+  void featuresToolOf39ListsCastellanOnlyFeatures() {
+    try (KafkaSetupClient testClient = new KafkaSetupClient(ApacheRelease.KAFKA_3_9_2)) {
+      assertEquals(
+          List.of(
+              List.of(),
+              List.of(
+                  "group.version 0 1 1",
+                  "share.version 0 2 2",
+                  "streams.version 0 1 1",
+                  "transaction.version 0 2 0")),
+          PAIRS.stream().map(pair -> features(testClient, pair)).toList());
+    }
+  }
+
+  /** Returns each feature's name, minimum version, maximum version and finalized version. */
+  private static List<String> features(KafkaSetupClient testClient, ZkAndBroker pair) {
+    return testClient
+        .run(ApacheTool.FEATURES, pair.bootstrap(), "describe")
+        .lines()
+        .map(line -> line.replaceAll("Epoch: .*|\\w+: ", "").replaceAll("\\s+", " ").strip())
+        .toList();
+  }
+}

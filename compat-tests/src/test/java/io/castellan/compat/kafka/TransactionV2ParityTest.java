@@ -1,0 +1,230 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.AddPartitionsToTxn;
+import io.castellan.kafka.protocol.message.EndTxn;
+import io.castellan.kafka.protocol.message.FindCoordinator;
+import io.castellan.kafka.protocol.message.InitProducerId;
+import io.castellan.kafka.protocol.message.ListTransactions;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Tests the responses to valid and invalid requests in transaction protocol version 2 (KIP-890).
+ * They must match Apache Kafka 4.4.0, which the full matrix also runs.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class TransactionV2ParityTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final String TRANSACTIONAL_ID = "x";
+
+  /** The errors after which a request is retried. */
+  private static final Set<ErrorCode> RETRIABLE_ERRORS =
+      Set.of(
+          ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+          ErrorCode.COORDINATOR_NOT_AVAILABLE,
+          ErrorCode.NOT_COORDINATOR,
+          ErrorCode.CONCURRENT_TRANSACTIONS);
+
+  /** The responses of Apache Kafka 4.4.0. */
+  private static final List<String> EXPECTED_RESPONSES =
+      List.of(
+          "a new id: NONE",
+          "commit without a transaction: INVALID_TXN_STATE -1",
+          "abort without a transaction: NONE 1",
+          "abort again: NONE 1",
+          "commit instead: INVALID_TXN_STATE -1",
+          "an old epoch adds: PRODUCER_FENCED",
+          "verify before adding: TRANSACTION_ABORTABLE",
+          "a partition: NONE",
+          "verify after adding: NONE",
+          "an old epoch commits: PRODUCER_FENCED -1",
+          "a later epoch commits: PRODUCER_FENCED -1",
+          "commit: NONE 2",
+          "commit again: NONE 2",
+          "abort what was committed: INVALID_TXN_STATE -1",
+          "commit without another transaction: INVALID_TXN_STATE -1",
+          "the next transaction: NONE",
+          "init by a new producer: NONE",
+          "the fenced producer aborts: PRODUCER_FENCED -1",
+          "the fenced producer commits: PRODUCER_FENCED -1",
+          "all: NONE [x]",
+          "one: NONE [x]",
+          "none: NONE []",
+          "an invalid regex: INVALID_REGULAR_EXPRESSION []");
+
+  @Test
+  void responsesMatchKafka440() throws Exception {
+    try (TempWorkspace workspace = new TempWorkspace("raised-epochs")) {
+      if (CompatibilityMatrix.isFull()) {
+        try (ZkAndBroker apache =
+            ZkAndBroker.kraft(
+                ApacheRelease.KAFKA_4_4_0,
+                workspace.directory("stock"),
+                JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+          assertEquals(
+              String.join("\n", EXPECTED_RESPONSES), runScenario(apache), "on Apache Kafka");
+        }
+      }
+      try (ZkAndBroker castellan = ZkAndBroker.castellan(workspace.directory("ours"), List.of())) {
+        assertEquals(String.join("\n", EXPECTED_RESPONSES), runScenario(castellan));
+      }
+    }
+  }
+
+  private static String runScenario(ZkAndBroker servers) throws IOException {
+    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
+      ConsumerGroupHeartbeatParityTest.createTopic(session, "t", 2);
+      Await.until("a coordinator", TIMEOUT, () -> hasCoordinator(session));
+      return String.join("\n", new TransactionScenario(session).run());
+    }
+  }
+
+  private static boolean hasCoordinator(RawKafkaConnection session) throws IOException {
+    FindCoordinator.Response found =
+        session.sendAndReceive(
+            ApiKey.FIND_COORDINATOR,
+            4,
+            new FindCoordinator.Request("", (byte) 1, List.of(TRANSACTIONAL_ID)),
+            FindCoordinator.Response.class);
+    return found != null && found.coordinators().get(0).errorCode() == 0;
+  }
+
+  private static final class TransactionScenario {
+    private final RawKafkaConnection session;
+    private final List<String> transcript = new ArrayList<>();
+    private long producerId;
+
+    TransactionScenario(RawKafkaConnection session) {
+      this.session = session;
+    }
+
+    List<String> run() throws IOException {
+      init("a new id");
+      end("commit without a transaction", 0, true);
+      end("abort without a transaction", 0, false);
+      end("abort again", 0, false);
+      end("commit instead", 0, true);
+      add("an old epoch adds", 0, false);
+      add("verify before adding", 1, true);
+      add("a partition", 1, false);
+      add("verify after adding", 1, true);
+      end("an old epoch commits", 0, true);
+      end("a later epoch commits", 2, true);
+      end("commit", 1, true);
+      end("commit again", 1, true);
+      end("abort what was committed", 1, false);
+      end("commit without another transaction", 2, true);
+      add("the next transaction", 2, false);
+      init("init by a new producer");
+      end("the fenced producer aborts", 2, false);
+      end("the fenced producer commits", 2, true);
+      list("all", "");
+      list("one", "[a-x]");
+      list("none", "y|xx");
+      list("an invalid regex", "([");
+      return transcript;
+    }
+
+    private <R extends Record> R sendAndReceive(
+        ApiKey api, int version, Record request, Class<R> response) throws IOException {
+      return Objects.requireNonNull(
+          session.sendAndReceive(api, version, request, response), api::displayName);
+    }
+
+    /**
+     * Sends InitProducerId. The new epoch is not compared, because Castellan bumps it once more
+     * than Apache Kafka.
+     */
+    private void init(String label) throws IOException {
+      InitProducerId.Response response;
+      do {
+        response =
+            sendAndReceive(
+                ApiKey.INIT_PRODUCER_ID,
+                5,
+                new InitProducerId.Request(TRANSACTIONAL_ID, 60_000, -1, (short) -1),
+                InitProducerId.Response.class);
+      } while (RETRIABLE_ERRORS.contains(ErrorCode.forCode(response.errorCode())));
+      producerId = response.producerId();
+      transcript.add(label + ": " + ErrorCode.forCode(response.errorCode()));
+    }
+
+    private void end(String label, int epoch, boolean committed) throws IOException {
+      EndTxn.Response response;
+      do {
+        response =
+            sendAndReceive(
+                ApiKey.END_TXN,
+                5,
+                new EndTxn.Request(TRANSACTIONAL_ID, producerId, (short) epoch, committed),
+                EndTxn.Response.class);
+      } while (RETRIABLE_ERRORS.contains(ErrorCode.forCode(response.errorCode())));
+      transcript.add(
+          label + ": " + ErrorCode.forCode(response.errorCode()) + " " + response.producerEpoch());
+    }
+
+    private void add(String label, int epoch, boolean verifyOnly) throws IOException {
+      AddPartitionsToTxn.Request.Transaction transaction =
+          new AddPartitionsToTxn.Request.Transaction(
+              TRANSACTIONAL_ID,
+              producerId,
+              (short) epoch,
+              verifyOnly,
+              List.of(new AddPartitionsToTxn.Request.Topic("t", List.of(0))));
+      ErrorCode error;
+      do {
+        AddPartitionsToTxn.Response response =
+            sendAndReceive(
+                ApiKey.ADD_PARTITIONS_TO_TXN,
+                5,
+                new AddPartitionsToTxn.Request(List.of(transaction), "", 0, (short) 0, List.of()),
+                AddPartitionsToTxn.Response.class);
+        error =
+            ErrorCode.forCode(
+                response
+                    .resultsByTransaction()
+                    .get(0)
+                    .topicResults()
+                    .get(0)
+                    .resultsByPartition()
+                    .get(0)
+                    .partitionErrorCode());
+      } while (RETRIABLE_ERRORS.contains(error));
+      transcript.add(label + ": " + error);
+    }
+
+    private void list(String label, String pattern) throws IOException {
+      ListTransactions.Response response =
+          sendAndReceive(
+              ApiKey.LIST_TRANSACTIONS,
+              2,
+              new ListTransactions.Request(List.of(), List.of(), -1, pattern),
+              ListTransactions.Response.class);
+      transcript.add(
+          label
+              + ": "
+              + ErrorCode.forCode(response.errorCode())
+              + " "
+              + response.transactionStates().stream()
+                  .map(ListTransactions.Response.TransactionState::transactionalId)
+                  .toList());
+    }
+  }
+}

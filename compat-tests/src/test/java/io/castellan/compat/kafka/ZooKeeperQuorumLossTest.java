@@ -1,0 +1,115 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.zk.ZkEnsembleProcesses;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Takes two of three ZooKeeper servers, including the leader, away for longer than the session
+ * timeout: first by killing them, then by pausing them with their connections open. The brokers
+ * must keep serving without ZooKeeper.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ZooKeeperQuorumLossTest {
+  private static final int BROKERS = 3;
+  private static final int PARTITIONS = 3;
+  private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(4);
+  private static final Duration OUTAGE = SESSION_TIMEOUT.multipliedBy(2);
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "zookeeper.session.timeout.ms=" + SESSION_TIMEOUT.toMillis(),
+          "min.insync.replicas=2",
+          "offsets.topic.replication.factor=3",
+          "controlled.shutdown.retry.backoff.ms=500");
+
+  /** Returns one layout in the default build and all of them in the full matrix. */
+  static List<EnsembleClusterLayout> layouts() {
+    return CompatibilityMatrix.isFull()
+        ? List.of(EnsembleClusterLayout.values())
+        : List.of(EnsembleClusterLayout.ALL_CASTELLAN);
+  }
+
+  @ParameterizedTest
+  @MethodSource("layouts")
+  void brokersKeepServingAndRecoverAfterQuorumLoss(
+      EnsembleClusterLayout layout, @TempDir Path directory) {
+    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
+      layout.start(ensemble, ensemble.ids());
+      String connect =
+          ensemble.ports().stream()
+              .map(port -> "127.0.0.1:" + port)
+              .collect(Collectors.joining(","));
+      try (MixedCluster cluster =
+          new MixedCluster(directory, connect, BROKER_CONFIG, ApacheRelease.KAFKA_3_9_2)) {
+        List<ServerProcess> brokers =
+            IntStream.range(0, BROKERS).mapToObj(id -> layout.start(cluster, id)).toList();
+        cluster.createFullyReplicatedTopic("t", PARTITIONS);
+        cluster.awaitInSync("t", BROKERS, PARTITIONS);
+        try (VerifyingProducers records =
+                new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS);
+            VerifyingConsumer reader =
+                new VerifyingConsumer(cluster.bootstrap(), "t", PARTITIONS)) {
+          records.awaitMore(100);
+          List<Integer> majority = majority(ensemble);
+          majority.forEach(ensemble::kill);
+          awaitRecordsFor(OUTAGE, records);
+          layout.start(ensemble, majority);
+          assertClusterHealthy(cluster, ensemble, "killed");
+
+          List<ServerProcess> paused = majority(ensemble).stream().map(ensemble::server).toList();
+          paused.forEach(ServerProcess::pause);
+          awaitRecordsFor(OUTAGE, records);
+          paused.forEach(ServerProcess::resume);
+          assertClusterHealthy(cluster, ensemble, "stopped");
+
+          records.awaitMore(100);
+          reader.stopAndVerify(records.stopAndVerify());
+        }
+        cluster.awaitInSync("t", BROKERS, PARTITIONS);
+        brokers.forEach(ServerProcess::stop); // fails if a broker has already exited
+        ReplicaLogAssertions.assertReplicasIdentical(
+            IntStream.range(0, BROKERS).mapToObj(cluster::directory).toList(), "t", PARTITIONS);
+      }
+      ensemble.ids().forEach(ensemble::stop);
+    }
+  }
+
+  /** Returns the ids of the leader and one follower. */
+  private static List<Integer> majority(ZkEnsembleProcesses ensemble) {
+    int leader = ensemble.awaitLeader();
+    return List.of(leader, leader % ensemble.ids().size() + 1);
+  }
+
+  /** Asserts that records keep being acknowledged for the given time. */
+  private static void awaitRecordsFor(Duration time, VerifyingProducers records) {
+    long deadlineNanos = System.nanoTime() + time.toNanos();
+    while (System.nanoTime() < deadlineNanos) {
+      records.awaitMore(10);
+    }
+  }
+
+  /** Asserts that the brokers are registered, have a controller, and apply its decisions. */
+  private static void assertClusterHealthy(
+      MixedCluster cluster, ZkEnsembleProcesses ensemble, String topic) {
+    ensemble.awaitLeader();
+    cluster.awaitInSync("t", BROKERS, PARTITIONS);
+    for (int id = 0; id < BROKERS; id++) {
+      assertTrue(cluster.broker(id).isAlive(), "broker " + id);
+    }
+    cluster.createFullyReplicatedTopic(topic, PARTITIONS);
+    cluster.awaitInSync(topic, BROKERS, PARTITIONS);
+  }
+}

@@ -1,0 +1,68 @@
+package io.castellan.compat.libraries;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.curator.CuratorRecipeRunner;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that Curator's recipes work against Castellan. */
+@ExtendWith(ProcessLeakCheck.class)
+class CuratorRecipesTest {
+  private static final TempWorkspace WORKSPACE = new TempWorkspace("curator");
+  private static final int PORT = PortAllocator.free();
+  private static final ToolRunner CLIENT = ToolRunner.withTestClients(ApacheRelease.CURATOR_5_9_0);
+
+  private static final List<ServerProcess> SERVERS = new ArrayList<>();
+
+  @BeforeAll
+  static void start() {
+    SERVERS.add(
+        CastellanProcess.zooKeeper(
+            WORKSPACE.directory("castellan"), PORT, "extendedTypesEnabled=true"));
+  }
+
+  @AfterAll
+  static void stop() {
+    CLIENT.close();
+    SERVERS.forEach(ServerProcess::close);
+    WORKSPACE.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "elections",
+        "locks",
+        "barriers",
+        "counters",
+        "caches",
+        "queues",
+        "nodes",
+        "discovery"
+      })
+  void curatorRecipesWork(String kind) {
+    ToolRun run =
+        CLIENT.run(
+            CuratorRecipeRunner.class.getName(),
+            List.of("127.0.0.1:" + PORT, kind),
+            List.of(),
+            false);
+    assertEquals(0, run.exitCode(), () -> run.out() + run.err());
+    assertTrue(run.lines().size() > 4, run::out);
+  }
+}

@@ -1,0 +1,232 @@
+package io.castellan.compat.raw;
+
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A ZooKeeper session over a plain socket that sends exactly the bytes that a test specifies. Not
+ * thread-safe.
+ */
+public final class RawZkSession implements AutoCloseable {
+  private static final int READ_TIMEOUT_MS = 20_000;
+  private static final int SESSION_TIMEOUT_MS = 30_000;
+  private static final int PASSWORD_BYTES = 16;
+  private static final int PING_XID = -2;
+  private static final int PING_TYPE = 11;
+
+  private final Socket socket;
+  private final DataInputStream in;
+  private final long id;
+  private final byte[] password;
+  private int lastXid;
+
+  /**
+   * The server's responses to a sequence of requests.
+   *
+   * @param responses all frames received, including watch events, in order
+   * @param closed whether the server closed the connection
+   */
+  public record ExchangeResult(List<RawZkResponse> responses, boolean closed) {
+    /** Returns the responses as lines of text, for comparison. */
+    public List<String> lines() {
+      List<String> lines =
+          new ArrayList<>(responses.stream().map(RawZkResponse::toString).toList());
+      if (closed) {
+        lines.add("closed");
+      }
+      return lines;
+    }
+  }
+
+  private RawZkSession(Socket socket, DataInputStream in, long id, byte[] password) {
+    this.socket = socket;
+    this.in = in;
+    this.id = id;
+    this.password = password;
+  }
+
+  /** Connects and creates a new session. */
+  public static RawZkSession open(int port) {
+    return connect(port, 0, new byte[PASSWORD_BYTES], 0);
+  }
+
+  /** Resumes this session on a new connection, reporting {@code zxid} as the last zxid seen. */
+  public RawZkSession reconnect(int port, long zxid) {
+    close();
+    return connect(port, id, password, zxid);
+  }
+
+  private static RawZkSession connect(int port, long sessionId, byte[] password, long zxid) {
+    try {
+      Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+      socket.setSoTimeout(READ_TIMEOUT_MS);
+      socket.setTcpNoDelay(true);
+      byte[] request =
+          new RawJuteBuilder()
+              .writeInt(0)
+              .writeLong(zxid)
+              .writeInt(SESSION_TIMEOUT_MS)
+              .writeLong(sessionId)
+              .writeBuffer(password)
+              .writeBoolean(false)
+              .bytes();
+      socket.getOutputStream().write(new RawJuteBuilder().writeBuffer(request).bytes());
+      DataInputStream in = new DataInputStream(socket.getInputStream());
+      ByteBuffer response = readFrame(in);
+      response.getInt();
+      response.getInt();
+      long id = response.getLong();
+      byte[] secret = new byte[response.getInt()];
+      response.get(secret);
+      return new RawZkSession(socket, in, id, secret);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the session id. */
+  public long id() {
+    return id;
+  }
+
+  /** Calls {@link #exchange(List)} with the given requests. */
+  public ExchangeResult exchange(RawZkRequest... ops) {
+    return exchange(List.of(ops));
+  }
+
+  /**
+   * Pipelines the requests and returns their responses. After the last response it sends a ping,
+   * whose response shows that no other frames are pending.
+   */
+  public ExchangeResult exchange(List<RawZkRequest> ops) {
+    RawJuteBuilder frames = new RawJuteBuilder();
+    Map<Integer, Deque<String>> layouts = new HashMap<>();
+    for (RawZkRequest op : ops) {
+      int xid = op.xid() == RawZkRequest.NEXT_XID ? ++lastXid : op.xid();
+      layouts.computeIfAbsent(xid, key -> new ArrayDeque<>()).add(op.layout());
+      frames.writeBuffer(
+          new RawJuteBuilder().writeInt(xid).writeInt(op.type()).writeRaw(op.body()).bytes());
+    }
+    return sendAndReceive(frames.bytes(), layouts, ops.size());
+  }
+
+  /** Sends a frame of arbitrary bytes, which need not be a valid request. */
+  public ExchangeResult exchangeFrame(byte[] frame) {
+    return sendAndReceive(new RawJuteBuilder().writeBuffer(frame).bytes(), Map.of(), 1);
+  }
+
+  /**
+   * Sends a length prefix, followed by that many zero bytes if the length is small and positive.
+   */
+  public ExchangeResult exchangeLengthPrefix(int length) {
+    RawJuteBuilder frame = new RawJuteBuilder().writeInt(length);
+    if (length > 0 && length < Short.MAX_VALUE) {
+      frame.writeRaw(new byte[length]);
+    }
+    return sendAndReceive(frame.bytes(), Map.of(), 1);
+  }
+
+  /** Waits for the server to close the connection. Returns false on timeout. */
+  public boolean awaitClose() {
+    try {
+      while (true) {
+        readFrame(in);
+      }
+    } catch (SocketTimeoutException e) {
+      return false;
+    } catch (IOException closed) {
+      return true;
+    }
+  }
+
+  private ExchangeResult sendAndReceive(
+      byte[] bytes, Map<Integer, Deque<String>> layouts, int expected) {
+    // Send from a separate thread, because the socket buffers may fill in both directions and
+    // deadlock a single thread.
+    FutureTask<Void> sending = new FutureTask<>(() -> send(bytes));
+    new Thread(sending, "raw-sender").start();
+    List<RawZkResponse> responses = new ArrayList<>();
+    boolean closed = false;
+    try {
+      int replies = 0;
+      boolean pinged = false;
+      while (true) {
+        if (replies == expected && !pinged) {
+          // Do not ping earlier: a server that closes with unread input resets the connection,
+          // which can discard its last response.
+          send(
+              new RawJuteBuilder()
+                  .writeBuffer(new RawJuteBuilder().writeInt(PING_XID).writeInt(PING_TYPE).bytes())
+                  .bytes());
+          pinged = true;
+        }
+        ByteBuffer frame = readFrame(in);
+        int xid = frame.getInt(frame.position());
+        if (xid == PING_XID) {
+          break;
+        }
+        Deque<String> pendingLayouts = layouts.get(xid);
+        String layout =
+            pendingLayouts == null || pendingLayouts.isEmpty() ? "" : pendingLayouts.remove();
+        responses.add(RawZkResponse.read(frame, layout, id));
+        replies += xid == RawZkResponse.EVENT_XID ? 0 : 1;
+      }
+    } catch (EOFException | SocketException e) {
+      closed = true;
+    } catch (IOException e) {
+      throw new UncheckedIOException("I/O error after " + responses.size() + " responses", e);
+    }
+    await(sending, closed);
+    return new ExchangeResult(responses, closed);
+  }
+
+  private @Nullable Void send(byte[] bytes) throws IOException {
+    socket.getOutputStream().write(bytes);
+    return null;
+  }
+
+  private static void await(FutureTask<Void> sending, boolean closed) {
+    try {
+      sending.get();
+    } catch (ExecutionException e) {
+      if (!closed) {
+        throw new IllegalStateException(e);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static ByteBuffer readFrame(DataInputStream in) throws IOException {
+    byte[] frame = new byte[in.readInt()];
+    in.readFully(frame);
+    return ByteBuffer.wrap(frame);
+  }
+
+  /** Closes the connection but not the session. */
+  @Override
+  public void close() {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,137 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.raw.RawZkRequest;
+import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkResponse;
+import io.castellan.compat.raw.RawZkSession;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Checks that container and TTL nodes are deleted in exactly the cases in which Apache ZooKeeper
+ * deletes them.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ContainerAndTtlNodesCompatTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final int NO_NODE = -101;
+  private static final long LONG_MS = 3_600_000;
+
+  @ParameterizedTest
+  @CsvSource({
+    "for ever, -Dznode.container.maxPerMinute=100000, ''",
+    "for a while, -Dznode.container.maxNeverUsedIntervalMs=1, ''",
+    "for ever, -Dznode.container.maxPerMinute=6000, emulate353TTLNodes=true"
+  })
+  void deletesEmptyContainersAndExpiredTtlNodesLikeApache(String unused, String flag, String line) {
+    List<String> lines = new ArrayList<>(List.of("extendedTypesEnabled=true"));
+    if (!line.isEmpty()) {
+      lines.add(line);
+    }
+    List<String> flags = List.of("-Dznode.container.checkIntervalMs=500", flag);
+    try (ZkServerPair servers = new ZkServerPair("containers", directory -> {}, lines, flags)) {
+      ZkServerPair.ResultPair<List<String>> both =
+          servers.onBoth(port -> observeDeletions(port, unused));
+      assertEquals(String.join("\n", both.apache()), String.join("\n", both.castellan()));
+    }
+  }
+
+  private static List<String> observeDeletions(int port, String unused) {
+    List<String> expectedDeletions =
+        new ArrayList<>(List.of("/used", "/emptied", "/outer/inner", "/outer", "/brief", "/late"));
+    if (unused.equals("for a while")) {
+      expectedDeletions.add("/unused");
+    }
+    try (RawZkSession session = RawZkSession.open(port);
+        RawZkSession watcher = RawZkSession.open(port)) {
+      List<String> results = new ArrayList<>();
+      watcher.exchange(RawZkRequests.addWatch("/", 1));
+      for (RawZkRequest op : setupOperations()) {
+        RawZkResponse response = session.exchange(op).responses().get(0);
+        results.add(op + ": " + response.error() + " " + owner(response.text()));
+      }
+      for (String path : expectedDeletions) {
+        Await.until(
+            path + " to be deleted",
+            TIMEOUT,
+            () ->
+                session.exchange(RawZkRequests.read(3, path, false)).responses().get(0).error()
+                    == NO_NODE);
+      }
+      // Once this marker is deleted, another full check has run.
+      session.exchange(
+          RawZkRequests.create(19, "/marker", null, RawZkRequests.OPEN, 4),
+          RawZkRequests.create("/marker/x", ""));
+      session.exchange(RawZkRequests.delete("/marker/x", -1));
+      Await.until(
+          "the next container check",
+          TIMEOUT,
+          () ->
+              session.exchange(RawZkRequests.read(3, "/marker", false)).responses().get(0).error()
+                  == NO_NODE);
+      results.addAll(
+          watcher.exchange(RawZkRequests.sync("/")).responses().stream()
+              .map(RawZkResponse::text)
+              .filter(text -> text.startsWith("event type=2"))
+              .sorted() // Apache ZooKeeper deletes in hash set order
+              .toList());
+      results.add(session.exchange(RawZkRequests.read(8, "/", false)).responses().get(0).text());
+      results.add(
+          session.exchange(RawZkRequests.getAllChildrenNumber("/")).responses().get(0).text());
+      return results;
+    }
+  }
+
+  /** Extracts the ephemeral owner, which must not expose the TTL to clients. */
+  private static String owner(String text) {
+    int at = text.indexOf("owner=");
+    return at < 0 ? "" : text.substring(at, text.indexOf(' ', at));
+  }
+
+  private static List<RawZkRequest> setupOperations() {
+    // A node that must not be checked while childless is created in one multi with its child.
+    return List.of(
+        RawZkRequests.multi(
+            container("/used"),
+            RawZkRequests.create(1, "/used/child", null, RawZkRequests.OPEN, 1)),
+        RawZkRequests.delete("/used/child", -1),
+        RawZkRequests.create(19, "/unused", null, RawZkRequests.OPEN, 4),
+        RawZkRequests.multi(container("/occupied"), RawZkRequests.create("/occupied/child", "")),
+        RawZkRequests.multi(
+            container("/emptied"),
+            RawZkRequests.create("/emptied/a", ""),
+            RawZkRequests.create("/emptied/b", "")),
+        RawZkRequests.multi(
+            RawZkRequests.delete("/emptied/a", -1), RawZkRequests.delete("/emptied/b", -1)),
+        RawZkRequests.multi(
+            container("/outer"),
+            container("/outer/inner"),
+            RawZkRequests.create("/outer/inner/child", "")),
+        RawZkRequests.delete("/outer/inner/child", -1),
+        RawZkRequests.createTtl("/brief", RawZkRequests.OPEN, 5, 1),
+        RawZkRequests.multi(
+            RawZkRequests.createTtl("/held", RawZkRequests.OPEN, 5, 1),
+            RawZkRequests.create("/held/child", "")),
+        RawZkRequests.createTtl("/long", RawZkRequests.OPEN, 5, LONG_MS),
+        RawZkRequests.createTtl("/late", RawZkRequests.OPEN, 5, 700),
+        RawZkRequests.setData("/late", RawZkRequests.utf8("touched"), 0),
+        RawZkRequests.createTtl("/numbered-", RawZkRequests.OPEN, 6, LONG_MS),
+        // A plain create with the container flag makes a persistent node.
+        RawZkRequests.create(1, "/plain", null, RawZkRequests.OPEN, 4),
+        RawZkRequests.create("/plain/child", ""),
+        RawZkRequests.delete("/plain/child", -1),
+        RawZkRequests.create("/persistent", ""));
+  }
+
+  private static RawZkRequest container(String path) {
+    return RawZkRequests.create(19, path, null, RawZkRequests.OPEN, 4);
+  }
+}

@@ -1,0 +1,70 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.history.ZkConsistencyWorkload;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests a Castellan observer with an Apache ZooKeeper observer master, and the reverse. */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class ObserverMasterCompatTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final int MASTER = 1;
+  private static final int OBSERVER = 4;
+  private static final int CLIENTS = 4;
+  private static final int PROGRESS = 1000;
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void observerSyncsThroughObserverMasterOfOtherImplementation(
+      boolean castellanObserves, @TempDir Path directory) throws IOException {
+    try (ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory, 3, 1)) {
+      members.startCastellan(2, 3);
+      members.awaitLeader(3);
+      // All servers share one address, so only one can bind the observer master port.
+      members.configure(List.of("observerMasterPort=" + PortAllocator.free()));
+      members.start(MASTER, castellanObserves ? ApacheRelease.ZOOKEEPER_3_9_6 : null);
+      members.awaitLeader(3);
+      members.start(OBSERVER, castellanObserves ? null : ApacheRelease.ZOOKEEPER_3_9_6);
+      Await.until(
+          "the observer to sync",
+          TIMEOUT,
+          () -> members.metric(MASTER, "zk_synced_observers") == 1);
+      assertEquals(0, members.metric(3, "zk_synced_observers"));
+      List<Integer> port = List.of(members.port(OBSERVER));
+      try (ZkConsistencyWorkload load = new ZkConsistencyWorkload(port, CLIENTS, 0)) {
+        load.awaitProgress(PROGRESS);
+        members.kill(OBSERVER);
+        members.write(2, "/missed-", PROGRESS);
+        members.start(OBSERVER, castellanObserves ? null : ApacheRelease.ZOOKEEPER_3_9_6);
+        load.awaitProgress(PROGRESS);
+        load.stop();
+        load.check(); // sessions may have expired while their only server was down
+      }
+      Await.until(
+          "a digest at a zxid common to all servers",
+          TIMEOUT,
+          () -> TreeDigestComparer.agree(members.ports()));
+      assertTrue(members.tree(OBSERVER).contains("missed-" + (PROGRESS - 1)));
+    }
+  }
+}

@@ -1,0 +1,150 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.JmxClient;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ReadinessProbe;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Checks that a Castellan leader and follower expose the same MBeans and admin output as Apache
+ * ZooKeeper's.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class QuorumMBeansCompatTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  /** The minimum number of attributes, which guards against comparing empty sets. */
+  private static final int MIN_ATTRIBUTES = 80;
+
+  private static final ApacheRelease APACHE_RELEASE = ApacheRelease.ZOOKEEPER_3_9_6;
+
+  /**
+   * Attributes and operations that only Apache ZooKeeper has (see {@link ZkJmxCompatTest}),
+   * including the digest switch.
+   */
+  private static final Pattern APACHE_ONLY =
+      Pattern.compile(
+          ".*/(FlushDelay|MaxWriteQueuePollTime|MaxBatchSize|LargeRequest\\w+|CommitProc\\w+"
+              + "|RequestThrottleStallTime|resetNonMTLSConnCount\\(\\)|disableDigest\\(\\)"
+              + "|Tick)");
+
+  /** The collected output, keyed by server mode. */
+  private record MonitoringOutput(
+      Map<String, Set<String>> beans,
+      Map<String, Set<String>> summaries,
+      Map<String, String> commands) {
+    MonitoringOutput() {
+      this(new HashMap<>(), new HashMap<>(), new HashMap<>());
+    }
+  }
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  @Test
+  void leaderAndFollowerMBeansMatchApache(
+      @TempDir Path apacheLeaderDir, @TempDir Path castellanLeaderDir) throws Exception {
+    MonitoringOutput apache = new MonitoringOutput();
+    MonitoringOutput castellan = new MonitoringOutput();
+    collect(apacheLeaderDir, 2, apache, castellan);
+    collect(castellanLeaderDir, 1, apache, castellan);
+    for (String mode : List.of("leader", "follower")) {
+      Set<String> expected = apache.beans.getOrDefault(mode, Set.of());
+      assertTrue(expected.size() > MIN_ATTRIBUTES, expected::toString);
+      assertEquals(expected, castellan.beans.get(mode), mode);
+      assertEquals(apache.summaries.get(mode), castellan.summaries.get(mode), mode);
+      assertEquals(apache.commands.get(mode), castellan.commands.get(mode), mode);
+    }
+  }
+
+  /**
+   * Collects the output of a mixed ensemble in which server 2 leads.
+   *
+   * @param apacheId the ID of the Apache server
+   */
+  private static void collect(
+      Path directory, int apacheId, MonitoringOutput apache, MonitoringOutput castellan)
+      throws Exception {
+    try (ZkEnsembleProcesses members =
+        new ZkEnsembleProcesses(
+            directory, 2, 1, "admin.enableServer=true", "admin.serverAddress=127.0.0.1")) {
+      Map<Integer, @Nullable ApacheRelease> both = new HashMap<>();
+      both.put(1, apacheId == 1 ? APACHE_RELEASE : null);
+      both.put(2, apacheId == 2 ? APACHE_RELEASE : null);
+      both.put(3, null);
+      members.start(both);
+      members.awaitLeader(2);
+      members.write(1, "/written-", 1);
+      for (int id = 1; id <= 2; id++) {
+        MonitoringOutput output = id == apacheId ? apache : castellan;
+        String mode = members.mode(id);
+        try (JmxClient view =
+            JmxClient.attach(members.server(id).pid(), "org.apache.ZooKeeperService:*")) {
+          String last = mode.equals("leader") ? "Learner_Connections" : "name1=replica." + id + "/";
+          Await.until(
+              "the quorum MBeans to be registered",
+              TIMEOUT,
+              () -> view.describe().keySet().stream().anyMatch(key -> key.contains(last)));
+          output.beans.put(mode, names(view));
+        }
+        output.summaries.put(mode, summary(members.port(id)));
+        output.commands.put(mode, commands(members.adminPort(id)));
+      }
+    }
+  }
+
+  /** Returns the AdminServer's responses about the ensemble, with numbers masked. */
+  private static String commands(int port) throws IOException {
+    StringBuilder all = new StringBuilder();
+    for (String command : List.of("leader", "voting_view", "observers", "zabstate")) {
+      URI uri = URI.create("http://127.0.0.1:" + port + "/commands/" + command);
+      try (InputStream in = uri.toURL().openStream()) {
+        all.append(new String(in.readAllBytes(), StandardCharsets.UTF_8)).append('\n');
+      }
+    }
+    return all.toString().replaceAll("-?(0x\\p{XDigit}+|\\d+)", "N");
+  }
+
+  /** Returns the MBean attribute names and types, without server-specific parts. */
+  private static Set<String> names(JmxClient view) throws Exception {
+    return view.describe().entrySet().stream()
+        .map(entry -> entry.getKey() + " " + entry.getValue().split(" ", 2)[0])
+        .map(text -> text.replaceAll("127.0.0.1:\\d+", "ADDRESS"))
+        .filter(text -> !APACHE_ONLY.matcher(text.split(" ", 2)[0]).matches())
+        .filter(text -> !text.contains("name3=Connections"))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** Returns the labels of the {@code srvr} lines, and the proposal size line in full. */
+  private static Set<String> summary(int port) throws IOException {
+    return ReadinessProbe.fourLetterWord(port, "srvr")
+        .lines()
+        .map(line -> line.startsWith("Proposal") ? line : line.split(":", 2)[0])
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+}

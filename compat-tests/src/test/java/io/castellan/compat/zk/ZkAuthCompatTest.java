@@ -1,0 +1,118 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.client.ZkAuthScenario;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import io.castellan.compat.harness.TranscriptAssertions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Checks that Apache clients authenticate, and fail to, in the same way on Castellan as on Apache
+ * ZooKeeper 3.9.6.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ZkAuthCompatTest {
+  private static final TempWorkspace WORKSPACE = new TempWorkspace("auth");
+  private static final int APACHE_PORT = PortAllocator.free();
+  private static final int PORT = PortAllocator.free();
+
+  private static final List<String> LINES =
+      List.of(
+          "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+          // Otherwise the 3.9 server disables DIGEST-MD5.
+          "fips-mode=false",
+          "superUser.1=super",
+          "DigestAuthenticationProvider.superDigest=super:xQJmxLMiHGwaqBvst5y6rkB6HQs=");
+
+  private static final String JAAS =
+      """
+      Server {
+        org.apache.zookeeper.server.auth.DigestLoginModule required
+        user_bob="secret"
+        user_super="admin";
+      };
+      Bob {
+        org.apache.zookeeper.server.auth.DigestLoginModule required
+        username="bob" password="secret";
+      };
+      Super {
+        org.apache.zookeeper.server.auth.DigestLoginModule required
+        username="super" password="admin";
+      };
+      Wrong {
+        org.apache.zookeeper.server.auth.DigestLoginModule required
+        username="bob" password="guess";
+      };
+      Nobody {
+        org.apache.zookeeper.server.auth.DigestLoginModule required
+        username="nobody" password="secret";
+      };
+      """;
+
+  private static final List<ServerProcess> SERVERS = new ArrayList<>();
+  private static Path jaas = Path.of("");
+
+  @BeforeAll
+  static void startBoth() throws IOException {
+    jaas = Files.writeString(WORKSPACE.directory("jaas").resolve("jaas.conf"), JAAS);
+    List<String> jvm = new ArrayList<>(JavaCommand.LIGHTWEIGHT_OPTIONS);
+    jvm.add("-Djava.security.auth.login.config=" + jaas);
+    SERVERS.add(
+        ApacheServers.zooKeeper(
+            ApacheRelease.ZOOKEEPER_3_9_6, WORKSPACE.directory("stock"), APACHE_PORT, LINES, jvm));
+    SERVERS.add(CastellanProcess.zooKeeper(WORKSPACE.directory("ours"), PORT, LINES, jvm));
+  }
+
+  @AfterAll
+  static void stopBoth() {
+    SERVERS.forEach(ServerProcess::close);
+    WORKSPACE.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"ZOOKEEPER_3_4_14", "ZOOKEEPER_3_9_6"})
+  void authenticationResultsMatchApache(ApacheRelease release) {
+    try (ToolRunner client = ToolRunner.withTestClients(release)) {
+      String apache = transcript(client, APACHE_PORT);
+      assertTrue(apache.contains("> sasl as Bob\n[SyncConnected, SaslAuthenticated]"), apache);
+      TranscriptAssertions.assertEqual("> ", apache, transcript(client, PORT));
+    }
+  }
+
+  private static String transcript(ToolRunner client, int port) {
+    StringBuilder all = new StringBuilder(calls(client, port));
+    for (String section : List.of("Bob", "Super", "Wrong", "Nobody")) {
+      all.append(calls(client, port, section));
+    }
+    return all.toString();
+  }
+
+  private static String calls(ToolRunner client, int port, String... section) {
+    List<String> arguments =
+        new ArrayList<>(List.of("127.0.0.1:" + port, "/" + client.release().id(), jaas.toString()));
+    arguments.addAll(List.of(section));
+    ToolRun run = client.run(ZkAuthScenario.class.getName(), arguments, List.of(), false);
+    assertEquals(0, run.exitCode(), () -> run.out() + run.err());
+    return run.out();
+  }
+}

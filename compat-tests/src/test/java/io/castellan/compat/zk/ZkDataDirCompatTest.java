@@ -1,0 +1,163 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.client.FillZnodes;
+import io.castellan.compat.client.ListZnodes;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Checks that a data directory moves between Apache ZooKeeper and Castellan in both directions with
+ * identical trees and stats.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ZkDataDirCompatTest {
+  private static final int ZNODES = 3_000;
+  private static final ToolRunner CLIENT =
+      ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3);
+
+  private final int port = PortAllocator.free();
+
+  /** The combined output of all servers in a test. */
+  private final StringBuilder output = new StringBuilder();
+
+  /** Restarts the client JVM, because its many runs each leak some state. */
+  @AfterEach
+  void closeClient() {
+    CLIENT.close();
+  }
+
+  /**
+   * An Apache release with the zoo.cfg lines, used for both servers, that select the snapshot's
+   * compression and trailers.
+   */
+  record SnapshotVariant(ApacheRelease release, List<String> lines) {
+    private static SnapshotVariant of(ApacheRelease release, String... lines) {
+      List<String> all = new ArrayList<>(List.of("snapCount=500"));
+      all.addAll(List.of(lines));
+      if (!release.isAtLeast(3, 5)) {
+        all.add("snapshot.trust.empty=true"); // 3.4 writes no snapshot at startup
+      }
+      return new SnapshotVariant(release, all);
+    }
+
+    /** For 3.4, removes the nodes that later releases add or change at startup. */
+    private String common(String tree) {
+      return release.isAtLeast(3, 5)
+          ? tree
+          : tree.lines()
+              .filter(line -> !line.matches("/zookeeper(/config)? .*"))
+              .collect(Collectors.joining("\n"));
+    }
+  }
+
+  static List<SnapshotVariant> forms() {
+    if (!CompatibilityMatrix.isFull()) {
+      return List.of(SnapshotVariant.of(ApacheRelease.ZOOKEEPER_3_6_3));
+    }
+    List<SnapshotVariant> forms = new ArrayList<>();
+    for (ApacheRelease release : ApacheRelease.zookeeper()) {
+      forms.add(SnapshotVariant.of(release));
+      if (release.isAtLeast(3, 6)) {
+        forms.add(SnapshotVariant.of(release, "snapshot.compression.method=gz"));
+        forms.add(SnapshotVariant.of(release, "snapshot.compression.method=snappy"));
+        forms.add(SnapshotVariant.of(release, "digest.enabled=false"));
+      }
+      if (release.isAtLeast(3, 9)) {
+        forms.add(SnapshotVariant.of(release, "serializeLastProcessedZxid.enabled=false"));
+        forms.add(
+            SnapshotVariant.of(
+                release,
+                "digest.enabled=false",
+                "serializeLastProcessedZxid.enabled=false",
+                "snapshot.compression.method=snappy"));
+      }
+    }
+    return forms;
+  }
+
+  @ParameterizedTest
+  @MethodSource("forms")
+  void dataDirRoundTripsBetweenApacheAndCastellan(
+      SnapshotVariant variant, @TempDir Path directory) {
+    String[] lines = variant.lines().toArray(new String[0]);
+    Supplier<ServerProcess> apache =
+        () -> ApacheServers.zooKeeper(variant.release(), directory, port, lines);
+    Supplier<ServerProcess> castellan = () -> CastellanProcess.zooKeeper(directory, port, lines);
+
+    String written = fillAndList(apache, "/first", ZNODES);
+    assertEquals(variant.common(written), variant.common(list(castellan)));
+    String changed = fillAndList(castellan, "/second", ZNODES);
+    assertEquals(variant.common(changed), variant.common(list(apache)));
+    String changedAgain = fillAndList(apache, "/third", ZNODES / 10);
+    assertEquals(variant.common(changedAgain), variant.common(list(castellan)));
+    assertTrue(changedAgain.lines().count() > 2.1 * ZNODES);
+    assertEquals(
+        List.of(),
+        output.toString().lines().filter(ZkDataDirCompatTest::reportsDigestMismatch).toList());
+  }
+
+  /** Matches the digest mismatch log lines of Castellan and Apache ZooKeeper. */
+  private static boolean reportsDigestMismatch(String line) {
+    return line.contains("Digest mismatch")
+        || line.contains("digest mismatch")
+        || line.contains("Digests are not matching");
+  }
+
+  @ParameterizedTest
+  @MethodSource("io.castellan.compat.harness.ApacheRelease#zookeeper")
+  void apacheOpensDataDirCreatedByCastellan(ApacheRelease release, @TempDir Path directory) {
+    String written =
+        fillAndList(
+            () -> CastellanProcess.zooKeeper(directory, port, "snapCount=700"),
+            "/ours",
+            ZNODES / 5);
+    assertEquals(written, list(() -> ApacheServers.zooKeeper(release, directory, port)));
+  }
+
+  private String fillAndList(Supplier<ServerProcess> start, String root, int znodes) {
+    try (ServerProcess server = start.get()) {
+      run(FillZnodes.class, root, Integer.toString(znodes));
+      String tree = run(ListZnodes.class, "/");
+      server.stop();
+      output.append(server.output());
+      return tree;
+    }
+  }
+
+  private String list(Supplier<ServerProcess> start) {
+    try (ServerProcess server = start.get()) {
+      String tree = run(ListZnodes.class, "/");
+      server.stop();
+      output.append(server.output());
+      return tree;
+    }
+  }
+
+  private String run(Class<?> client, String... arguments) {
+    List<String> all = new ArrayList<>(List.of("127.0.0.1:" + port));
+    all.addAll(List.of(arguments));
+    ToolRun run = CLIENT.run(client.getName(), all, List.of(), false);
+    assertEquals(0, run.exitCode(), run::err);
+    return run.out();
+  }
+}

@@ -1,0 +1,134 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.castellan.compat.client.CreateZnodesUntilKilled;
+import io.castellan.compat.client.ListZnodes;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import io.castellan.compat.history.ZkConsistencyWorkload;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Simulates a full disk by limiting the file size of a running server. */
+@ExtendWith(ProcessLeakCheck.class)
+class ZkFullDiskTest {
+  private static final String ROOT = "/load";
+  private static final int NEVER = Integer.MAX_VALUE;
+  private static final int CLIENTS = 6;
+  private static final int PROGRESS = 100;
+
+  @Test
+  void exitsWithErrorAndLosesNoWriteWhenTxnLogCannotGrow(@TempDir Path directory) {
+    int port = PortAllocator.free();
+    Set<String> acknowledged;
+    try (ServerProcess server = CastellanProcess.zooKeeper(directory, port, "preAllocSize=64")) {
+      limitFileSize(server, 700_000);
+      acknowledged = createUntilServerExits(server, port, NEVER);
+      assertEquals(1, server.awaitExit());
+      String last = server.output().strip().lines().reduce("", (before, line) -> line);
+      assertTrue(last.contains("Castellan is halting because lane zk-txnlog failed"), last);
+      assertTrue(last.contains("version-2/log.") && last.contains("File too large"), last);
+    }
+    assertTrue(acknowledged.size() > 1000, () -> acknowledged.size() + " acknowledged");
+    assertEquals(Set.of(), lost(directory, port, acknowledged));
+  }
+
+  @Test
+  void logsSnapshotFailureAndKeepsServing(@TempDir Path directory) {
+    int port = PortAllocator.free();
+    Set<String> acknowledged;
+    try (ServerProcess server =
+        CastellanProcess.zooKeeper(directory, port, "preAllocSize=16", "snapCount=300")) {
+      limitFileSize(server, 150_000);
+      acknowledged = createUntilServerExits(server, port, 3000);
+      server.awaitExit();
+      String output = server.output();
+      assertTrue(output.contains("Failed to write a snapshot"), output);
+      assertTrue(!output.contains("Castellan is halting"), output);
+    }
+    assertTrue(acknowledged.size() >= 3000, () -> acknowledged.size() + " acknowledged");
+    assertEquals(Set.of(), lost(directory, port, acknowledged));
+  }
+
+  /** The leader exits as a standalone server does, and the other servers elect a new one. */
+  @Test
+  void ensembleSurvivesLeaderWithFullDisk(@TempDir Path directory) {
+    try (ZkEnsembleProcesses members =
+        new ZkEnsembleProcesses(directory, 3, 0, "preAllocSize=16")) {
+      members.startCastellan(1, 2, 3);
+      int leader = members.awaitLeader();
+      try (ZkConsistencyWorkload load = new ZkConsistencyWorkload(members.ports(), CLIENTS, 0)) {
+        limitFileSize(members.server(leader), 40_000);
+        assertEquals(1, members.server(leader).awaitExit());
+        load.awaitProgress(PROGRESS);
+        members.startCastellan(leader); // the new process has no file size limit
+        members.awaitLeader();
+        load.awaitProgress(PROGRESS);
+        load.stop();
+        load.check();
+        assertEquals(0, load.expirations());
+      }
+    }
+  }
+
+  /** Makes writes beyond the given file size fail, as on a full disk. */
+  private static void limitFileSize(ServerProcess server, int bytes) {
+    try {
+      Process limit =
+          new ProcessBuilder(
+                  "prlimit", "--pid", Long.toString(server.pid()), "--fsize=" + bytes + ":" + bytes)
+              .inheritIO()
+              .start();
+      assertEquals(0, limit.waitFor(), "prlimit");
+    } catch (IOException e) {
+      assumeTrue(false, "prlimit is not installed (Debian package util-linux)");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static Set<String> createUntilServerExits(ServerProcess server, int port, int killAfter) {
+    try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
+      ToolRun run =
+          client.run(
+              CreateZnodesUntilKilled.class.getName(),
+              List.of(
+                  "127.0.0.1:" + port,
+                  ROOT,
+                  Long.toString(server.pid()),
+                  Integer.toString(killAfter)),
+              List.of(),
+              false);
+      assertEquals(0, run.exitCode(), run::err);
+      return Set.copyOf(run.lines());
+    }
+  }
+
+  private static Set<String> lost(Path directory, int port, Set<String> acknowledged) {
+    Set<String> lost = new HashSet<>(acknowledged);
+    try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
+        ServerProcess server = CastellanProcess.zooKeeper(directory, port)) {
+      ToolRun run =
+          client.run(
+              ListZnodes.class.getName(), List.of("127.0.0.1:" + port, ROOT), List.of(), false);
+      assertEquals(0, run.exitCode(), run::err);
+      run.lines().forEach(line -> lost.remove(line.split(" ", 2)[0]));
+      server.stop();
+      return lost;
+    }
+  }
+}

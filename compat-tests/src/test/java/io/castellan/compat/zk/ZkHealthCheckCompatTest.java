@@ -1,0 +1,200 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.TempWorkspace;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Admin commands and four-letter words report each state of a member as Apache ZooKeeper does. */
+@ExtendWith(ProcessLeakCheck.class)
+class ZkHealthCheckCompatTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final String NOT_SERVING =
+      "This ZooKeeper instance is not currently serving requests";
+  private static final String[] CONFIG = {
+    "admin.enableServer=true", "admin.serverAddress=127.0.0.1", "4lw.commands.whitelist=*"
+  };
+  private static final Pattern STATUS_FIELD = Pattern.compile("\"(command|error)\" : (.*[^,\\s])");
+  private static final List<String> WORDS =
+      List.of(
+          "conf", "cons", "crst", "dirs", "dump", "envi", "gtmk", "hash", "isro", "mntr", "ruok",
+          "srst", "srvr", "stat", "wchc", "wchp", "wchs");
+  private static final List<String> COMMANDS =
+      List.of(
+          "conf",
+          "cons",
+          "crst",
+          "dirs",
+          "dump",
+          "envi",
+          "gtmk",
+          "hash",
+          "icfg",
+          "isro",
+          "lead",
+          "lsnp",
+          "monitor",
+          "obsr",
+          "orst",
+          "ruok",
+          "server_stats",
+          "srst",
+          "srvr",
+          "stat",
+          "stmk?traceMask=306",
+          "sysp",
+          "voting_view",
+          "wchc",
+          "wchp",
+          "wchs",
+          "zabstate");
+  private static final List<String> ROLE_METRICS =
+      List.of(
+          "last_proposal_size",
+          "leader_uptime",
+          "learners",
+          "max_proposal_size",
+          "min_proposal_size",
+          "observer_master_id",
+          "peer_state",
+          "pending_syncs",
+          "quorum_size",
+          "synced_followers",
+          "synced_non_voting_followers",
+          "synced_observers",
+          "znode_count");
+
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  @Test
+  void leaderWithoutQuorumReportsNotServing() throws Exception {
+    try (TempWorkspace workspace = new TempWorkspace("health");
+        ZkEnsembleProcesses members =
+            new ZkEnsembleProcesses(workspace.directory("ensemble"), 2, 0, CONFIG)) {
+      Map<Integer, @Nullable ApacheRelease> castellans = new HashMap<>();
+      castellans.put(1, null);
+      castellans.put(2, null);
+      members.start(castellans);
+      members.awaitLeader(2);
+      assertTrue(
+          ReadinessProbe.fourLetterWord(members.port(2), "mntr").contains("zk_synced_followers\t"));
+      assertFalse(
+          ReadinessProbe.fourLetterWord(members.port(1), "mntr").contains("zk_synced_followers\t"));
+      assertFalse(command(members, 2, "ruok").body().contains(NOT_SERVING));
+
+      members.kill(1);
+      Await.until("the leader to stop serving", TIMEOUT, () -> members.mode(2).isEmpty());
+      assertEquals("imok", ReadinessProbe.fourLetterWord(members.port(2), "ruok"));
+      for (String name : List.of("srvr", "conf", "mntr")) {
+        assertEquals(
+            NOT_SERVING, ReadinessProbe.fourLetterWord(members.port(2), name).strip(), name);
+      }
+      for (String name : List.of("ruok", "srvr", "conf")) {
+        assertTrue(command(members, 2, name).body().contains(NOT_SERVING), name);
+      }
+      assertEquals(500, command(members, 2, "monitor").statusCode());
+    }
+  }
+
+  @Test
+  void healthOutputMatchesApacheInEveryState() throws Exception {
+    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
+    Map<String, String> apache = observe(ApacheRelease.ZOOKEEPER_3_9_6);
+    Map<String, String> castellan = observe(null);
+    apache.forEach((check, expected) -> assertEquals(expected, castellan.get(check), check));
+    assertTrue(String.valueOf(castellan.get("no quorum: /commands/ruok")).contains(NOT_SERVING));
+  }
+
+  /** Takes two voters and an observer through all states; a null release is Castellan. */
+  private Map<String, String> observe(@Nullable ApacheRelease release) throws Exception {
+    Map<String, String> results = new TreeMap<>();
+    try (TempWorkspace workspace = new TempWorkspace("health");
+        ZkEnsembleProcesses members =
+            new ZkEnsembleProcesses(workspace.directory("ensemble"), 2, 1, CONFIG)) {
+      members.addJvmOptions("-Dreadonlymode.enabled=true");
+      Map<Integer, @Nullable ApacheRelease> voters = new HashMap<>();
+      voters.put(1, release);
+      voters.put(2, release);
+      members.start(voters);
+      members.addJvmOptions("-Dreadonlymode.enabled=false");
+      members.start(3, release);
+      members.awaitLeader(2);
+      record("follower", members, 1, results);
+      record("leader", members, 2, results);
+      record("observer", members, 3, results);
+
+      members.kill(1);
+      Await.until("read-only mode", TIMEOUT, () -> members.mode(2).equals("read-only"));
+      record("read-only former leader", members, 2, results);
+      Await.until("the observer to stop serving", TIMEOUT, () -> members.mode(3).isEmpty());
+      record("no quorum", members, 3, results);
+    }
+    return results;
+  }
+
+  private void record(
+      String state, ZkEnsembleProcesses members, int id, Map<String, String> results)
+      throws IOException, InterruptedException {
+    for (String word : WORDS) {
+      String text = ReadinessProbe.fourLetterWord(members.port(id), word);
+      String summary =
+          text.contains(NOT_SERVING) || word.equals("isro") || word.equals("ruok")
+              ? text
+              : "membership="
+                  + text.contains("membership: ")
+                  + " learnerDump="
+                  + text.contains("Global Sessions(")
+                  + ROLE_METRICS.stream().filter(key -> text.contains("zk_" + key + "\t")).toList();
+      results.put(state + ": " + word, summary);
+    }
+    for (String command : COMMANDS) {
+      HttpResponse<String> response = command(members, id, command);
+      results.put(
+          state + ": /commands/" + command,
+          response.statusCode() == 200
+              ? summarize(response.body())
+              : "status " + response.statusCode());
+    }
+  }
+
+  private HttpResponse<String> command(ZkEnsembleProcesses members, int id, String command)
+      throws IOException, InterruptedException {
+    URI uri = URI.create("http://127.0.0.1:" + members.adminPort(id) + "/commands/" + command);
+    return http.send(
+        HttpRequest.newBuilder(uri).timeout(TIMEOUT).build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  private static String summarize(String json) {
+    Map<String, String> fields = new TreeMap<>();
+    Matcher matcher = STATUS_FIELD.matcher(json);
+    while (matcher.find()) {
+      fields.put(matcher.group(1), matcher.group(2));
+    }
+    return fields
+        + " "
+        + ROLE_METRICS.stream().filter(key -> json.contains("\"" + key + "\" :")).toList();
+  }
+}

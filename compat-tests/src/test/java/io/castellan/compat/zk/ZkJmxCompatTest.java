@@ -1,0 +1,128 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.JmxClient;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkSession;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import javax.management.JMException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Checks that a JMX client sees the same MBean names, attributes, types and values as on Apache
+ * ZooKeeper after the same requests.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ZkJmxCompatTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final String BEANS = "org.apache.ZooKeeperService:*";
+
+  /** The attributes that only Apache ZooKeeper has, with the reason. */
+  private static final Map<String, String> APACHE_ONLY =
+      Map.ofEntries(
+          Map.entry("CommitProcMaxReadBatchSize", "Castellan has no commit processor"),
+          Map.entry("CommitProcMaxCommitBatchSize", "Castellan has no commit processor"),
+          Map.entry("RequestThrottleStallTime", "throttled requests are queued, not polled"));
+
+  /** Attributes whose values depend on the process or on timing. */
+  private static final Set<String> VARIABLE_ATTRIBUTES =
+      Set.of(
+          "Version",
+          "StartTime",
+          "ClientPort",
+          "SourceIP",
+          "StartedTime",
+          "SessionId",
+          "LastResponseTime",
+          "TxnLogElapsedSyncTime",
+          "AvgRequestLatency",
+          "MaxRequestLatency",
+          "MinRequestLatency",
+          "AvgLatency",
+          "MaxLatency",
+          "MinLatency",
+          "LastLatency",
+          // Apache ZooKeeper counts the readiness probe's connection at a different time.
+          "PacketsReceived",
+          "PacketsSent",
+          "NumAliveConnections",
+          // Only Apache ZooKeeper caches responses.
+          "ResponseCachingEnabled");
+
+  @Test
+  @SuppressWarnings("try") // the sessions stay open so that the MBeans report them
+  void mbeansMatchApache() throws IOException, JMException {
+    try (ZkServerPair servers = new ZkServerPair("jmx")) {
+      ZkServerPair.ResultPair<RawZkSession> sessions = servers.onBoth(ZkJmxCompatTest::load);
+      try (RawZkSession apacheSession = sessions.apache();
+          RawZkSession castellanSession = sessions.castellan();
+          JmxClient apache = JmxClient.attach(servers.pids().apache(), BEANS);
+          JmxClient castellan = JmxClient.attach(servers.pids().castellan(), BEANS)) {
+        Await.until(
+            "Castellan's MBeans to be registered", TIMEOUT, () -> castellan.describe().size() > 60);
+        assertSameAttributes(apache.describe(), castellan.describe());
+        assertEquals(
+            apache.invoke("InMemoryDataTree", "approximateDataSize"),
+            castellan.invoke("InMemoryDataTree", "approximateDataSize"));
+        assertEquals(1, castellan.invoke("InMemoryDataTree", "countEphemerals"));
+        castellan.invoke("name1=Connections", "terminateSession");
+        assertTrue(castellanSession.awaitClose());
+        Await.until(
+            "the connection MBean to be unregistered",
+            TIMEOUT,
+            () ->
+                castellan.describe().keySet().stream()
+                    .noneMatch(key -> key.contains("name1=Connections")));
+        assertEquals(0, castellan.invoke("InMemoryDataTree", "countEphemerals"));
+        castellan.invoke("_port\\d+$", "resetStatistics");
+        assertEquals(
+            "long 0", castellan.describe().get("name0=StandaloneServer_portN/PacketsReceived"));
+      }
+    }
+  }
+
+  private static void assertSameAttributes(
+      Map<String, String> apache, Map<String, String> castellan) {
+    List<String> differences = new ArrayList<>();
+    Map<String, String> unmatched = new TreeMap<>(castellan);
+    apache.forEach(
+        (key, value) -> {
+          String name = key.substring(key.lastIndexOf('/') + 1);
+          String actual = unmatched.remove(key);
+          System.out.printf("%-100s Apache %-40s Castellan %s%n", key, value, actual);
+          if (APACHE_ONLY.containsKey(name)) {
+            assertEquals(null, actual, key);
+          } else if (actual == null || !comparable(name, actual).equals(comparable(name, value))) {
+            differences.add(key + ": Apache " + value + ", Castellan " + actual);
+          }
+        });
+    assertEquals(List.of(), differences);
+    assertEquals(Map.of(), unmatched, "attributes that only Castellan has");
+  }
+
+  /** Returns only the type for attributes whose values cannot match. */
+  private static String comparable(String name, String value) {
+    return VARIABLE_ATTRIBUTES.contains(name) ? value.split(" ", 2)[0] : value;
+  }
+
+  private static RawZkSession load(int port) {
+    RawZkSession session = RawZkSession.open(port);
+    session.exchange(
+        RawZkRequests.create("/a", "some data"),
+        RawZkRequests.create(1, "/a/e", null, RawZkRequests.OPEN, 1),
+        RawZkRequests.read(4, "/a", true),
+        RawZkRequests.read(8, "/a", true));
+    return session;
+  }
+}

@@ -1,0 +1,92 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.history.ZkConsistencyWorkload;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs clients against an ensemble whose servers are killed, partitioned and paused. Writes must be
+ * linearizable, and no session may see its state go backwards.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ZkLinearizabilityTest {
+  private static final Duration FULL_RUN_DURATION = Duration.ofMinutes(5);
+  private static final int SERVERS = 3;
+  private static final int CLIENTS = 8;
+  private static final int PAUSE_MICROS = 1000;
+  private static final int PROGRESS = 100;
+
+  private final Random random = new Random();
+
+  /** The injected faults. Clients keep writing during most of them and after each one. */
+  private enum Fault {
+    LEADER_PARTITIONED,
+    LEADER_PAUSED,
+    ONE_KILLED,
+    ALL_KILLED
+  }
+
+  @Test
+  void writesAreLinearizableUnderKillsPartitionsAndPauses(@TempDir Path directory) {
+    long untilNanos = System.nanoTime() + FULL_RUN_DURATION.toNanos();
+    try (PartitionableEnsemble ensemble = new PartitionableEnsemble(directory, SERVERS)) {
+      ensemble.startAll();
+      try (ZkConsistencyWorkload load =
+          new ZkConsistencyWorkload(ensemble.clientPorts(), CLIENTS, PAUSE_MICROS)) {
+        load.awaitProgress(PROGRESS);
+        int faults = 0;
+        do {
+          for (Fault fault : Fault.values()) {
+            ensemble.awaitLeader();
+            inject(fault, ensemble, load);
+            load.awaitProgress(PROGRESS);
+            faults++;
+          }
+        } while (CompatibilityMatrix.isFull() && System.nanoTime() < untilNanos);
+        load.stop();
+        load.check();
+        assertTrue(load.acknowledged() >= (long) faults * PROGRESS);
+      }
+    }
+  }
+
+  private void inject(Fault fault, PartitionableEnsemble ensemble, ZkConsistencyWorkload load) {
+    int leader = ensemble.leaders().get(0);
+    switch (fault) {
+      case LEADER_PARTITIONED -> {
+        // The isolated leader keeps serving for a while, and its responses must still be correct.
+        ensemble.isolate(List.of(leader));
+        load.awaitProgress(PROGRESS);
+        ensemble.healAll();
+      }
+      case LEADER_PAUSED -> {
+        // Progress resumes only after syncLimit. The old leader then wakes up still believing that
+        // it leads, with requests that it has read but not answered.
+        ensemble.pause(leader);
+        load.awaitProgress(PROGRESS);
+        ensemble.resume(leader);
+      }
+      case ONE_KILLED -> {
+        int id = 1 + random.nextInt(SERVERS);
+        ensemble.kill(id);
+        load.awaitProgress(PROGRESS);
+        ensemble.start(id);
+      }
+      case ALL_KILLED -> {
+        for (int id = 1; id <= SERVERS; id++) {
+          ensemble.kill(id);
+        }
+        ensemble.startAll();
+      }
+    }
+  }
+}

@@ -1,0 +1,311 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkSession;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Compares monitoring output with four Apache ZooKeeper releases: four-letter words line by line,
+ * and the AdminServer and {@code mntr} key by key. Every metric that only Apache reports needs a
+ * reason in {@link UnreportedZkMetrics}. The full table is printed.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@SuppressWarnings("try") // the resources only need to stay open
+class ZkMonitoringCompatTest {
+  /**
+   * Words that change nothing but counters, in an order that gives the same output on both servers.
+   */
+  private static final List<String> WORDS =
+      List.of(
+          "conf", "cons", "dirs", "dump", "gtmk", "hash", "isro", "ruok", "srvr", "stat", "wchc",
+          "wchp", "wchs", "crst", "srst");
+
+  private static final List<String> SAME_VALUE =
+      List.of(
+          "zk_znode_count",
+          "zk_watch_count",
+          "zk_ephemerals_count",
+          "zk_approximate_data_size",
+          "zk_global_sessions",
+          "zk_outstanding_requests",
+          "zk_server_state");
+
+  /** Commands that need credentials or list the JVM's system properties. */
+  private static final Set<String> UNCOMPARED =
+      Set.of("/commands/snapshot", "/commands/restore", "/commands/system_properties");
+
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  private static final Pattern JSON_KEY = Pattern.compile("\"([^\"]+)\" : ");
+  private static final Pattern MNTR = Pattern.compile("(?m)^(zk_\\w+)\t");
+
+  /** Unexplained differences between the two servers' output. */
+  private final List<String> differences = new ArrayList<>();
+
+  @ParameterizedTest
+  @CsvSource({
+    "ZOOKEEPER_3_4_14, 3.4",
+    "ZOOKEEPER_3_5_7, 3.5",
+    "ZOOKEEPER_3_6_3, 3.9",
+    "ZOOKEEPER_3_9_6, 3.9"
+  })
+  void monitoringOutputMatchesApache(ApacheRelease release, String texts) {
+    int apachePort = PortAllocator.free();
+    int castellanPort = PortAllocator.free();
+    int apacheAdminPort = PortAllocator.free();
+    int castellanAdminPort = PortAllocator.free();
+    try (TempWorkspace workspace = new TempWorkspace("administration");
+        ServerProcess apache =
+            ApacheServers.zooKeeper(
+                release, workspace.directory("stock"), apachePort, lines(apacheAdminPort, texts));
+        ServerProcess castellan =
+            CastellanProcess.zooKeeper(
+                workspace.directory("ours"), castellanPort, lines(castellanAdminPort, texts));
+        RawZkSession apacheSession = load(apachePort);
+        RawZkSession castellanSession = load(castellanPort)) {
+      String apacheMetrics = fourLetterWord(apachePort, "mntr");
+      String castellanMetrics = fourLetterWord(castellanPort, "mntr");
+      boolean hasMetricsProvider = texts.equals("3.9");
+      if (hasMetricsProvider) {
+        compareMetrics(
+            release,
+            MNTR.matcher(apacheMetrics).results().map(key -> key.group(1)).toList(),
+            MNTR.matcher(castellanMetrics).results().map(key -> key.group(1)).toList());
+      } else {
+        assertEquals(
+            MNTR.matcher(apacheMetrics).results().map(key -> key.group(1)).toList(),
+            MNTR.matcher(castellanMetrics).results().map(key -> key.group(1)).toList());
+      }
+      // 3.4 has no /zookeeper/config
+      boolean sameTree = release != ApacheRelease.ZOOKEEPER_3_4_14;
+      assertEquals(values(apacheMetrics, sameTree), values(castellanMetrics, sameTree));
+      compare(
+          "envi",
+          keys(fourLetterWord(apachePort, "envi")),
+          keys(fourLetterWord(castellanPort, "envi")));
+      for (String word : WORDS) {
+        compare(
+            word,
+            shape(fourLetterWord(apachePort, word)),
+            shape(fourLetterWord(castellanPort, word)));
+      }
+      if (hasMetricsProvider) {
+        for (String command : commands(apacheAdminPort)) {
+          compareCommand(
+              release, command, get(apacheAdminPort, command), get(castellanAdminPort, command));
+        }
+      }
+      assertEquals(List.of(), differences);
+    }
+  }
+
+  private void compare(String where, Set<String> apache, Set<String> castellan) {
+    apache.stream()
+        .filter(each -> !castellan.contains(each))
+        .forEach(each -> addDifference(where, "-", each));
+    castellan.stream()
+        .filter(each -> !apache.contains(each))
+        .forEach(each -> addDifference(where, "+", each));
+    System.out.printf("%-14s %d of Apache's %d%n", where, castellan.size(), apache.size());
+  }
+
+  private void addDifference(String where, String sign, String description) {
+    differences.add(where + ": " + sign + " " + description);
+  }
+
+  /** Compares metric names. Castellan may report metrics that older releases lack. */
+  private void compareMetrics(ApacheRelease release, List<String> apache, List<String> castellan) {
+    Map<String, Boolean> reported = new TreeMap<>();
+    castellan.forEach(name -> reported.put(UnreportedZkMetrics.metricOf(name), true));
+    Set<String> all = new TreeSet<>(reported.keySet());
+    apache.forEach(name -> all.add(UnreportedZkMetrics.metricOf(name)));
+    Set<String> apacheNames = new TreeSet<>();
+    apache.forEach(name -> apacheNames.add(UnreportedZkMetrics.metricOf(name)));
+    for (String metric : all) {
+      String reason = UnreportedZkMetrics.reason(metric);
+      boolean reportedByCastellan = reported.containsKey(metric);
+      System.out.printf(
+          "%-60s %-6s %s%n",
+          metric,
+          apacheNames.contains(metric) ? "Apache" : "",
+          reportedByCastellan ? "Castellan" : "not in Castellan: " + reason);
+      if (apacheNames.contains(metric) && !reportedByCastellan && reason == null) {
+        addDifference("mntr", "-", metric);
+      } else if (reportedByCastellan && reason != null) {
+        addDifference("mntr", "+", metric + ", although listed as unreported: " + reason);
+      } else if (!apacheNames.contains(metric) && release == ApacheRelease.ZOOKEEPER_3_9_6) {
+        addDifference("mntr", "+", metric);
+      }
+    }
+    for (String name : castellan) { // check each part of a summary metric
+      if (apacheNames.contains(UnreportedZkMetrics.metricOf(name)) && !apache.contains(name)) {
+        addDifference("mntr", "+", name);
+      }
+    }
+  }
+
+  private void compareCommand(
+      ApacheRelease release, String command, String apache, String castellan) {
+    if (command.endsWith("/monitor")) {
+      compareMetrics(release, jsonNames(apache), jsonNames(castellan));
+    } else {
+      Set<String> missing = jsonKeys(apache);
+      missing.removeAll(jsonKeys(castellan));
+      missing.forEach(key -> addDifference(command, "-", key));
+      if (release == ApacheRelease.ZOOKEEPER_3_9_6 && !command.endsWith("/environment")) {
+        compare(command, jsonShape(apache), jsonShape(castellan));
+      }
+      System.out.printf("%-40s %d keys%n", command, jsonKeys(castellan).size());
+    }
+  }
+
+  /** Returns the distinct lines of a text with numbers, dates, versions and directories masked. */
+  private static Set<String> shape(String text) {
+    Set<String> lines = new TreeSet<>();
+    for (String line : text.split("\n", -1)) {
+      lines.add(
+          line.replaceFirst("^Zookeeper version: .*", "Zookeeper version")
+              .replaceFirst("^(data\\w*Dir=).*", "$1")
+              .replaceAll("0x\\p{XDigit}+", "0xN")
+              .replaceAll("\\w{3} \\w{3} \\d\\d \\d\\d:\\d\\d:\\d\\d \\w+ \\d{4}", "DATE")
+              .replaceAll("\\d+", "N"));
+    }
+    return lines;
+  }
+
+  /**
+   * Returns the distinct lines of a JSON response with numbers and server-specific strings masked.
+   */
+  private static Set<String> jsonShape(String json) {
+    Set<String> lines = new TreeSet<>();
+    for (String line : json.split("\n", -1)) {
+      lines.add(
+          line.replaceFirst("(version|data_dir|data_log_dir|initial_configuration)\" : .*", "$1")
+              .replaceAll("\\d+(\\.\\d+)?(E-?\\d+)?", "N")
+              .replaceFirst(",$", ""));
+    }
+    // an empty session expiry bucket remains until its deadline
+    lines.remove("    \"N\" : [ ]");
+    return lines;
+  }
+
+  private static String[] lines(int httpPort, String texts) {
+    return new String[] {
+      "admin.enableServer=true",
+      "admin.serverPort=" + httpPort,
+      "admin.serverAddress=127.0.0.1",
+      "castellan.4lw.texts=" + texts // Apache ZooKeeper ignores this key
+    };
+  }
+
+  /** Sends a fixed set of requests and returns the open session with its watches. */
+  private static RawZkSession load(int port) {
+    RawZkSession session = RawZkSession.open(port);
+    session.exchange(
+        RawZkRequests.create("/a", "some data"),
+        RawZkRequests.create(1, "/a/e", null, RawZkRequests.OPEN, 1),
+        RawZkRequests.read(4, "/a", true),
+        RawZkRequests.read(3, "/missing", true),
+        RawZkRequests.read(8, "/a", true),
+        RawZkRequests.setData("/a/e", RawZkRequests.utf8("more"), -1));
+    return session;
+  }
+
+  private static Map<String, String> values(String mntr, boolean sameTree) {
+    Map<String, String> values = new TreeMap<>();
+    for (String line : mntr.split("\n", -1)) {
+      String[] words = line.split("\t", -1);
+      boolean compared =
+          SAME_VALUE.contains(words[0])
+              && (sameTree
+                  || !(words[0].equals("zk_znode_count")
+                      || words[0].equals("zk_approximate_data_size")));
+      if (compared && words.length > 1) {
+        values.put(words[0], words[1]);
+      }
+    }
+    return values;
+  }
+
+  /** Returns the keys of {@code key=value} lines. */
+  private static Set<String> keys(String text) {
+    Set<String> keys = new TreeSet<>();
+    for (String line : text.split("\n", -1)) {
+      keys.add(line.split("=", 2)[0]);
+    }
+    return keys;
+  }
+
+  private static String fourLetterWord(int port, String word) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.getOutputStream().write(word.getBytes(StandardCharsets.US_ASCII));
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(word, e);
+    }
+  }
+
+  /** Returns the AdminServer commands that the server lists and that can be compared. */
+  private List<String> commands(int port) {
+    List<String> commands = new ArrayList<>();
+    Matcher link = Pattern.compile("href=\"(/commands/\\w+)\"").matcher(get(port, "/commands"));
+    while (link.find()) {
+      if (!UNCOMPARED.contains(link.group(1))) {
+        commands.add(link.group(1));
+      }
+    }
+    return commands;
+  }
+
+  private String get(int port, String path) {
+    try {
+      URI uri = URI.create("http://127.0.0.1:" + port + path);
+      return http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
+          .body();
+    } catch (IOException e) {
+      throw new UncheckedIOException(path, e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(path, e);
+    }
+  }
+
+  private static List<String> jsonNames(String json) {
+    return JSON_KEY.matcher(json).results().map(key -> key.group(1)).toList();
+  }
+
+  private static Set<String> jsonKeys(String json) {
+    Set<String> keys = new TreeSet<>();
+    jsonNames(json).forEach(key -> keys.add(key.replaceAll("\\d+", "N")));
+    return keys;
+  }
+}

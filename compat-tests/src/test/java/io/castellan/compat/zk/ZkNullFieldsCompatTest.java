@@ -1,0 +1,280 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.raw.RawJuteBuilder;
+import io.castellan.compat.raw.RawZkRequest;
+import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkSession;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * A null string, buffer or vector has the same result in Castellan as in Apache ZooKeeper 3.9.6.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ZkNullFieldsCompatTest {
+  private static final String PROVIDERS = "org.apache.zookeeper.server.auth.";
+  private static final List<String> CONFIG =
+      List.of(
+          "forceSync=no",
+          "4lw.commands.whitelist=*",
+          "extendedTypesEnabled=true",
+          "ensembleAuthName=blue",
+          "authProvider.1=" + PROVIDERS + "SASLAuthenticationProvider",
+          "authProvider.2=" + PROVIDERS + "EnsembleAuthenticationProvider",
+          "authProvider.x509=" + PROVIDERS + "X509AuthenticationProvider");
+
+  private static ZkServerPair servers;
+  private static ZkServerPair.ResultPair<List<String>> writes;
+
+  @BeforeAll
+  static void start() {
+    servers = new ZkServerPair("nulls", directory -> {}, CONFIG, List.of());
+    servers.onBoth(
+        port -> run(port, List.of(List.of(RawZkRequests.create(NullFieldCases.NODE, "data")))));
+    writes = servers.onBoth(port -> run(port, NullFieldCases.writes()));
+  }
+
+  @AfterAll
+  static void stop() {
+    servers.close();
+  }
+
+  @Test
+  void writeRequestsWithNullFieldsMatchApache() {
+    assertSameLines(writes.apache(), writes.castellan());
+    assertTrue(
+        writes.castellan().stream()
+            .anyMatch(line -> line.contains("scheme=auth, id=null") && line.contains("err=0")));
+  }
+
+  @Test
+  void otherRequestsWithNullFieldsMatchApache() {
+    ZkServerPair.ResultPair<List<String>> both =
+        servers.onBoth(port -> run(port, NullFieldCases.others()));
+    assertSameLines(both.apache(), both.castellan());
+  }
+
+  @Test
+  void multiReadIgnoresWatchFlags() {
+    List<RawZkRequest> ops =
+        List.of(
+            RawZkRequests.create("/unwatched", "data"),
+            RawZkRequests.multiRead(
+                RawZkRequests.read(4, "/unwatched", true),
+                RawZkRequests.read(8, "/unwatched", true)),
+            RawZkRequests.setData("/unwatched", null, -1),
+            RawZkRequests.create("/unwatched/child", "data"));
+    ZkServerPair.ResultPair<List<String>> both = servers.onBoth(port -> run(port, List.of(ops)));
+    assertSameLines(both.apache(), both.castellan());
+  }
+
+  @Test
+  void watchOnNullPathIsListedAsNull() {
+    servers.assertSameResults(
+        port -> {
+          try (RawZkSession session = RawZkSession.open(port)) {
+            session.exchange(RawZkRequests.addWatch(null, 0));
+            return ReadinessProbe.fourLetterWord(port, "wchp")
+                .lines()
+                .filter("null"::equals)
+                .toList();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+  }
+
+  @Test
+  void connectRequestWithNullPasswordMatchesApache() {
+    servers.assertSameResults(
+        port -> {
+          try (RawZkSession existing = RawZkSession.open(port)) {
+            return List.of(connect(port, 0), connect(port, existing.id()));
+          }
+        });
+  }
+
+  @Test
+  void unusualCredentialsAndAclIdsMatchApache() {
+    List<List<RawZkRequest>> cases = new ArrayList<>();
+    for (String scheme : List.of("digest", "ip", "sasl", "x509", "ensemble")) {
+      for (String credentials : List.of("blue", ":", "::", ":secret", "user:", "a:b:c")) {
+        cases.add(List.of(RawZkRequests.auth(scheme, credentials), RawZkRequests.whoAmI()));
+      }
+    }
+    for (String id :
+        List.of(
+            "digest:a:b:",
+            "digest::b",
+            "digest:a::",
+            "digest:a::b",
+            "digest::",
+            "sasl:@",
+            "sasl:a/b/c",
+            "ip:1.2.3",
+            "ip:01.2.3.4",
+            "ip:::1")) {
+      cases.add(List.of(RawZkRequests.create(1, "/id-", null, List.of(id + ":31"), 2)));
+    }
+    ZkServerPair.ResultPair<List<String>> both = servers.onBoth(port -> run(port, cases));
+    assertSameLines(both.apache(), both.castellan());
+  }
+
+  @Test
+  void handlesNullFieldsForwardedByApacheFollower() throws IOException {
+    assertForwardedWrites(ApacheRelease.ZOOKEEPER_3_9_6, null);
+  }
+
+  @Test
+  void forwardsNullFieldsToApacheLeader() throws IOException {
+    assertForwardedWrites(null, ApacheRelease.ZOOKEEPER_3_9_6);
+  }
+
+  @Test
+  void loadsApacheSnapshotAndLogWithNullFields() throws IOException {
+    try (TempWorkspace workspace = new TempWorkspace("null-files")) {
+      Path directory = workspace.directory("server");
+      int port = PortAllocator.free();
+      List<String> config = new ArrayList<>(CONFIG);
+      config.add("snapCount=400");
+      List<RawZkRequest> reads =
+          new ArrayList<>(List.of(RawZkRequests.auth("digest", "user:secret")));
+      NullFieldCases.writes().stream()
+          .flatMap(List::stream)
+          .filter(op -> op.type() == 4 || op.type() == 6)
+          .forEach(reads::add);
+      List<String> expected;
+      try (ServerProcess apache =
+          ApacheServers.zooKeeper(
+              ApacheRelease.ZOOKEEPER_3_9_6,
+              directory,
+              port,
+              config,
+              JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+        run(port, NullFieldCases.writes());
+        expected = run(port, List.of(reads));
+        apache.stop();
+      }
+      try (ServerProcess castellan =
+          CastellanProcess.zooKeeper(directory, port, config, JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+        assertTrue(
+            castellan.output().matches("(?s).*snapshot\\.[1-9a-f][0-9a-f]* zxid=.*"),
+            castellan::output);
+        assertSameLines(
+            withoutHeaderZxids(expected), withoutHeaderZxids(run(port, List.of(reads))));
+        assertTrue(
+            ReadinessProbe.fourLetterWord(port, "mntr")
+                .contains("zk_digest_mismatches_count\t0\n"));
+      }
+    }
+  }
+
+  /** Runs the writes through the follower of two servers; a null release is Castellan. */
+  private static void assertForwardedWrites(
+      @Nullable ApacheRelease follower, @Nullable ApacheRelease leader) throws IOException {
+    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
+    try (TempWorkspace workspace = new TempWorkspace("null-quorum");
+        ZkEnsembleProcesses members =
+            new ZkEnsembleProcesses(
+                workspace.directory("ensemble"), 2, 0, CONFIG.toArray(String[]::new))) {
+      Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
+      releases.put(1, follower);
+      releases.put(2, leader);
+      members.start(releases);
+      members.awaitLeader(2);
+      List<String> results = run(members.port(1), NullFieldCases.writes());
+      assertSameLines(withoutZxids(writes.apache()), withoutZxids(results));
+      assertTrue(TreeDigestComparer.agree(members.ports()));
+    }
+  }
+
+  /** Runs each case in a session of its own, and returns a line for each request. */
+  private static List<String> run(int port, List<List<RawZkRequest>> cases) {
+    List<String> lines = new ArrayList<>();
+    for (List<RawZkRequest> ops : cases) {
+      try (RawZkSession session = RawZkSession.open(port)) {
+        boolean closed = false;
+        for (int i = 0; i < ops.size() && !closed; i++) {
+          RawZkSession.ExchangeResult result = session.exchange(ops.get(i));
+          lines.add(ops.get(i) + " => " + result.lines());
+          closed = result.closed();
+        }
+        if (!closed) {
+          session.exchange(RawZkRequests.closeSession());
+        }
+      }
+    }
+    return lines;
+  }
+
+  private static String connect(int port, long sessionId) {
+    byte[] request =
+        new RawJuteBuilder()
+            .writeInt(0)
+            .writeLong(0)
+            .writeInt(30_000)
+            .writeLong(sessionId)
+            .writeBuffer(null)
+            .writeBoolean(false)
+            .bytes();
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.setSoTimeout(20_000);
+      socket.getOutputStream().write(new RawJuteBuilder().writeBuffer(request).bytes());
+      DataInputStream in = new DataInputStream(socket.getInputStream());
+      ByteBuffer response = ByteBuffer.wrap(in.readNBytes(in.readInt()));
+      return "bytes="
+          + response.remaining()
+          + " timeout="
+          + response.getInt(4)
+          + " session="
+          + (response.getLong(8) != 0);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static List<String> withoutHeaderZxids(List<String> lines) {
+    return lines.stream().map(line -> line.replaceAll("zxid=\\d+", "zxid")).toList();
+  }
+
+  private static List<String> withoutZxids(List<String> lines) {
+    return withoutHeaderZxids(lines).stream()
+        .map(line -> line.replaceAll("c=\\d+ m=\\d+ p=\\d+", ""))
+        .toList();
+  }
+
+  private static void assertSameLines(List<String> apache, List<String> castellan) {
+    for (int i = 0; i < Math.min(apache.size(), castellan.size()); i++) {
+      assertEquals(apache.get(i), castellan.get(i), "request " + i);
+    }
+    assertEquals(apache.size(), castellan.size());
+  }
+}

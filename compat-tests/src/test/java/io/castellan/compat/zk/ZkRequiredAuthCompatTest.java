@@ -1,0 +1,102 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.client.ZkAuthScenario;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import io.castellan.compat.harness.TranscriptAssertions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Checks that Apache clients see the same behavior on Castellan as on Apache ZooKeeper 3.9.6 when
+ * authentication is enforced or SASL failures are allowed.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ZkRequiredAuthCompatTest {
+  private static final String SASL =
+      "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider";
+
+  private static final String JAAS =
+      """
+      Server {
+        org.apache.zookeeper.server.auth.DigestLoginModule required
+        user_bob="secret";
+      };
+      Bob {
+        org.apache.zookeeper.server.auth.DigestLoginModule required
+        username="bob" password="secret";
+      };
+      Wrong {
+        org.apache.zookeeper.server.auth.DigestLoginModule required
+        username="bob" password="guess";
+      };
+      """;
+
+  @Test
+  void closesClientWithoutEnforcedAuthScheme() throws IOException {
+    String apache =
+        assertSameAsApache(
+            List.of("enforce.auth.enabled=true", "enforce.auth.schemes=digest"), List.of(""));
+    assertTrue(apache.contains("> create as alice\n"), apache);
+  }
+
+  @Test
+  void closesUnauthenticatedClientWhenSaslIsRequired() throws IOException {
+    String apache =
+        assertSameAsApache(
+            List.of(SASL, "fips-mode=false", "sessionRequireClientSASLAuth=true"),
+            List.of("", "Bob", "Wrong"));
+    assertTrue(apache.contains("> sasl as Bob\n[SyncConnected, SaslAuthenticated]"), apache);
+  }
+
+  @Test
+  void keepsClientAfterSaslFailureWhenAllowed() throws IOException {
+    assertSameAsApache(
+        List.of(SASL, "fips-mode=false", "allowSaslFailedClients=true"), List.of("Bob", "Wrong"));
+  }
+
+  /** Asserts that the client's output is the same for both servers, and returns it. */
+  private static String assertSameAsApache(List<String> lines, List<String> sections)
+      throws IOException {
+    try (TempWorkspace workspace = new TempWorkspace("required-auth")) {
+      Path jaas = Files.writeString(workspace.directory("jaas").resolve("jaas.conf"), JAAS);
+      List<String> flags = List.of("-Djava.security.auth.login.config=" + jaas);
+      try (ZkServerPair servers = new ZkServerPair("required-auth", directory -> {}, lines, flags);
+          ToolRunner client = ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
+        ZkServerPair.ResultPair<String> transcripts =
+            servers.onBoth(port -> transcript(client, port, jaas.toString(), sections));
+        System.out.println(transcripts.apache());
+        TranscriptAssertions.assertEqual("> ", transcripts.apache(), transcripts.castellan());
+        return transcripts.apache();
+      }
+    }
+  }
+
+  private static String transcript(
+      ToolRunner client, int port, String jaas, List<String> sections) {
+    StringBuilder all = new StringBuilder();
+    for (String section : sections) {
+      List<String> arguments = new ArrayList<>(List.of("127.0.0.1:" + port, "/r", jaas));
+      if (!section.isEmpty()) {
+        arguments.add(section);
+      }
+      ToolRun run = client.run(ZkAuthScenario.class.getName(), arguments, List.of(), false);
+      assertEquals(0, run.exitCode(), () -> run.out() + run.err());
+      // A request sent before the client notices the close fails with CONNECTIONLOSS, and a later
+      // one is rejected on the next connection. Treat both alike.
+      all.append(run.out().replace("CONNECTIONLOSS", "SESSIONCLOSEDREQUIRESASLAUTH"));
+    }
+    return all.toString();
+  }
+}

@@ -1,0 +1,132 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.client.ReadRecords;
+import io.castellan.compat.client.WriteRecords;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.ToolRunner;
+import io.castellan.compat.history.ZkConsistencyWorkload;
+import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkSession;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Migrates an Apache ZooKeeper ensemble to Castellan and back, one server at a time on the same
+ * data directories, while clients and an Apache Kafka broker keep writing. It is slow, so a normal
+ * build runs only {@link MixedEnsembleTest}.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class ZkRollingMigrationTest {
+  private static final ApacheRelease APACHE_RELEASE = ApacheRelease.ZOOKEEPER_3_6_3;
+  private static final int CLIENTS = 6;
+  private static final int PAUSE_MICROS = 1000;
+  private static final int PROGRESS = 200;
+  private static final String RECORDS = "100";
+
+  private final List<String> topics = new ArrayList<>();
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  @Test
+  void rollingMigrationAndRollbackLoseNoWriteOrSession(@TempDir Path directory) {
+    int brokerPort = PortAllocator.free();
+    String bootstrap = "127.0.0.1:" + brokerPort;
+    try (ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory, 3, 0);
+        ToolRunner client = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1)) {
+      Map<Integer, @Nullable ApacheRelease> all = new HashMap<>();
+      members.ids().forEach(id -> all.put(id, APACHE_RELEASE));
+      members.start(all);
+      members.awaitLeader();
+      String connect =
+          members.ports().stream()
+              .map(port -> "127.0.0.1:" + port)
+              .collect(Collectors.joining(","));
+      try (ServerProcess broker =
+              ApacheServers.kafka(
+                  ApacheRelease.KAFKA_3_4_1, members.serverDirectory(0), brokerPort, connect);
+          ZkConsistencyWorkload load =
+              new ZkConsistencyWorkload(members.ports(), CLIENTS, PAUSE_MICROS)) {
+        String registration = registration(members);
+        write(client, bootstrap);
+        for (ApacheRelease next : new @Nullable ApacheRelease[] {null, APACHE_RELEASE}) {
+          for (int id : members.ids()) {
+            swap(members, load, id, next);
+            write(client, bootstrap);
+          }
+        }
+        load.stop();
+        load.check();
+        assertEquals(0, load.expirations());
+        assertEquals(registration, registration(members), "the broker kept its ZooKeeper session");
+        read(client, bootstrap);
+        broker.stop();
+      }
+    }
+  }
+
+  private static void swap(
+      ZkEnsembleProcesses members,
+      ZkConsistencyWorkload load,
+      int id,
+      @Nullable ApacheRelease next) {
+    members.stop(id);
+    load.awaitProgress(PROGRESS);
+    members.start(id, next);
+    members.awaitLeader();
+    load.awaitProgress(PROGRESS);
+  }
+
+  /** Returns the broker's registration znode, including its czxid and ephemeral owner. */
+  private static String registration(ZkEnsembleProcesses members) {
+    try (RawZkSession session = RawZkSession.open(members.port(1))) {
+      session.exchange(RawZkRequests.sync("/"));
+      String text =
+          session
+              .exchange(RawZkRequests.read(4, "/brokers/ids/0", false))
+              .responses()
+              .get(0)
+              .text();
+      session.exchange(RawZkRequests.closeSession());
+      return text;
+    }
+  }
+
+  private void write(ToolRunner client, String bootstrap) {
+    String topic = "topic-" + topics.size();
+    topics.add(topic);
+    // retention would delete older timestamps
+    String now = Long.toString(System.currentTimeMillis());
+    run(client, WriteRecords.class, bootstrap, "3.4.1", RECORDS, now, topic + "=none");
+  }
+
+  private void read(ToolRunner client, String bootstrap) {
+    List<String> arguments = new ArrayList<>(List.of(bootstrap, RECORDS));
+    arguments.addAll(topics);
+    run(client, ReadRecords.class, arguments.toArray(String[]::new));
+  }
+
+  private static void run(ToolRunner client, Class<?> program, String... arguments) {
+    ToolRun run = client.run(program.getName(), List.of(arguments), List.of(), false);
+    assertEquals(0, run.exitCode(), run::err);
+  }
+}

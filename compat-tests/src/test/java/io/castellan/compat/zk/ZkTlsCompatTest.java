@@ -1,0 +1,175 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.SelfSignedKeyStore;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ToolRunner;
+import io.castellan.compat.harness.TranscriptAssertions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Checks that Apache clients use TLS with Castellan as with Apache ZooKeeper 3.9.6, on both the
+ * secure port and a unified port.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ZkTlsCompatTest {
+  private static final TempWorkspace WORKSPACE = new TempWorkspace("tls");
+  private static final Path KEYS = WORKSPACE.directory("keys");
+  private static final int APACHE_PORT = PortAllocator.free();
+  private static final int APACHE_TLS_PORT = PortAllocator.free();
+  private static final int PORT = PortAllocator.free();
+  private static final int TLS_PORT = PortAllocator.free();
+  private static final int APACHE_ADMIN_PORT = PortAllocator.free();
+  private static final int ADMIN_PORT = PortAllocator.free();
+  private static final List<ServerProcess> SERVERS = new ArrayList<>();
+  private static final List<String> BOB = new ArrayList<>();
+  private static SelfSignedKeyStore bob = new SelfSignedKeyStore(KEYS);
+  private static Path trust = KEYS;
+
+  @BeforeAll
+  static void startBoth() {
+    SelfSignedKeyStore server = SelfSignedKeyStore.generate(KEYS, "server");
+    bob = SelfSignedKeyStore.generate(KEYS, "bob");
+    trust = SelfSignedKeyStore.writeTrustStore(KEYS.resolve("trust.p12"), server, bob);
+    BOB.addAll(client(trust));
+    BOB.add("-Dzookeeper.ssl.keyStore.location=" + bob.keys());
+    BOB.add("-Dzookeeper.ssl.keyStore.password=" + SelfSignedKeyStore.PASSWORD);
+    BOB.add("-Dzookeeper.ssl.keyStore.type=PKCS12");
+    List<String> lines =
+        List.of(
+            "ssl.keyStore.location=" + server.keys(),
+            "ssl.keyStore.password=" + SelfSignedKeyStore.PASSWORD,
+            "ssl.keyStore.type=PKCS12",
+            "ssl.trustStore.location=" + trust,
+            "ssl.trustStore.password=" + SelfSignedKeyStore.PASSWORD,
+            "ssl.trustStore.type=PKCS12",
+            "4lw.commands.whitelist=*",
+            "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory",
+            "client.portUnification=true",
+            "admin.enableServer=true",
+            "admin.forceHttps=true",
+            "ssl.quorum.keyStore.location=" + server.writePem(),
+            "ssl.quorum.trustStore.location=" + server.writePem());
+    SERVERS.add(
+        ApacheServers.zooKeeper(
+            ApacheRelease.ZOOKEEPER_3_9_6,
+            WORKSPACE.directory("stock"),
+            APACHE_PORT,
+            with(lines, APACHE_TLS_PORT, APACHE_ADMIN_PORT),
+            JavaCommand.LIGHTWEIGHT_OPTIONS));
+    SERVERS.add(
+        CastellanProcess.zooKeeper(
+            WORKSPACE.directory("ours"),
+            PORT,
+            with(lines, TLS_PORT, ADMIN_PORT),
+            JavaCommand.LIGHTWEIGHT_OPTIONS));
+  }
+
+  private static List<String> with(List<String> lines, int tlsPort, int adminPort) {
+    List<String> all = new ArrayList<>(lines);
+    all.add("secureClientPort=" + tlsPort);
+    all.add("admin.serverPort=" + adminPort);
+    return all;
+  }
+
+  private static List<String> client(Path trust) {
+    return List.of(
+        "-Dzookeeper.client.secure=true",
+        "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
+        "-Dzookeeper.ssl.trustStore.location=" + trust,
+        "-Dzookeeper.ssl.trustStore.password=" + SelfSignedKeyStore.PASSWORD,
+        "-Dzookeeper.ssl.trustStore.type=PKCS12");
+  }
+
+  @AfterAll
+  static void stopBoth() {
+    SERVERS.forEach(ServerProcess::close);
+    WORKSPACE.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"ZOOKEEPER_3_5_10", "ZOOKEEPER_3_9_6"})
+  void authenticatesClientsByCertificate(ApacheRelease release) {
+    try (ToolRunner bob = new ToolRunner(release).withJvmOptions(BOB)) {
+      String apache = transcript(bob, APACHE_TLS_PORT);
+      assertTrue(apache.contains("'x509,'CN=bob"), apache);
+      TranscriptAssertions.assertEqual("> ", apache, transcript(bob, TLS_PORT));
+      TranscriptAssertions.assertEqual("> ", transcript(bob, APACHE_PORT), transcript(bob, PORT));
+    }
+  }
+
+  @Test
+  void servesFourLetterWordsAndAdminServerOverTls() throws IOException {
+    for (String word : List.of("ruok", "isro", "srvr")) {
+      String apache = bob.sendOverTls(trust, APACHE_TLS_PORT, word);
+      assertEquals(
+          withoutCounters(apache), withoutCounters(bob.sendOverTls(trust, TLS_PORT, word)));
+      assertEquals(
+          withoutCounters(apache), withoutCounters(ReadinessProbe.fourLetterWord(PORT, word)));
+    }
+    assertTrue(
+        bob.sendOverTls(trust, TLS_PORT, "conf").contains("secureClientPort=" + TLS_PORT + "\n"));
+    for (int port : List.of(APACHE_PORT, PORT)) {
+      // counts the clients that have not yet moved to TLS
+      String metrics = ReadinessProbe.fourLetterWord(port, "mntr");
+      assertTrue(metrics.matches("(?s).*\nzk_non_mtls_local_conn_count\t[1-9].*"), metrics);
+    }
+    String request = "GET /commands/ruok HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
+    for (int port : List.of(APACHE_ADMIN_PORT, ADMIN_PORT)) {
+      String response = bob.sendOverTls(trust, port, request);
+      assertTrue(response.startsWith("HTTP/1.1 200 OK\r\n"), response);
+      assertTrue(
+          response.contains("Strict-Transport-Security: max-age=86400; includeSubDomains"),
+          response);
+      assertTrue(response.replace(" ", "").contains("\"command\":\"ruok\""), response);
+    }
+  }
+
+  /** Masks the values that depend on earlier requests. */
+  private static String withoutCounters(String response) {
+    return response.replaceAll(
+        "(?m)^(Zookeeper version|Latency|Received|Sent|Connections|Zxid|Node).*$", "$1");
+  }
+
+  private static String transcript(ToolRunner client, int port) {
+    String root =
+        "/" + client.release().id() + (port == PORT || port == APACHE_PORT ? "-both" : "");
+    String shown =
+        ZkCliTranscript.of(
+            client.runInteractive(
+                ApacheTool.ZK_CLI,
+                List.of(
+                    "addauth x509",
+                    "create " + root + " x auth::cdrwa",
+                    "getAcl " + root,
+                    "get " + root,
+                    "create " + root + "/alice x x509:CN=alice:cdrwa",
+                    "get " + root + "/alice",
+                    "create " + root + "/broken x x509:nobody:cdrwa",
+                    "quit"),
+                "-server",
+                "127.0.0.1:" + port));
+    // Drop the events, because the final Closed event is printed only sometimes.
+    return shown.substring(0, shown.indexOf("--- events ---"));
+  }
+}

@@ -1,0 +1,199 @@
+package io.castellan.compat.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.raw.RawZkRequest;
+import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkResponse;
+import io.castellan.compat.raw.RawZkSession;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Sends every operation with every error, alone and combined, and checks that Castellan reports the
+ * same error first as Apache ZooKeeper, both singly and within a multi.
+ *
+ * <p>Both servers start empty and get identical requests, so even the zxids must match. One extra
+ * or missing transaction would show in every later response.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class ZkValidationOrderTest {
+  private static final int MAX_EXAMPLES = 2;
+  private static final String UNREADABLE = "unreadable";
+
+  /** Otherwise expired TTL nodes would be deleted during a slow run and consume zxids. */
+  private static final List<String> DISABLE_CONTAINER_CLEANUP =
+      List.of("-Dznode.container.checkIntervalMs=" + Integer.MAX_VALUE);
+
+  /** A named group of requests. */
+  private record Section(String name, List<RawZkRequest> ops) {}
+
+  @ParameterizedTest
+  @CsvSource({
+    "default config, ''",
+    "all features enabled, extendedTypesEnabled=true enforceQuota=true reconfigEnabled=true",
+    "3.5.3 TTL emulation, extendedTypesEnabled=true emulate353TTLNodes=true"
+  })
+  void reportsSameErrorFirstAsApache(String name, String lines) {
+    List<String> more = lines.isEmpty() ? List.of() : List.of(lines.split(" "));
+    try (ZkServerPair servers =
+        new ZkServerPair("order", directory -> {}, more, DISABLE_CONTAINER_CLEANUP)) {
+      List<Section> sections = sections();
+      ZkServerPair.ResultPair<List<List<RawZkResponse>>> both =
+          servers.onBoth(port -> send(port, sections));
+      System.out.println(table(name, sections, both));
+      assertEquals(List.of(), differences(sections, both));
+    }
+  }
+
+  private static List<Section> sections() {
+    List<Section> sections = new ArrayList<>();
+    sections.add(new Section("tree setup", ZkRequestCases.tree()));
+    sections.add(new Section("reads", ZkRequestCases.reads()));
+    sections.add(new Section("multiRead", multiReads()));
+    sections.add(new Section("create", ZkRequestCases.creates(1)));
+    sections.add(new Section("create2", ZkRequestCases.creates(15)));
+    sections.add(new Section("createContainer", ZkRequestCases.creates(19)));
+    sections.add(new Section("createTTL", ZkRequestCases.createTtls()));
+    sections.add(new Section("setData", ZkRequestCases.sets()));
+    sections.add(new Section("setACL", ZkRequestCases.setAcls()));
+    sections.add(new Section("reconfig", ZkRequestCases.reconfigs()));
+    sections.add(new Section("watches", ZkRequestCases.watches()));
+    List<RawZkRequest> multiOps = new ArrayList<>(ZkRequestCases.checks());
+    multiOps.addAll(ZkRequestCases.creationsInMulti(1));
+    multiOps.addAll(ZkRequestCases.creationsInMulti(15));
+    multiOps.addAll(ZkRequestCases.creationsInMulti(19));
+    multiOps.addAll(ZkRequestCases.createTtls());
+    multiOps.addAll(ZkRequestCases.sets());
+    multiOps.addAll(ZkRequestCases.deletes());
+    sections.add(
+        new Section("multi", multiOps.stream().map(ZkValidationOrderTest::inMulti).toList()));
+    sections.add(new Section("delete", ZkRequestCases.deletes()));
+    sections.add(new Section("remaining nodes", List.of(RawZkRequests.read(12, "/t", false))));
+    ZkRequestCases.quotas().forEach(op -> sections.add(new Section("quota", List.of(op))));
+    // Last, because Apache ZooKeeper logs some malformed requests as transactions, after which the
+    // zxids differ.
+    sections.add(new Section(UNREADABLE, ZkRequestCases.malformed()));
+    return sections;
+  }
+
+  private static List<RawZkRequest> multiReads() {
+    List<RawZkRequest> reads =
+        ZkRequestCases.reads().stream().filter(op -> op.type() == 4 || op.type() == 8).toList();
+    return List.of(
+        RawZkRequests.multiRead(), RawZkRequests.multiRead(reads.toArray(RawZkRequest[]::new)));
+  }
+
+  /**
+   * Wraps an operation between two that succeed, to also compare the results before and after a
+   * failure.
+   */
+  private static RawZkRequest inMulti(RawZkRequest op) {
+    return RawZkRequests.multi(
+        RawZkRequests.check("/t/p/there", -1), op, RawZkRequests.setData("/t/p/there", null, -1));
+  }
+
+  private static List<List<RawZkResponse>> send(int port, List<Section> sections) {
+    try (RawZkSession session = RawZkSession.open(port)) {
+      List<List<RawZkResponse>> responses = new ArrayList<>();
+      for (Section section : sections) {
+        RawZkSession.ExchangeResult conversation = session.exchange(section.ops);
+        responses.add(conversation.responses());
+        assertEquals(
+            section.ops.size() + " responses",
+            conversation.responses().size()
+                + " responses"
+                + (conversation.closed() ? ", closed" : ""),
+            section.name);
+      }
+      return responses;
+    }
+  }
+
+  /** Returns a few examples of each kind of difference. */
+  private static List<String> differences(
+      List<Section> sections, ZkServerPair.ResultPair<List<List<RawZkResponse>>> both) {
+    Map<String, List<String>> differences = new LinkedHashMap<>();
+    for (int i = 0; i < sections.size(); i++) {
+      for (int j = 0; j < sections.get(i).ops.size(); j++) {
+        RawZkRequest op = sections.get(i).ops.get(j);
+        RawZkResponse apache = both.apache().get(i).get(j);
+        RawZkResponse castellan = both.castellan().get(i).get(j);
+        boolean same =
+            sections.get(i).name.equals(UNREADABLE)
+                ? isRejected(apache) == isRejected(castellan)
+                : apache.equals(castellan);
+        if (!same) {
+          differences
+              .computeIfAbsent(
+                  name(op) + ": " + outcome(apache) + " | " + outcome(castellan),
+                  k -> new ArrayList<>())
+              .add("\n  " + op + "\n    Apache:    " + apache + "\n    Castellan: " + castellan);
+        }
+      }
+    }
+    return differences.entrySet().stream()
+        .map(
+            kind ->
+                "\n"
+                    + kind.getKey()
+                    + ", "
+                    + kind.getValue().size()
+                    + " times"
+                    + kind.getValue().stream().limit(MAX_EXAMPLES).collect(Collectors.joining()))
+        .toList();
+  }
+
+  private static boolean isRejected(RawZkResponse response) {
+    return response.error() != 0 || response.text().startsWith("[-1 ");
+  }
+
+  private static String name(RawZkRequest op) {
+    return op.label().split("[ \\[]", 2)[0];
+  }
+
+  /** Formats how often each operation returned each error on both servers. */
+  private static String table(
+      String name,
+      List<Section> sections,
+      ZkServerPair.ResultPair<List<List<RawZkResponse>>> both) {
+    Map<String, Map<String, int[]>> counts = new LinkedHashMap<>();
+    for (int i = 0; i < sections.size() - 1; i++) { // skip the malformed requests
+      for (int j = 0; j < sections.get(i).ops.size(); j++) {
+        RawZkRequest op = sections.get(i).ops.get(j);
+        Map<String, int[]> row = counts.computeIfAbsent(name(op), key -> new TreeMap<>());
+        row.computeIfAbsent(outcome(both.apache().get(i).get(j)), key -> new int[2])[0]++;
+        row.computeIfAbsent(outcome(both.castellan().get(i).get(j)), key -> new int[2])[1]++;
+      }
+    }
+    StringBuilder table =
+        new StringBuilder("\nOperations and errors, " + name + ": Apache | Castellan\n");
+    counts.forEach(
+        (op, row) -> {
+          table.append(String.format("%-22s", op));
+          row.forEach(
+              (error, count) ->
+                  table.append(String.format(" %s: %d|%d ", error, count[0], count[1])));
+          table.append('\n');
+        });
+    return table.toString();
+  }
+
+  private static String outcome(RawZkResponse response) {
+    if (response.error() != 0) {
+      return Integer.toString(response.error());
+    }
+    if (response.text().startsWith("[-1 ")) {
+      return "parts " + response.text().replaceAll("-1 err=(-?\\d+) -?\\d+", "$1");
+    }
+    return "ok";
+  }
+}

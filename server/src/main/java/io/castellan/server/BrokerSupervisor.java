@@ -1,0 +1,164 @@
+package io.castellan.server;
+
+import io.castellan.server.kafka.broker.KafkaBroker;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.storage.StorageException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Supervises a broker that shares its process with a ZooKeeper ensemble member. The whole cluster
+ * depends on that member's vote, so when all log directories fail, only the broker stops (or fails
+ * to start) and ZooKeeper keeps serving. Some failures are temporary, such as too many open files
+ * or a volume that is mounted late, so the broker is restarted with backoff until it succeeds.
+ *
+ * <p>Started by one thread and then owned by a lane, which stops and restarts the broker. Any
+ * thread may close it.
+ */
+final class BrokerSupervisor implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(BrokerSupervisor.class);
+  private static final int QUEUE_CAPACITY = 16;
+  private static final long MAX_BACKOFF_MS = 60_000;
+
+  private final BrokerStarter brokerStarter;
+  private final long initialBackoffMs;
+  private final Lane lane;
+  private long backoffMs;
+  private int attempt;
+  private @Nullable KafkaBroker broker;
+
+  private volatile boolean failed;
+  private volatile boolean closing;
+  private volatile @Nullable Thread startingThread;
+
+  /** Creates and starts a broker. */
+  @FunctionalInterface
+  interface BrokerStarter {
+    /**
+     * Starts a new broker.
+     *
+     * @param onAllLogDirsOffline called, on any thread, when all log directories are offline
+     */
+    KafkaBroker start(Runnable onAllLogDirsOffline) throws Exception;
+  }
+
+  /**
+   * Creates a supervisor without starting the broker.
+   *
+   * @param brokerStarter creates a new broker for each attempt
+   * @param initialBackoffMs delay before the first restart; it doubles after each failed attempt,
+   *     up to one minute
+   * @param onFailure called if the supervisor's lane fails unexpectedly
+   */
+  BrokerSupervisor(
+      BrokerStarter brokerStarter, long initialBackoffMs, BiConsumer<Lane, Throwable> onFailure) {
+    this.brokerStarter = brokerStarter;
+    this.initialBackoffMs = initialBackoffMs;
+    this.backoffMs = initialBackoffMs;
+    this.lane = new Lane("broker-supervisor", QUEUE_CAPACITY, Clock.SYSTEM, onFailure);
+  }
+
+  /**
+   * Starts the broker, or schedules a restart if its log directories have failed.
+   *
+   * @throws Exception if the broker cannot start for any other reason
+   */
+  void start() throws Exception {
+    try {
+      broker = brokerStarter.start(logDirFailureCallback(attempt));
+    } catch (Exception e) {
+      // A StorageException without a cause is not a disk failure, for example a directory that
+      // belongs to another broker. Once all log directories are offline, any exception is treated
+      // as a consequence of that.
+      if (!failed && (!(e instanceof StorageException) || e.getCause() == null)) {
+        throw e;
+      }
+      scheduleRestart(String.valueOf(e.getMessage()));
+    }
+    lane.start();
+  }
+
+  private Runnable logDirFailureCallback(int failedAttempt) {
+    return () -> {
+      failed = true;
+      lane.execute(() -> onAllLogDirsOffline(failedAttempt));
+    };
+  }
+
+  private void onAllLogDirsOffline(int failedAttempt) {
+    if (failedAttempt == attempt && broker != null && !closing) {
+      stopBroker();
+      scheduleRestart("all directories in log.dirs are offline");
+    }
+  }
+
+  private void stopBroker() {
+    KafkaBroker running = broker;
+    broker = null;
+    if (running != null) {
+      running.close();
+    }
+  }
+
+  /** Schedules the next start attempt. Called on the lane, or before the lane has started. */
+  private void scheduleRestart(String reason) {
+    failed = true;
+    attempt++;
+    LOG.error(
+        "The broker is down, but the ZooKeeper server in this process keeps serving. The broker"
+            + " restarts once a directory in log.dirs is usable reason=[{}] retryInSeconds={}",
+        reason,
+        backoffMs / 1_000);
+    lane.schedule(backoffMs, this::restart);
+    backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS);
+  }
+
+  private void restart() {
+    startingThread = Thread.currentThread();
+    try {
+      if (closing) {
+        return;
+      }
+      broker = brokerStarter.start(logDirFailureCallback(attempt));
+      failed = false;
+      backoffMs = initialBackoffMs;
+      LOG.info("The broker has restarted");
+    } catch (Exception e) {
+      if (!closing) {
+        scheduleRestart(String.valueOf(e.getMessage()));
+      }
+    } finally {
+      startingThread = null;
+    }
+  }
+
+  /** Returns whether the broker is down because its log directories have failed. */
+  boolean hasFailed() {
+    return failed;
+  }
+
+  /** Stops the broker, interrupting a start attempt that is in progress. */
+  @Override
+  public void close() {
+    closing = true;
+    Thread starting = startingThread;
+    if (starting != null) {
+      starting.interrupt();
+    }
+    CompletableFuture<Void> closed = new CompletableFuture<>();
+    lane.execute(
+        () -> {
+          try {
+            stopBroker();
+          } finally {
+            closed.complete(null);
+          }
+        });
+    closed.join();
+    lane.close();
+  }
+}

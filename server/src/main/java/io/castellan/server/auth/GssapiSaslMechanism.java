@@ -1,0 +1,135 @@
+package io.castellan.server.auth;
+
+import java.io.IOException;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import javax.security.auth.callback.Callback;
+import javax.security.sasl.AuthorizeCallback;
+import javax.security.sasl.Sasl;
+import javax.security.sasl.SaslException;
+import javax.security.sasl.SaslServer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The server side of SASL GSSAPI (RFC 4752), using the JDK and a keytab. Immutable and thread-safe.
+ *
+ * <p>It logs in only once. An acceptor needs no ticket that would have to be renewed, only its key,
+ * which the JDK re-reads when the keytab changes.
+ */
+public final class GssapiSaslMechanism implements SaslMechanism {
+  /** The JDK's Kerberos login module. */
+  public static final String LOGIN_MODULE = "com.sun.security.auth.module.Krb5LoginModule";
+
+  private static final String NAME = "GSSAPI";
+
+  private final KerberosSubject subject;
+  private final KerberosName principal;
+  private final UnaryOperator<String> nameMapper;
+  private final Predicate<String> allowed;
+
+  private GssapiSaslMechanism(
+      KerberosSubject subject,
+      KerberosName principal,
+      UnaryOperator<String> nameMapper,
+      Predicate<String> allowed) {
+    this.subject = subject;
+    this.principal = principal;
+    this.nameMapper = nameMapper;
+    this.allowed = allowed;
+  }
+
+  /**
+   * Logs in with the given JAAS section.
+   *
+   * @param nameMapper maps an authenticated principal to its authorization id, or throws an {@link
+   *     IllegalArgumentException} with the reason for rejecting it
+   * @throws IOException if the login fails or yields no principal
+   */
+  public static GssapiSaslMechanism login(JaasSection section, UnaryOperator<String> nameMapper)
+      throws IOException {
+    return login(section, nameMapper, principal -> true);
+  }
+
+  /**
+   * Logs in with the given JAAS section, and accepts only certain clients.
+   *
+   * @param allowed tests whether an authenticated principal is accepted
+   */
+  public static GssapiSaslMechanism login(
+      JaasSection section, UnaryOperator<String> nameMapper, Predicate<String> allowed)
+      throws IOException {
+    KerberosSubject subject = KerberosSubject.login(section);
+    try {
+      return new GssapiSaslMechanism(
+          subject, KerberosName.parse(subject.principal()), nameMapper, allowed);
+    } catch (IllegalArgumentException e) {
+      throw new IOException(
+          "Kerberos login failed for JAAS section " + section.name() + ": " + e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public String name() {
+    return NAME;
+  }
+
+  /** Returns the server's Kerberos principal. */
+  public KerberosName principal() {
+    return principal;
+  }
+
+  @Override
+  public SaslServerExchange newExchange() throws SaslException {
+    SaslServer server =
+        subject.doAs(
+            () ->
+                Sasl.createSaslServer(
+                    NAME, principal.service(), principal.host(), null, this::handleCallbacks));
+    if (server == null) {
+      throw new SaslException("This JVM does not support the SASL mechanism " + NAME);
+    }
+    return new Exchange(new JdkSaslServerExchange(server));
+  }
+
+  private void handleCallbacks(Callback[] callbacks) {
+    for (Callback callback : callbacks) {
+      if (callback instanceof AuthorizeCallback request) {
+        request.setAuthorized(allowed.test(request.getAuthenticationID()));
+        request.setAuthorizedID(nameMapper.apply(request.getAuthenticationID()));
+      }
+    }
+  }
+
+  /** Runs an exchange as the server's Kerberos subject, which holds its key. */
+  private final class Exchange implements SaslServerExchange {
+    private final SaslServerExchange exchange;
+
+    Exchange(SaslServerExchange exchange) {
+      this.exchange = exchange;
+    }
+
+    @Override
+    public byte @Nullable [] evaluateResponse(byte[] token) throws SaslException {
+      try {
+        return subject.doAs(() -> exchange.evaluateResponse(token));
+      } catch (IllegalArgumentException e) {
+        throw new SaslException(e.getMessage(), e);
+      }
+    }
+
+    @Override
+    public boolean isComplete() {
+      return exchange.isComplete();
+    }
+
+    @Override
+    public String authorizationId() {
+      return exchange.authorizationId();
+    }
+
+    @Override
+    public void close() {
+      exchange.close();
+    }
+  }
+}

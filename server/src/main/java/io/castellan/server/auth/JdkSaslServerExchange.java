@@ -1,0 +1,42 @@
+package io.castellan.server.auth;
+
+import javax.security.sasl.SaslException;
+import javax.security.sasl.SaslServer;
+import org.jspecify.annotations.Nullable;
+
+/** A server exchange backed by the JDK's {@code SaslServer}. Owned by its connection. */
+final class JdkSaslServerExchange implements SaslServerExchange {
+  private final SaslServer server;
+
+  JdkSaslServerExchange(SaslServer server) {
+    this.server = server;
+  }
+
+  @Override
+  public byte @Nullable [] evaluateResponse(byte[] token) throws SaslException {
+    try {
+      return server.evaluateResponse(token);
+    } catch (IllegalStateException e) {
+      throw new SaslException("The SASL exchange is already complete", e);
+    }
+  }
+
+  @Override
+  public boolean isComplete() {
+    return server.isComplete();
+  }
+
+  @Override
+  public String authorizationId() {
+    return server.getAuthorizationID();
+  }
+
+  @Override
+  public void close() {
+    try {
+      server.dispose();
+    } catch (SaslException e) {
+      // There is nothing else to release.
+    }
+  }
+}

@@ -1,0 +1,41 @@
+package io.castellan.server.auth;
+
+import javax.security.sasl.SaslException;
+import org.jspecify.annotations.Nullable;
+
+/** The server side of one client's SASL authentication. Owned by its connection. */
+public interface SaslServerExchange extends AutoCloseable {
+  /**
+   * Evaluates a token from the client.
+   *
+   * @return the challenge to send, or null if there is none
+   * @throws SaslException if authentication fails
+   */
+  byte @Nullable [] evaluateResponse(byte[] token) throws SaslException;
+
+  /** Returns whether the client has authenticated. */
+  boolean isComplete();
+
+  /** Returns the client's identity once authentication is complete. */
+  String authorizationId();
+
+  /**
+   * Returns the remaining lifetime of the client's credential, or {@code Long.MAX_VALUE} if it does
+   * not expire.
+   */
+  default long lifetimeMs() {
+    return Long.MAX_VALUE;
+  }
+
+  /**
+   * Returns whether the client authenticated with a delegation token, in which case it may not
+   * create more tokens.
+   */
+  default boolean isTokenAuthenticated() {
+    return false;
+  }
+
+  /** Disposes of the state of the exchange. */
+  @Override
+  void close();
+}

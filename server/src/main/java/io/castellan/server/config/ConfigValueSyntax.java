@@ -1,0 +1,130 @@
+package io.castellan.server.config;
+
+import java.util.Locale;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Defines, per kind of key, what {@link ConfigParser} may strip from or normalize in a value. */
+enum ConfigValueSyntax {
+  /**
+   * Numbers, names, addresses and lists of them. Comments and quotes are stripped, and whitespace
+   * and punctuation are normalized.
+   */
+  PLAIN,
+  /** A file name. Comments and quotes are stripped. */
+  PATH,
+  /** A list of file names, whose commas may be full-width. */
+  PATH_LIST,
+  /**
+   * A name that other programs compare. Comments and quotes are stripped, but the bytes are decoded
+   * as Apache's servers do.
+   */
+  LABEL,
+  /**
+   * Principals. Treated like {@link #LABEL}, but the separators may be full-width. A distinguished
+   * name makes the whole value free text.
+   */
+  PRINCIPALS,
+  /** Distinguished names, rules and regular expressions, which are taken verbatim. */
+  FREE_TEXT,
+  /**
+   * Passwords and the values of unknown keys, which may be passwords. They are taken verbatim and
+   * never shown.
+   */
+  SECRET;
+
+  private static final Set<String> FREE_TEXT_KEYS =
+      Set.of(
+          "ssl.principal.mapping.rules",
+          "sasl.kerberos.principal.to.local.rules",
+          "X509AuthenticationProvider.superUser",
+          "letAnySaslUserDoX",
+          "security.auth_to_local");
+
+  private static final Set<String> PATH_KEYS =
+      Set.of("dataDir", "dataLogDir", "dynamicConfigFile", "oraclePath", "metadata.log.dir");
+
+  /** Authorizer and client keys that are not in the broker's key table. */
+  private static final Set<String> OTHER_PLAIN_KEYS =
+      Set.of("allow.everyone.if.no.acl.found", "security.protocol", "sasl.mechanism");
+
+  private static final String AUTHORIZER = "authorizer.";
+
+  /** Returns the syntax for a key of server.properties or a client properties file. */
+  static ConfigValueSyntax ofKafka(String key) {
+    String name = Settings.withoutListener(key);
+    if (ConfigProviders.isProviderDefinitionKey(name)) {
+      return name.endsWith(".class") ? PLAIN : FREE_TEXT;
+    }
+    if (OTHER_PLAIN_KEYS.contains(name) || name.equals(AUTHORIZER + "zookeeper.url")) {
+      return PLAIN;
+    }
+    if (name.equals("super.users")) {
+      return PRINCIPALS;
+    }
+    if (name.equals("log.dirs") || name.equals("log.dir")) {
+      return PATH_LIST;
+    }
+    if (name.startsWith(AUTHORIZER + "zookeeper.")) {
+      name = name.substring(AUTHORIZER.length());
+    }
+    ConfigKey known = ConfigTable.broker().find(name);
+    ConfigValueSyntax syntax = of(name, known);
+    boolean text =
+        known != null && (known.type() == ValueType.STRING || known.type() == ValueType.LIST);
+    boolean label = name.equals("broker.rack") || name.startsWith("sasl.oauthbearer.");
+    return syntax == PLAIN && text && label ? LABEL : syntax;
+  }
+
+  /** Returns the syntax for a key of zoo.cfg or its dynamic file. */
+  static ConfigValueSyntax ofZooKeeper(String key) {
+    if (Membership.isMembershipKey(key) || key.startsWith("authProvider.")) {
+      return PLAIN;
+    }
+    if (key.equals("superUser") || key.startsWith("superUser.")) {
+      return PRINCIPALS;
+    }
+    ConfigKey known = ConfigTable.zoo().find(key);
+    return of(key, known != null ? known : ConfigTable.zoo().find("zookeeper." + key));
+  }
+
+  private static ConfigValueSyntax of(String name, @Nullable ConfigKey known) {
+    if (FREE_TEXT_KEYS.contains(name)) {
+      return FREE_TEXT;
+    }
+    if (known == null || known.isSensitive()) {
+      return SECRET;
+    }
+    boolean path =
+        PATH_KEYS.contains(name)
+            || name.endsWith(".location")
+            || name.endsWith(".passwordPath")
+            || name.toLowerCase(Locale.ROOT).endsWith(".file");
+    return path ? PATH : PLAIN;
+  }
+
+  /** Returns the syntax that applies to a value, given the rest of its line. */
+  ConfigValueSyntax of(String rest) {
+    if (this != PRINCIPALS) {
+      return this;
+    }
+    return rest.split("\\s#", 2)[0].contains("=") ? FREE_TEXT : this;
+  }
+
+  /** Returns whether the value is taken exactly as Apache's servers take it. */
+  boolean isVerbatim() {
+    return this == FREE_TEXT || this == SECRET;
+  }
+
+  /**
+   * Returns whether other programs compare the value, so that it must be decoded as Apache's
+   * servers do.
+   */
+  boolean isName() {
+    return this == LABEL || this == PRINCIPALS;
+  }
+
+  boolean isPath() {
+    return this == PATH || this == PATH_LIST;
+  }
+}

@@ -1,0 +1,85 @@
+package io.castellan.server.config;
+
+import java.util.Map;
+
+/**
+ * The range that the broker allows for one group config key. The broker's own value, which groups
+ * inherit, must also be in this range.
+ *
+ * @param minKey the broker key for the minimum, which is {@link Integer#MIN_VALUE} if that key does
+ *     not exist
+ * @param maxKey the broker key for the maximum, which is {@link Integer#MAX_VALUE} if that key does
+ *     not exist
+ */
+record GroupConfigBounds(String minKey, int min, String maxKey, int max) {
+
+  /**
+   * Returns a key's bounds. For example, {@code consumer.session.timeout.ms} is bounded by {@code
+   * group.consumer.min.session.timeout.ms} and the matching maximum.
+   */
+  static GroupConfigBounds of(String name, Settings broker) {
+    int dot = name.indexOf('.') + 1;
+    String groupTypePrefix = "group." + name.substring(0, dot);
+    // Two keys have bounds whose names omit "num.".
+    String rest = name.substring(dot).replace("num.", "");
+    String minKey = groupTypePrefix + "min." + rest;
+    String maxKey = groupTypePrefix + "max." + rest;
+    return new GroupConfigBounds(
+        minKey,
+        bound(minKey, broker, Integer.MIN_VALUE),
+        maxKey,
+        bound(maxKey, broker, Integer.MAX_VALUE));
+  }
+
+  private static int bound(String name, Settings broker, int defaultValue) {
+    return broker.table().find(name) == null ? defaultValue : broker.getInt(name);
+  }
+
+  /**
+   * Returns whether a key has bounds, which is true of the integer keys that groups inherit from
+   * the broker.
+   */
+  static boolean appliesTo(ConfigKey key) {
+    return key.type() == ValueType.INT && !key.inherits().isEmpty();
+  }
+
+  boolean contains(int value) {
+    return value >= min && value <= max;
+  }
+
+  /**
+   * Validates the broker values that groups of one type inherit.
+   *
+   * @param groupTypePrefix the prefix of that type's keys, such as {@code consumer.}
+   * @throws ConfigException naming the broker keys that conflict
+   */
+  static void checkInherited(String groupTypePrefix, Settings broker) {
+    Settings inherited = GroupConfig.settings(Map.of(), broker);
+    for (ConfigKey key : ConfigTable.group().keys()) {
+      if (key.name().startsWith(groupTypePrefix)
+          && key.effect() == KeyEffect.OBEYED
+          && appliesTo(key)) {
+        String name = "group." + key.name();
+        int value = inherited.getInt(key.name());
+        GroupConfigBounds bounds = of(key.name(), broker);
+        if (value < bounds.min) {
+          throw outOfBounds(name, value, ">= " + bounds.minKey, bounds.min);
+        }
+        if (value > bounds.max) {
+          throw outOfBounds(name, value, "<= " + bounds.maxKey, bounds.max);
+        }
+      }
+    }
+    String heartbeat = "group." + groupTypePrefix + "heartbeat.interval.ms";
+    String session = "group." + groupTypePrefix + "session.timeout.ms";
+    if (broker.getInt(heartbeat) >= broker.getInt(session)) {
+      throw outOfBounds(
+          heartbeat, broker.getInt(heartbeat), "< " + session, broker.getInt(session));
+    }
+  }
+
+  private static ConfigException outOfBounds(String name, int value, String expected, int bound) {
+    return new ConfigException(
+        name + ": " + value + " is out of range. It must be " + expected + " (" + bound + ")");
+  }
+}

@@ -1,0 +1,105 @@
+package io.castellan.server.config;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The broker config as seen by one listener: {@code listener.name.<listener>.<key>} overrides
+ * {@code <key>}.
+ *
+ * @param listener the listener name, such as {@code PLAINTEXT}
+ */
+record ListenerConfigView(Settings settings, String listener) {
+  private static final String JAAS = "sasl.jaas.config";
+
+  private static final Pattern LISTENER_JAAS_KEY =
+      Pattern.compile("listener\\.name\\.[^.]*\\." + Pattern.quote(JAAS));
+
+  /** Keys that can be set per listener and SASL mechanism. */
+  private static final Set<String> PER_MECHANISM_KEYS =
+      Set.of(
+          "connections.max.reauth.ms",
+          JAAS,
+          "sasl.login.callback.handler.class",
+          "sasl.login.class",
+          "sasl.server.callback.handler.class");
+
+  /** Returns whether an unprefixed key can be set per listener. */
+  static boolean isPerListenerKey(String key) {
+    return key.startsWith("ssl.")
+        || key.startsWith("sasl.")
+        || key.equals("connections.max.reauth.ms")
+        || key.equals("connection.failed.authentication.delay.ms");
+  }
+
+  /** Removes the mechanism prefix, if any, from a listener's key. */
+  static String withoutMechanism(String key) {
+    String suffix = key.substring(key.indexOf('.') + 1);
+    return PER_MECHANISM_KEYS.contains(suffix) ? suffix : key;
+  }
+
+  /**
+   * Returns whether a key is a {@code sasl.jaas.config} without a mechanism prefix. As in Apache
+   * Kafka it is ignored; if left over from a client config, it would replace the users in the JAAS
+   * file.
+   */
+  static boolean isJaasWithoutMechanism(String name) {
+    return name.equals(JAAS) || LISTENER_JAAS_KEY.matcher(name).matches();
+  }
+
+  /** Returns the prefixed key if it is set, otherwise the plain key, for use in messages. */
+  String effectiveKey(String key) {
+    String override = prefix() + key;
+    return settings.isSet(override) ? override : key;
+  }
+
+  private String prefix() {
+    return "listener.name." + listener.toLowerCase(Locale.ROOT) + ".";
+  }
+
+  /** Returns the value set for this listener only, or null. */
+  @Nullable String listenerOverride(String key) {
+    return settings.originals().get(prefix() + key);
+  }
+
+  /** Returns the value as text, or null if it is unset and has no default. */
+  @Nullable String text(String key) {
+    String override = listenerOverride(key);
+    return override != null ? override : settings.text(key);
+  }
+
+  String textOrEmpty(String key) {
+    String text = text(key);
+    return text == null ? "" : text.trim();
+  }
+
+  /** Returns the value without trimming it, or an empty string if it is unset. */
+  String secret(String key) {
+    String text = text(key);
+    return text == null ? "" : text;
+  }
+
+  @SuppressWarnings("unchecked") // ValueType.LIST parses to a list of strings
+  List<String> list(String key) {
+    String text = text(key);
+    return text == null ? List.of() : (List<String>) settings.parse(key, text);
+  }
+
+  long number(String key) {
+    return ((Number) settings.parse(key, textOrEmpty(key))).longValue();
+  }
+
+  /** Returns the value for a mechanism, falling back to the listener's and then the broker's. */
+  long number(String mechanism, String key) {
+    String override = mechanismOverride(mechanism, key);
+    return override == null ? number(key) : ((Number) settings.parse(key, override)).longValue();
+  }
+
+  /** Returns the value set for one mechanism of this listener only, or null. */
+  @Nullable String mechanismOverride(String mechanism, String key) {
+    return listenerOverride(mechanism.toLowerCase(Locale.ROOT) + "." + key);
+  }
+}

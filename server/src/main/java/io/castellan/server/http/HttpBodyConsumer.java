@@ -1,0 +1,20 @@
+package io.castellan.server.http;
+
+import io.netty.buffer.ByteBuf;
+
+/** Receives the body of a request in chunks, on the connection's event loop. */
+public interface HttpBodyConsumer {
+  /**
+   * Receives one chunk.
+   *
+   * @param chunk the chunk, which the consumer must release
+   * @param next to be run, on any thread, when the consumer is ready for the next chunk
+   */
+  void onChunk(ByteBuf chunk, Runnable next);
+
+  /** Called after the last chunk. */
+  void onEnd();
+
+  /** Called if the connection closes before the end of the body. No response can be sent. */
+  void onAborted();
+}

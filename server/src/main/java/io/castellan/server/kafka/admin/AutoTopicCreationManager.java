@@ -1,0 +1,186 @@
+package io.castellan.server.kafka.admin;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.OffsetsSettings;
+import io.castellan.server.config.ShareStateSettings;
+import io.castellan.server.config.TransactionSettings;
+import io.castellan.server.kafka.RequestLimits;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Auto-creates topics that clients request before they exist. Thread-safe and non-blocking: the
+ * client gets a retriable error and finds the topic when it retries.
+ */
+public final class AutoTopicCreationManager {
+  private static final Logger log = LoggerFactory.getLogger(AutoTopicCreationManager.class);
+
+  /** Bounds both the creations in flight and the topics whose failure has been logged. */
+  private static final int MAX_TOPICS = 1000;
+
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+  private final BrokerConfig config;
+  private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
+  private final Set<String> loggedFailures = ConcurrentHashMap.newKeySet();
+
+  public AutoTopicCreationManager(
+      MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
+    this.config = config;
+  }
+
+  /**
+   * Starts creating a topic.
+   *
+   * @return the error for the client: {@code LEADER_NOT_AVAILABLE} while creation is in progress,
+   *     or the reason why the topic cannot be created
+   */
+  public ErrorCode create(String topic) {
+    if (TopicNames.validationError(topic) != null) {
+      return ErrorCode.INVALID_TOPIC_EXCEPTION;
+    }
+    if (inFlight.contains(topic)
+        || (inFlight.size() >= maxConcurrentCreations() && !TopicNames.isInternal(topic))) {
+      return ErrorCode.LEADER_NOT_AVAILABLE;
+    }
+    ValidatedTopic validated;
+    try {
+      validated = ValidatedTopic.validate(topicSpec(topic), metadataCache.image(), config);
+    } catch (AdminValidationException e) {
+      if (e.error().code() == ErrorCode.TOPIC_ALREADY_EXISTS) {
+        // The topic was created since the caller checked.
+        return ErrorCode.LEADER_NOT_AVAILABLE;
+      }
+      if (loggedFailures.size() >= MAX_TOPICS) {
+        loggedFailures.clear();
+      }
+      if (loggedFailures.add(topic)) {
+        log.error(
+            "Failed to auto-create topic={} reason={}{}",
+            topic,
+            e.getMessage(),
+            e.error().code() == ErrorCode.INVALID_REPLICATION_FACTOR ? remedy(topic) : "");
+      }
+      return e.error().code();
+    }
+    if (inFlight.add(topic)) {
+      zkStores
+          .topicAdmin()
+          .createTopic(
+              topic,
+              validated.replicas(),
+              validated.config(),
+              error -> {
+                inFlight.remove(topic);
+                loggedFailures.remove(topic);
+                log.info("Finished auto-creation of topic={} error={}", topic, error);
+              });
+    }
+    return ErrorCode.LEADER_NOT_AVAILABLE;
+  }
+
+  /** Returns how many topics may be auto-created at the same time. */
+  public int maxConcurrentCreations() {
+    int partitions = Math.max(1, config.topicCreation().partitionCount());
+    return Math.max(1, Math.min(MAX_TOPICS, RequestLimits.get().maxNewPartitions() / partitions));
+  }
+
+  private static String remedy(String topic) {
+    return switch (topic) {
+      case TopicNames.CONSUMER_OFFSETS ->
+          " Consumer groups cannot work until more brokers start or"
+              + " offsets.topic.replication.factor is lowered";
+      case TopicNames.TRANSACTION_STATE ->
+          " Transactions cannot work until more brokers start or"
+              + " transaction.state.log.replication.factor and transaction.state.log.min.isr are"
+              + " lowered";
+      case TopicNames.SHARE_GROUP_STATE ->
+          " Share groups cannot work until more brokers start or"
+              + " share.coordinator.state.topic.replication.factor and"
+              + " share.coordinator.state.topic.min.isr are lowered";
+      default -> " Start more brokers or lower default.replication.factor";
+    };
+  }
+
+  private ValidatedTopic.Spec topicSpec(String topic) {
+    if (topic.equals(TopicNames.TRANSACTION_STATE)) {
+      return transactionStateTopicSpec();
+    }
+    if (topic.equals(TopicNames.SHARE_GROUP_STATE)) {
+      return shareStateTopicSpec();
+    }
+    if (!topic.equals(TopicNames.CONSUMER_OFFSETS)) {
+      return new ValidatedTopic.Spec(
+          topic, ValidatedTopic.DEFAULT, ValidatedTopic.DEFAULT, Map.of(), Map.of());
+    }
+    OffsetsSettings offsets = config.offsets();
+    return new ValidatedTopic.Spec(
+        topic,
+        offsets.partitionCount(),
+        offsets.replicationFactor(),
+        Map.of(),
+        new TreeMap<>(
+            Map.of(
+                "cleanup.policy",
+                "compact",
+                "compression.type",
+                "producer",
+                "segment.bytes",
+                Integer.toString(offsets.segmentBytes()))));
+  }
+
+  /**
+   * Returns the spec of the share state topic. It is never compacted, because its records build on
+   * earlier ones.
+   */
+  private ValidatedTopic.Spec shareStateTopicSpec() {
+    ShareStateSettings state = config.shareState();
+    return new ValidatedTopic.Spec(
+        TopicNames.SHARE_GROUP_STATE,
+        state.partitionCount(),
+        state.replicationFactor(),
+        Map.of(),
+        new TreeMap<>(
+            Map.of(
+                "cleanup.policy",
+                "delete",
+                "compression.type",
+                "producer",
+                "min.insync.replicas",
+                Integer.toString(state.minInsyncReplicas()),
+                "retention.ms",
+                "-1",
+                "segment.bytes",
+                Integer.toString(state.segmentBytes()))));
+  }
+
+  private ValidatedTopic.Spec transactionStateTopicSpec() {
+    TransactionSettings transactions = config.transactions();
+    return new ValidatedTopic.Spec(
+        TopicNames.TRANSACTION_STATE,
+        transactions.partitionCount(),
+        transactions.replicationFactor(),
+        Map.of(),
+        new TreeMap<>(
+            Map.of(
+                "cleanup.policy",
+                "compact",
+                "compression.type",
+                "uncompressed",
+                "min.insync.replicas",
+                Integer.toString(transactions.minInsyncReplicas()),
+                "segment.bytes",
+                Integer.toString(transactions.segmentBytes()),
+                "unclean.leader.election.enable",
+                "false")));
+  }
+}

@@ -1,0 +1,87 @@
+package io.castellan.server.kafka.admin;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.quota.QuotaEntity;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The entity filter of one DescribeClientQuotas request. */
+public final class ClientQuotaEntityFilter {
+  /** The entity type of a user principal. */
+  public static final String USER = "user";
+
+  /** The entity type of a client ID. */
+  public static final String CLIENT = "client-id";
+
+  /** The entity type of an IP address. */
+  public static final String ADDRESS = "ip";
+
+  private static final byte EXACT = 0;
+  private static final byte DEFAULT = 1;
+
+  /** Matches any name. */
+  private static final String ANY = "";
+
+  private final boolean strict;
+  private final Map<String, String> components = new HashMap<>();
+
+  /**
+   * Creates an empty filter.
+   *
+   * @param strict whether to exclude entities that have components the filter does not name
+   */
+  public ClientQuotaEntityFilter(boolean strict) {
+    this.strict = strict;
+  }
+
+  /**
+   * Adds a component that entities must have.
+   *
+   * @param matchType 0 for the exact name, 1 for the default entity, 2 for any name
+   */
+  public void add(String type, byte matchType, @Nullable String name)
+      throws AdminValidationException {
+    if (type.isEmpty()) {
+      throw new AdminValidationException(
+          ErrorCode.INVALID_REQUEST, "Unexpected empty filter component entity type");
+    }
+    if (!type.equals(USER) && !type.equals(CLIENT) && !type.equals(ADDRESS)) {
+      throw new AdminValidationException(
+          ErrorCode.UNSUPPORTED_VERSION, "Custom entity type '" + type + "' not supported");
+    }
+    String match =
+        matchType == EXACT && name != null
+            ? name
+            : matchType == DEFAULT ? QuotaEntity.DEFAULT : ANY;
+    if (components.put(type, match) != null) {
+      throw new AdminValidationException(
+          ErrorCode.INVALID_REQUEST,
+          "Duplicate " + (type.equals(CLIENT) ? "client" : type) + " filter component entity type");
+    }
+  }
+
+  /** Rejects a combination of components that no entity can have. */
+  public void validate() throws AdminValidationException {
+    if (components.containsKey(ADDRESS) && components.size() > 1) {
+      throw new AdminValidationException(
+          ErrorCode.INVALID_REQUEST,
+          "Invalid entity filter component combination, IP filter component should not be used with"
+              + " user or clientId filter component.");
+    }
+  }
+
+  public boolean matches(QuotaEntity entity) {
+    return matches(USER, entity.user())
+        && matches(CLIENT, entity.client())
+        && matches(ADDRESS, entity.address());
+  }
+
+  private boolean matches(String type, @Nullable String name) {
+    String match = components.get(type);
+    if (match == null) {
+      return name == null || !strict;
+    }
+    return name != null && (match.equals(ANY) || match.equals(name));
+  }
+}

@@ -1,0 +1,85 @@
+package io.castellan.server.kafka.admin;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.quota.ClientQuotaType;
+import io.castellan.server.kafka.quota.QuotaEntity;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Validates and applies AlterClientQuotas entries, with Apache Kafka's error messages. */
+public final class ClientQuotaValidator {
+  private ClientQuotaValidator() {}
+
+  /**
+   * Validates the entity of a request.
+   *
+   * @param parts the entity names by type; a null name means the default entity
+   */
+  public static QuotaEntity parseEntity(Map<String, @Nullable String> parts)
+      throws AdminValidationException {
+    if (parts.isEmpty()) {
+      throw invalid("Invalid empty client quota entity");
+    }
+    for (Map.Entry<String, @Nullable String> part : parts.entrySet()) {
+      String type = part.getKey();
+      if (!type.equals(ClientQuotaEntityFilter.USER)
+          && !type.equals(ClientQuotaEntityFilter.CLIENT)
+          && !type.equals(ClientQuotaEntityFilter.ADDRESS)) {
+        throw invalid("Unhandled client quota entity type: " + type);
+      }
+      String name = part.getValue();
+      if (name != null && name.isEmpty()) {
+        throw invalid("Empty " + type + " not supported");
+      }
+    }
+    if (parts.containsKey(ClientQuotaEntityFilter.ADDRESS) && parts.size() > 1) {
+      throw invalid(
+          "Invalid quota entity combination, IP entity should not be used with user/client ID"
+              + " entity.");
+    }
+    return new QuotaEntity(
+        name(parts, ClientQuotaEntityFilter.USER),
+        name(parts, ClientQuotaEntityFilter.CLIENT),
+        name(parts, ClientQuotaEntityFilter.ADDRESS));
+  }
+
+  private static @Nullable String name(Map<String, @Nullable String> parts, String type) {
+    String name = parts.get(type);
+    return name == null && parts.containsKey(type) ? QuotaEntity.DEFAULT : name;
+  }
+
+  /**
+   * Applies quota changes to an entity's config and returns it.
+   *
+   * @param config the current config, which may include SCRAM credentials; modified in place
+   * @param changes the new quota values by key; null removes a quota
+   */
+  public static Map<String, String> apply(
+      QuotaEntity entity, Map<String, String> config, Map<String, @Nullable Double> changes)
+      throws AdminValidationException {
+    for (Map.Entry<String, @Nullable Double> change : changes.entrySet()) {
+      String name = change.getKey();
+      Double limit = change.getValue();
+      ClientQuotaType key = ClientQuotaType.fromConfigKey(name);
+      if (limit == null) {
+        if (key != null) { // Apache Kafka would also remove SCRAM credentials here.
+          config.remove(name);
+        }
+        continue;
+      }
+      if (key == null || key.isIpQuota() != (entity.address() != null)) {
+        throw invalid("Invalid configuration key " + name);
+      }
+      try {
+        config.put(name, key.format(limit));
+      } catch (IllegalArgumentException e) {
+        throw invalid(String.valueOf(e.getMessage()));
+      }
+    }
+    return config;
+  }
+
+  private static AdminValidationException invalid(String message) {
+    return new AdminValidationException(ErrorCode.INVALID_REQUEST, message);
+  }
+}

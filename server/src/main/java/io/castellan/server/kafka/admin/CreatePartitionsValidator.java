@@ -1,0 +1,168 @@
+package io.castellan.server.kafka.admin;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.PartitionImage;
+import io.castellan.server.kafka.cluster.TopicImage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates a CreatePartitions request for one topic and assigns replicas to the new partitions.
+ */
+public final class CreatePartitionsValidator {
+  private CreatePartitionsValidator() {}
+
+  /**
+   * Validates the request and assigns replicas.
+   *
+   * @param count the new total number of partitions
+   * @param assignments the replicas of each new partition, or null to assign them automatically
+   * @return the replicas of each new partition
+   */
+  public static SortedMap<Integer, List<Integer>> assignReplicas(
+      String topic, int count, @Nullable List<List<Integer>> assignments, ClusterImage image)
+      throws AdminValidationException {
+    TopicImage existing = image.topic(topic);
+    if (existing == null) {
+      throw new AdminValidationException(
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "The topic '" + topic + "' does not exist.");
+    }
+    int currentCount = existing.partitions().size();
+    if (count < currentCount) {
+      throw new AdminValidationException(
+          ErrorCode.INVALID_PARTITIONS,
+          "Topic currently has "
+              + currentCount
+              + " partitions, which is higher than the requested "
+              + count
+              + ".");
+    }
+    if (count == currentCount) {
+      throw new AdminValidationException(
+          ErrorCode.INVALID_PARTITIONS, "Topic already has " + currentCount + " partitions.");
+    }
+    List<Integer> firstPartitionReplicas = existing.partitions().get(0).replicas();
+    return assignments == null
+        ? assignAutomatically(existing, count, firstPartitionReplicas, image)
+        : validateManualAssignment(
+            currentCount, count - currentCount, firstPartitionReplicas.size(), assignments, image);
+  }
+
+  /** Returns whether all of these partitions have a leader. */
+  public static boolean allHaveLeaders(
+      ClusterImage image, String topic, Iterable<Integer> partitions) {
+    for (int partition : partitions) {
+      PartitionImage known = image.partition(topic, partition);
+      if (known == null || known.leader() == PartitionImage.NO_LEADER) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Continues the assignment from partition 0's first replica, so that the topic stays balanced
+   * across brokers.
+   */
+  private static SortedMap<Integer, List<Integer>> assignAutomatically(
+      TopicImage existing, int count, List<Integer> firstPartitionReplicas, ClusterImage image)
+      throws AdminValidationException {
+    List<Integer> ids = new ArrayList<>(image.brokers().keySet());
+    int start = 0;
+    while (start < ids.size() - 1 && ids.get(start) < firstPartitionReplicas.get(0)) {
+      start++;
+    }
+    int currentCount = existing.partitions().size();
+    return ReplicaPlacement.place(
+        image.brokers().values(),
+        currentCount,
+        count - currentCount,
+        firstPartitionReplicas.size(),
+        start,
+        start);
+  }
+
+  private static SortedMap<Integer, List<Integer>> validateManualAssignment(
+      int currentCount,
+      int added,
+      int replicationFactor,
+      List<List<Integer>> assignments,
+      ClusterImage image)
+      throws AdminValidationException {
+    TreeSet<Integer> unknown = new TreeSet<>();
+    assignments.forEach(unknown::addAll);
+    unknown.removeAll(image.brokers().keySet());
+    if (!unknown.isEmpty()) {
+      throw invalidAssignment("Unknown broker(s) in replica assignment: " + joined(unknown) + ".");
+    }
+    if (assignments.size() != added) {
+      throw invalidAssignment(
+          "Increasing the number of partitions by "
+              + added
+              + " but "
+              + assignments.size()
+              + " assignments provided.");
+    }
+    SortedMap<Integer, List<Integer>> assigned = new TreeMap<>();
+    for (int i = 0; i < added; i++) {
+      List<Integer> replicas = assignments.get(i);
+      int partition = currentCount + i;
+      if (replicas.isEmpty()) {
+        throw invalidAssignment(
+            "Cannot have replication factor of 0 for partition id " + partition + ".");
+      }
+      if (replicas.stream().distinct().count() != replicas.size()) {
+        throw invalidAssignment(
+            "Duplicate brokers not allowed in replica assignment: "
+                + joined(replicas)
+                + " for partition id "
+                + partition
+                + ".");
+      }
+      assigned.put(partition, replicas);
+    }
+    checkReplicationFactor(assigned, replicationFactor);
+    return assigned;
+  }
+
+  private static void checkReplicationFactor(
+      SortedMap<Integer, List<Integer>> assigned, int replicationFactor)
+      throws AdminValidationException {
+    List<Integer> partitions = new ArrayList<>();
+    List<Integer> factors = new ArrayList<>();
+    assigned.forEach(
+        (partition, replicas) -> {
+          if (replicas.size() != replicationFactor) {
+            partitions.add(partition);
+            factors.add(replicas.size());
+          }
+        });
+    if (!partitions.isEmpty()) {
+      throw invalidAssignment(
+          "Inconsistent replication factor between partitions, partition 0 has "
+              + replicationFactor
+              + " while partitions ["
+              + joined(partitions)
+              + "] have replication factors ["
+              + joined(factors)
+              + "], respectively.");
+    }
+  }
+
+  private static AdminValidationException invalidAssignment(String message) {
+    return new AdminValidationException(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
+  }
+
+  private static String joined(Iterable<Integer> ids) {
+    StringBuilder text = new StringBuilder();
+    for (int id : ids) {
+      text.append(text.isEmpty() ? "" : ", ").append(id);
+    }
+    return text.toString();
+  }
+}

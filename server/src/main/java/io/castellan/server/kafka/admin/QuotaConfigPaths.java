@@ -1,0 +1,76 @@
+package io.castellan.server.kafka.admin;
+
+import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
+import io.castellan.server.kafka.quota.QuotaEntity;
+import io.castellan.server.kafka.znodes.EntityNameSanitizer;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps quota entities (users, client IDs and IP addresses) to and from their paths under {@code
+ * /config}.
+ */
+public final class QuotaConfigPaths {
+  private static final String USERS = "users/";
+  private static final String CLIENTS = "clients/";
+
+  /** The path prefix of IP address and host entities. */
+  public static final String IPS = "ips/";
+
+  private static final String USER_CLIENTS_SEGMENT = "/clients/";
+
+  private QuotaConfigPaths() {}
+
+  /**
+   * Extracts the quotas from stored entity configs.
+   *
+   * @param configs the configs by their path under {@code /config}
+   */
+  public static ClientQuotaSnapshot parseQuotas(Map<String, Map<String, String>> configs) {
+    Map<QuotaEntity, Map<String, String>> found = new HashMap<>();
+    configs.forEach(
+        (path, config) -> {
+          QuotaEntity entity = parseEntity(path);
+          if (entity != null) {
+            found.put(entity, config);
+          }
+        });
+    return ClientQuotaSnapshot.of(found);
+  }
+
+  /** Returns the entity for a path, or null if the path is not that of a quota entity. */
+  private static @Nullable QuotaEntity parseEntity(String path) {
+    if (path.startsWith(USERS)) {
+      int slash = path.indexOf(USER_CLIENTS_SEGMENT, USERS.length());
+      return slash < 0
+          ? QuotaEntity.of(EntityNameSanitizer.desanitize(path.substring(USERS.length())), null)
+          : QuotaEntity.of(
+              EntityNameSanitizer.desanitize(path.substring(USERS.length(), slash)),
+              EntityNameSanitizer.desanitize(
+                  path.substring(slash + USER_CLIENTS_SEGMENT.length())));
+    }
+    if (path.startsWith(CLIENTS)) {
+      return QuotaEntity.of(null, EntityNameSanitizer.desanitize(path.substring(CLIENTS.length())));
+    }
+    return path.startsWith(IPS)
+        ? QuotaEntity.ofAddress(EntityNameSanitizer.desanitize(path.substring(IPS.length())))
+        : null;
+  }
+
+  /** Returns the path under {@code /config} that stores an entity's quotas. */
+  public static String pathOf(QuotaEntity entity) {
+    String address = entity.address();
+    if (address != null) {
+      return IPS + EntityNameSanitizer.sanitize(address);
+    }
+    String user = entity.user();
+    String client = entity.client();
+    if (user == null) {
+      return CLIENTS + EntityNameSanitizer.sanitize(client == null ? QuotaEntity.DEFAULT : client);
+    }
+    return USERS
+        + EntityNameSanitizer.sanitize(user)
+        + (client == null ? "" : USER_CLIENTS_SEGMENT + EntityNameSanitizer.sanitize(client));
+  }
+}

@@ -1,0 +1,225 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.InterBrokerVersion;
+import io.castellan.server.config.Settings;
+import io.castellan.server.kafka.ApiHandlerRegistry;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.controller.BrokerLifecycle;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.group.OffsetsTopic;
+import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
+import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
+import io.castellan.server.kafka.jmx.CoordinatorMBeans;
+import io.castellan.server.kafka.metrics.GroupMetricsSnapshot;
+import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import io.castellan.server.kafka.shard.CoordinatorLeadershipListener;
+import io.castellan.server.kafka.share.state.ShareStateTopic;
+import io.castellan.server.kafka.txn.ProducerIdManager;
+import io.castellan.server.kafka.txn.TransactionStateTopic;
+import io.castellan.server.kafka.txn.TxnPartitionVerifier;
+import io.castellan.server.kafka.txnlink.AddPartitionsToTxnChannel;
+import io.castellan.server.kafka.txnlink.AddPartitionsToTxnManager;
+import io.castellan.server.kafka.txnlink.TxnMarkerAppender;
+import io.castellan.server.kafka.txnlink.TxnMarkerChannel;
+import io.castellan.server.kafka.txnlink.TxnVerificationMetrics;
+import io.castellan.server.lane.Lane;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+
+/** Creates and wires the broker's group, transaction and share coordinators. */
+final class BrokerCoordinators implements AutoCloseable {
+
+  private static final int CONNECT_TIMEOUT_MS = 10_000;
+  private static final int MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+
+  private final CoordinatorHost host;
+  private final ProducerIdManager producerIds;
+  private final TxnPartitionVerifier txnMembership;
+  private final TxnMarkerAppender markers;
+  private final PerBrokerClientCache<TxnMarkerChannel> markerClients;
+  private final PerBrokerClientCache<AddPartitionsToTxnChannel> addPartitionsClients;
+  private final TxnVerificationMetrics addPartitionsMetrics = new TxnVerificationMetrics();
+  private final GroupCoordinatorService groups;
+  private final GroupLagCollector lagCollector;
+  private final TransactionCoordinatorService transactions;
+  private final ShareGroupService shares;
+  private final GroupProtocolGate protocolGate;
+
+  /** Creates the coordinators; {@code settings} returns the broker's current config. */
+  BrokerCoordinators(
+      BrokerConfig config,
+      Supplier<Settings> settings,
+      BrokerLifecycle lifecycle,
+      BrokerStorage storage,
+      InterBrokerTransport interBroker,
+      BrokerRuntime runtime) {
+    MetadataCache metadataCache = lifecycle.metadataCache();
+    this.host = new CoordinatorHost(runtime, metadataCache, storage);
+    // A separate lane, so that new producers never wait for a disk.
+    Lane producerIdLane = runtime.startLane("producer-ids");
+    this.producerIds =
+        new ProducerIdManager(
+            producerIdLane::execute, lifecycle.controllerClient().producerIdBlocks());
+
+    ShareGroupConfigProvider shareConfigs =
+        new ShareGroupConfigProvider(settings, metadataCache::image);
+    this.shares =
+        new ShareGroupService(
+            config,
+            host,
+            shareConfigs,
+            runtime.createLanes("share", 2),
+            lifecycle.zkStores(),
+            interBroker);
+
+    InterBrokerClientConfig groupLink =
+        new InterBrokerClientConfig(
+            "groups", CONNECT_TIMEOUT_MS, CONNECT_TIMEOUT_MS, MAX_RESPONSE_BYTES);
+    this.protocolGate =
+        new GroupProtocolGate(
+            host.anyLane(),
+            metadataCache::brokerId,
+            metadataCache::image,
+            interBroker.perBroker(groupLink));
+    this.groups =
+        new GroupCoordinatorService(
+            config,
+            settings,
+            host,
+            shares.store(),
+            shareConfigs::memberTimeouts,
+            protocolGate::checkNewGroup);
+    this.lagCollector =
+        new GroupLagCollector(
+            groups, shares.store(), storage.partitions(), metadataCache::image, interBroker);
+
+    int writeTimeoutMs = TransactionCoordinatorService.WRITE_TIMEOUT_MS;
+    InterBrokerClientConfig txnLink =
+        new InterBrokerClientConfig(
+            "transactions", CONNECT_TIMEOUT_MS, 2 * writeTimeoutMs, MAX_RESPONSE_BYTES);
+    this.markers = new TxnMarkerAppender(runtime.clock(), writeTimeoutMs, groups::onMarker);
+    this.markerClients = interBroker.perBroker(txnLink, TxnMarkerChannel::new);
+    this.addPartitionsClients = interBroker.perBroker(txnLink, AddPartitionsToTxnChannel::new);
+    this.transactions = new TransactionCoordinatorService(config, host, markers, markerClients);
+    this.txnMembership =
+        new AddPartitionsToTxnManager(
+            transactions.shards(),
+            metadataCache::image,
+            metadataCache::brokerId,
+            addPartitionsClients,
+            addPartitionsMetrics);
+  }
+
+  GroupCoordinatorService groups() {
+    return groups;
+  }
+
+  TransactionCoordinatorService transactions() {
+    return transactions;
+  }
+
+  ShareGroupService shares() {
+    return shares;
+  }
+
+  ProducerIdManager producerIds() {
+    return producerIds;
+  }
+
+  TxnPartitionVerifier txnMembership() {
+    return txnMembership;
+  }
+
+  TxnMarkerAppender markers() {
+    return markers;
+  }
+
+  /** Returns the number of partitions of an internal topic, or 0 while it does not exist. */
+  int partitionCount(String topic) {
+    return host.partitionCount(topic);
+  }
+
+  /** Enables consumer, share and streams groups, unless the cluster is too old for them. */
+  void enableGroupProtocols(ApiHandlerRegistry table, String protocol, boolean hasTopicIds) {
+    if (!hasTopicIds) {
+      protocolGate.disable(table, "topics have no IDs, as in clusters older than Kafka 2.8");
+    } else if (!InterBrokerVersion.of(protocol)
+        .isAtLeast(GroupProtocolGate.MIN_INTER_BROKER_VERSION)) {
+      protocolGate.disable(
+          table,
+          "inter.broker.protocol.version is "
+              + protocol
+              + "; set it to 3.4 or later, or remove it");
+    } else {
+      protocolGate.start();
+    }
+  }
+
+  /** Returns the source of consumer group state and lag reports. */
+  GroupMetricsSnapshot.Source groupReports() {
+    return lagCollector;
+  }
+
+  /** Returns the coordinator metrics that are exposed over JMX. */
+  CoordinatorMBeans view() {
+    return new CoordinatorMBeans(
+        lagCollector,
+        groups.counts(),
+        groups.runtime()::loadTimes,
+        transactions.runtime()::loadTimes,
+        addPartitionsMetrics::micros,
+        addPartitionsMetrics::failures);
+  }
+
+  /** Returns the number of unreadable records that the coordinators have skipped since startup. */
+  long unreadableRecordCount() {
+    return groups.runtime().unreadableCount()
+        + transactions.runtime().unreadableCount()
+        + shares.runtime().unreadableCount();
+  }
+
+  /** Applies a cluster metadata change to the coordinators. */
+  void onImage(ClusterImage before, ClusterImage after) {
+    groups.onImage(before, after);
+    if (!before.brokers().keySet().equals(after.brokers().keySet())) {
+      markerClients.retain(after.brokers().keySet());
+      addPartitionsClients.retain(after.brokers().keySet());
+      lagCollector.retain(after.brokers().keySet());
+      shares.retain(after.brokers().keySet());
+    }
+    if (!before.brokers().equals(after.brokers())
+        || !Objects.equals(before.topic(OffsetsTopic.NAME), after.topic(OffsetsTopic.NAME))
+        || !Objects.equals(before.topic(ShareStateTopic.NAME), after.topic(ShareStateTopic.NAME))) {
+      protocolGate.onImage();
+    }
+  }
+
+  /**
+   * Wraps the partition host so that coordinators load and unload shards when leadership of their
+   * partitions changes.
+   */
+  ReplicaLifecycle withCoordinatorLeadership(ReplicaLifecycle replicas, int brokerId) {
+    return new CoordinatorLeadershipListener(
+        replicas,
+        brokerId,
+        Map.of(
+            OffsetsTopic.NAME,
+            groups.runtime(),
+            TransactionStateTopic.NAME,
+            transactions.runtime(),
+            ShareStateTopic.NAME,
+            shares.runtime()));
+  }
+
+  @Override
+  public void close() {
+    shares.close();
+    lagCollector.close();
+    protocolGate.close();
+    markerClients.close();
+    addPartitionsClients.close();
+    host.close();
+  }
+}

@@ -1,0 +1,79 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.server.config.ClientSettings;
+import io.castellan.server.kafka.admin.QuotaConfigPaths;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.quota.ClientQuotaManager;
+import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
+import io.castellan.server.kafka.quota.ClientQuotaType;
+import io.castellan.server.kafka.znodes.EntityNameSanitizer;
+import io.castellan.server.lane.Clock;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Loads client quotas from server.properties and the cluster image into the broker's quota manager.
+ */
+final class ClientQuotaLoader {
+  private ClientQuotaLoader() {}
+
+  /**
+   * Creates the quota manager with the defaults from server.properties, which apply until the
+   * cluster's quotas are loaded.
+   */
+  static ClientQuotaManager create(ClientSettings settings, Clock clock) {
+    Map<ClientQuotaType, Double> fallback = new EnumMap<>(ClientQuotaType.class);
+    if (settings.producerByteRate() < Long.MAX_VALUE) {
+      fallback.put(ClientQuotaType.PRODUCER_BYTE_RATE, (double) settings.producerByteRate());
+    }
+    if (settings.consumerByteRate() < Long.MAX_VALUE) {
+      fallback.put(ClientQuotaType.CONSUMER_BYTE_RATE, (double) settings.consumerByteRate());
+    }
+    return new ClientQuotaManager(
+        new ClientQuotaManager.Config(
+            settings.quotaWindows(),
+            settings.quotaWindowMs(),
+            settings.mutationWindows(),
+            settings.mutationWindowMs()),
+        fallback,
+        clock);
+  }
+
+  /**
+   * Applies the quota changes in a new cluster image.
+   *
+   * @param hostResolver notified when the IP quotas change
+   */
+  static void onImage(
+      ClientQuotaManager quotas,
+      ClusterImage before,
+      ClusterImage after,
+      QuotaHostResolver hostResolver) {
+    if (before.userConfigs() == after.userConfigs()
+        && before.entityConfigs() == after.entityConfigs()) {
+      return;
+    }
+    ClientQuotaSnapshot rules = rules(after);
+    quotas.update(rules);
+    if (!ipQuotaConfigs(before).equals(ipQuotaConfigs(after))) {
+      hostResolver.setHosts(rules.hosts());
+    }
+  }
+
+  private static Map<String, Map<String, String>> ipQuotaConfigs(ClusterImage image) {
+    Map<String, Map<String, String>> config = new HashMap<>(image.entityConfigs());
+    config.keySet().removeIf(path -> !path.startsWith(QuotaConfigPaths.IPS));
+    return config;
+  }
+
+  /** Returns all client quotas in the cluster image. */
+  static ClientQuotaSnapshot rules(ClusterImage image) {
+    Map<String, Map<String, String>> configs = new HashMap<>(image.entityConfigs());
+    image
+        .userConfigs()
+        .forEach(
+            (user, config) -> configs.put("users/" + EntityNameSanitizer.sanitize(user), config));
+    return QuotaConfigPaths.parseQuotas(configs);
+  }
+}

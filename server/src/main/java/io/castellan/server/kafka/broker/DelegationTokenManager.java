@@ -1,0 +1,117 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.server.auth.DelegationTokenLookup;
+import io.castellan.server.auth.ScramCredential;
+import io.castellan.server.auth.ScramHash;
+import io.castellan.server.config.DelegationTokenSettings;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkDelegationTokenStore;
+import io.castellan.server.kafka.controller.ZkStores;
+import io.castellan.server.kafka.delegation.DelegationToken;
+import io.castellan.server.kafka.delegation.DelegationTokenHmacs;
+import io.castellan.server.kafka.handler.DelegationTokenService;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import java.security.SecureRandom;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Authenticates delegation tokens, expires them, and registers their handlers (KIP-48). Token
+ * lookups are thread-safe.
+ */
+final class DelegationTokenManager implements DelegationTokenLookup {
+  private static final Logger log = LoggerFactory.getLogger(DelegationTokenManager.class);
+  private static final int SALT_BYTES = 16;
+
+  /** The minimum that SCRAM allows, which is enough because a 64-byte secret cannot be guessed. */
+  private static final int ITERATIONS = 4096;
+
+  private final DelegationTokenSettings settings;
+  private final @Nullable DelegationTokenHmacs secrets;
+  private final Clock clock;
+  private final SecureRandom random = new SecureRandom();
+  private final Map<CredentialKey, ScramCredential> credentials = new ConcurrentHashMap<>();
+  private volatile @Nullable ZkDelegationTokenStore store;
+
+  private record CredentialKey(String tokenId, ScramHash hash) {}
+
+  DelegationTokenManager(DelegationTokenSettings settings, Clock clock) {
+    this.settings = settings;
+    String key = settings.secretKey();
+    this.secrets = key == null ? null : new DelegationTokenHmacs(key);
+    this.clock = clock;
+  }
+
+  /** Returns the operations that the delegation token requests share. */
+  DelegationTokenService operations(MetadataCache metadataCache, ZkStores zkStores) {
+    return new DelegationTokenService(settings, secrets, metadataCache, zkStores, clock);
+  }
+
+  /**
+   * Starts watching the cluster's tokens, and removes expired ones while this broker is the
+   * controller.
+   *
+   * @param lane runs the expiry check
+   * @return a future that completes when all tokens are loaded
+   */
+  CompletableFuture<Void> start(
+      MetadataCache metadataCache, ZkDelegationTokenStore tokenStore, Lane lane) {
+    if (secrets == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    store = tokenStore;
+    lane.execute(
+        () ->
+            lane.schedule(
+                settings.expiryCheckIntervalMs(),
+                () -> expireTokens(metadataCache, tokenStore, lane)));
+    return tokenStore.loadAndWatch();
+  }
+
+  private void expireTokens(
+      MetadataCache metadataCache, ZkDelegationTokenStore tokenStore, Lane lane) {
+    if (metadataCache.isController()) {
+      long nowMs = clock.wallClockMs();
+      for (DelegationToken token : tokenStore.tokens().values()) {
+        if (token.isExpired(nowMs)) {
+          tokenStore.remove(
+              token.id(),
+              error ->
+                  log.info(
+                      "Removing expired delegation token tokenId={} error={}", token.id(), error));
+        }
+      }
+    }
+    credentials.keySet().removeIf(login -> !tokenStore.tokens().containsKey(login.tokenId));
+    lane.schedule(
+        settings.expiryCheckIntervalMs(), () -> expireTokens(metadataCache, tokenStore, lane));
+  }
+
+  @Override
+  public @Nullable TokenCredential find(String tokenId, ScramHash hash) {
+    ZkDelegationTokenStore currentStore = store;
+    DelegationToken token = currentStore == null ? null : currentStore.tokens().get(tokenId);
+    long nowMs = clock.wallClockMs();
+    if (secrets == null || token == null || token.isExpired(nowMs)) {
+      return null;
+    }
+    String password = secrets.password(token);
+    return new TokenCredential(
+        token.owner().name(),
+        // Cached, because deriving the credential takes milliseconds.
+        credentials.computeIfAbsent(
+            new CredentialKey(tokenId, hash), login -> credential(hash, password)),
+        token.expiryMs() - nowMs);
+  }
+
+  private ScramCredential credential(ScramHash hash, String password) {
+    byte[] salt = new byte[SALT_BYTES];
+    random.nextBytes(salt);
+    return hash.credential(salt, hash.saltedPassword(password, salt, ITERATIONS), ITERATIONS);
+  }
+}

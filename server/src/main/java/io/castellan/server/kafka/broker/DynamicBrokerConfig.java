@@ -1,0 +1,169 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.server.config.BrokerConfigLayers;
+import io.castellan.server.config.CleanerSettings;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.DynamicBrokerKeys;
+import io.castellan.server.config.LogSettings;
+import io.castellan.server.config.Settings;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.controller.ZkEntityConfigAdmin;
+import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks dynamic broker config (KIP-226) and applies changes to topic defaults and connection
+ * limits. Written by the controller lane, read by any thread.
+ */
+final class DynamicBrokerConfig {
+  private static final Logger log = LoggerFactory.getLogger(DynamicBrokerConfig.class);
+
+  private final Settings staticConfig;
+  private final String brokerId;
+  private final List<Consumer<Settings>> subscribers = new CopyOnWriteArrayList<>();
+  private volatile Settings effective;
+  private Set<String> seenKeys = Set.of();
+
+  DynamicBrokerConfig(Settings staticConfig, int brokerId) {
+    this.staticConfig = staticConfig;
+    this.brokerId = String.valueOf(brokerId);
+    this.effective = staticConfig;
+  }
+
+  /** Returns the config that is currently in effect. */
+  Settings effective() {
+    return effective;
+  }
+
+  /**
+   * Passes the effective config to a subscriber, immediately and after every change.
+   *
+   * @param subscriber called on the controller lane; must not block
+   */
+  void subscribe(Consumer<Settings> subscriber) {
+    subscribers.add(subscriber);
+    subscriber.accept(effective);
+  }
+
+  /**
+   * Reads the dynamic config before the broker joins the cluster, because opening the logs depends
+   * on it. Invalid values are logged later, when the first cluster image arrives.
+   *
+   * @return a future that completes when the config is loaded, and fails if a log config refers to
+   *     a config provider value that cannot be resolved
+   */
+  CompletableFuture<Void> load(ZkEntityConfigAdmin entityAdmin) {
+    CompletableFuture<Void> loaded = new CompletableFuture<>();
+    entityAdmin.read(
+        "brokers/" + BrokerConfigLayers.DEFAULT_NAME,
+        (defaultsError, clusterDefaults) ->
+            entityAdmin.read(
+                "brokers/" + brokerId,
+                (error, perBroker) -> {
+                  try {
+                    applyInitial(clusterDefaults.config(), perBroker.config());
+                    loaded.complete(null);
+                  } catch (ConfigException e) {
+                    loaded.completeExceptionally(
+                        new ConfigException(
+                            "Invalid dynamic broker config in ZooKeeper: " + e.getMessage()));
+                  }
+                }));
+    return loaded;
+  }
+
+  private void applyInitial(Map<String, String> clusterDefaults, Map<String, String> perBroker) {
+    checkExternalValues(clusterDefaults, perBroker);
+    try {
+      Settings read = effectiveConfig(clusterDefaults, perBroker, problem -> {});
+      // validated here because the log layer reads it next and cannot reject it
+      LogSettings.of(read);
+      effective = read;
+    } catch (ConfigException e) {
+      log.debug(
+          "Using server.properties until the first cluster image arrives, because the dynamic"
+              + " broker config is invalid: {}",
+          e.getMessage());
+    }
+  }
+
+  private void checkExternalValues(
+      Map<String, String> clusterDefaults, Map<String, String> perBroker) {
+    BrokerConfigLayers.checkProviderBackedLogConfigs(
+        staticConfig, clusterDefaults, perBroker.keySet());
+    BrokerConfigLayers.checkProviderBackedLogConfigs(staticConfig, perBroker, Set.of());
+  }
+
+  private Settings effectiveConfig(
+      Map<String, String> clusterDefaults,
+      Map<String, String> perBroker,
+      Consumer<String> onProblem) {
+    Settings config =
+        BrokerConfigLayers.withoutInvalid(staticConfig, clusterDefaults, perBroker, onProblem)
+            .effective();
+    CleanerSettings.of(config); // validated here because subscribers cannot reject it
+    return config;
+  }
+
+  /** Applies the dynamic config changes in a new cluster image that affect this broker. */
+  void onImage(
+      ClusterImage before,
+      ClusterImage after,
+      ListenerManager listeners,
+      ReplicaLifecycle partitions) {
+    Map<String, String> clusterDefaults = after.brokerConfig(BrokerConfigLayers.DEFAULT_NAME);
+    Map<String, String> perBroker = after.brokerConfig(brokerId);
+    if (clusterDefaults.equals(before.brokerConfig(BrokerConfigLayers.DEFAULT_NAME))
+        && perBroker.equals(before.brokerConfig(brokerId))) {
+      return;
+    }
+    logKeysWithoutEffect(clusterDefaults, perBroker);
+    try {
+      checkExternalValues(clusterDefaults, perBroker);
+      Settings changed =
+          effectiveConfig(clusterDefaults, perBroker, DynamicBrokerConfig::logSkipped);
+      listeners.update(changed);
+      effective = changed;
+    } catch (ConfigException e) {
+      log.error(
+          "Invalid dynamic broker config; keeping the previous config: {}",
+          BrokerConfigLayers.redactedMessage(e, staticConfig, List.of(clusterDefaults, perBroker)));
+      return;
+    }
+    after
+        .topics()
+        .keySet()
+        .forEach(topic -> partitions.updateTopicConfig(topic, after.topicConfig(topic)));
+    subscribers.forEach(subscriber -> subscriber.accept(effective));
+    log.info(
+        "Applied dynamic broker config clusterDefaults={} perBroker={}",
+        clusterDefaults.keySet(),
+        perBroker.keySet());
+  }
+
+  /** Warns about configs that have no effect, once per key for as long as the key stays set. */
+  private void logKeysWithoutEffect(
+      Map<String, String> clusterDefaults, Map<String, String> perBroker) {
+    Set<String> names = new TreeSet<>(clusterDefaults.keySet());
+    names.addAll(perBroker.keySet());
+    for (String name : names) {
+      String reason = seenKeys.contains(name) ? null : DynamicBrokerKeys.noEffectReason(name);
+      if (reason != null) {
+        log.warn("Dynamic broker config is stored but has no effect: {} key={}", reason, name);
+      }
+    }
+    seenKeys = names;
+  }
+
+  private static void logSkipped(String problem) {
+    log.error("Skipping invalid dynamic broker config: {}", problem);
+  }
+}

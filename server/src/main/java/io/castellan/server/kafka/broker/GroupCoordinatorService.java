@@ -1,0 +1,305 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConsumerGroupSettings;
+import io.castellan.server.config.OffsetsSettings;
+import io.castellan.server.config.Settings;
+import io.castellan.server.kafka.GroupLag;
+import io.castellan.server.kafka.RequestLimits;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.MemberMetadataBudget;
+import io.castellan.server.kafka.group.OffsetsTopic;
+import io.castellan.server.kafka.group.assignor.RangeAssignor;
+import io.castellan.server.kafka.group.assignor.UniformAssignor;
+import io.castellan.server.kafka.group.base.Group;
+import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.base.GroupKind;
+import io.castellan.server.kafka.group.base.MemberHeartbeatConfig;
+import io.castellan.server.kafka.group.base.ModernGroup;
+import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
+import io.castellan.server.kafka.group.consumer.ConsumerGroup;
+import io.castellan.server.kafka.group.consumer.ConsumerGroupContext;
+import io.castellan.server.kafka.group.consumer.ConsumerGroupOptions;
+import io.castellan.server.kafka.group.share.ShareGroup;
+import io.castellan.server.kafka.group.share.ShareGroupContext;
+import io.castellan.server.kafka.metrics.GroupCoordinatorCounters;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.shard.CoordinatorRuntime;
+import io.castellan.server.kafka.shard.PartitionCoordinatorLog;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.sharehost.ShareStateInitializer;
+import io.castellan.server.kafka.sharehost.ShareStatePersister;
+import io.castellan.server.net.BlockingTaskPools;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/** Creates and wires the group coordinator. */
+final class GroupCoordinatorService {
+  private static final String CHECKPOINT_FILE = ".castellan_coordinators";
+
+  private final CoordinatorRuntime<GroupCoordinatorShard> runtime;
+  private final CoordinatorRouter<GroupCoordinatorShard> shards;
+  private final GroupCoordinatorCounters counts = new GroupCoordinatorCounters();
+
+  /** The timing configs that a consumer group can override. */
+  private record ConsumerGroupTimeouts(MemberHeartbeatConfig members, int assignmentIntervalMs) {
+    private static final String INTERVAL = "consumer.assignment.interval.ms";
+
+    static ConsumerGroupTimeouts read(Settings group, Settings brokerConfig) {
+      return new ConsumerGroupTimeouts(
+          new MemberHeartbeatConfig(
+              group.getInt("consumer.session.timeout.ms"),
+              group.getInt("consumer.heartbeat.interval.ms")),
+          group.isSet(INTERVAL) || brokerConfig.isSet("group." + INTERVAL)
+              ? group.getInt(INTERVAL)
+              : ConsumerGroupOptions.INTERVAL_BY_GROUP_SIZE);
+    }
+  }
+
+  /**
+   * Creates the group coordinator.
+   *
+   * @param brokerConfig returns the broker's current config
+   * @param newGroupCheck returns the error for the first member of a new consumer, share or streams
+   *     group, or NONE to admit it
+   */
+  GroupCoordinatorService(
+      BrokerConfig config,
+      Supplier<Settings> brokerConfig,
+      CoordinatorHost host,
+      ShareStatePersister shareStates,
+      MemberHeartbeatConfig.Lookup shareTimes,
+      Supplier<ErrorCode> newGroupCheck) {
+    Supplier<ClusterImage> cluster = host.metadataCache()::image;
+    OffsetsSettings offsets = config.offsets();
+    io.castellan.server.config.GroupSettings limits = config.groups();
+    GroupCoordinatorOptions settings =
+        new GroupCoordinatorOptions(
+            limits.minSessionTimeoutMs(),
+            limits.maxSessionTimeoutMs(),
+            limits.initialRebalanceDelayMs(),
+            limits.maxSize(),
+            offsets.metadataMaxBytes(),
+            offsets.retentionMs());
+
+    ClassicGroupFactory classicGroups =
+        new ClassicGroupFactory(settings, () -> UUID.randomUUID().toString());
+    Map<GroupKind, ModernGroup.Factory> kinds = new EnumMap<>(GroupKind.class);
+    GroupConfigCache<ConsumerGroupTimeouts> groupConfigs =
+        new GroupConfigCache<>(
+            brokerConfig, cluster, group -> ConsumerGroupTimeouts.read(group, brokerConfig.get()));
+    ConsumerGroupContext context =
+        new ConsumerGroupContext(
+            rules(config.consumerGroups(), groupConfigs),
+            groupId -> groupConfigs.get(groupId).members,
+            cluster,
+            new RegexSubscriptionResolver(
+                BlockingTaskPools.cpu(), cluster, this::onTopicsFound, System::nanoTime),
+            classicGroups);
+    kinds.put(GroupKind.CONSUMER, (groupId, seat) -> new ConsumerGroup(groupId, context, seat));
+    ShareGroupContext shareRules =
+        new ShareGroupContext(
+            config.shareGroups().maxSize(),
+            shareTimes,
+            cluster,
+            new ShareStateInitializer(
+                shareStates,
+                (groupId, responder) ->
+                    runOnShareGroup(
+                        groupId, (group, nowMs, out) -> responder.accept(group.epoch())),
+                (groupId, partitions) ->
+                    runOnShareGroup(
+                        groupId,
+                        (group, nowMs, out) -> group.onStateInitialized(partitions, nowMs, out)),
+                (groupId, partitions) ->
+                    runOnShareGroup(
+                        groupId,
+                        (group, nowMs, out) -> group.onStateDeleted(partitions, nowMs, out))));
+    kinds.put(GroupKind.SHARE, (groupId, seat) -> new ShareGroup(groupId, shareRules, seat));
+    StreamsGroupService streamsGroups =
+        new StreamsGroupService(config.streamsGroups(), brokerConfig, cluster);
+    kinds.put(GroupKind.STREAMS, streamsGroups.factory());
+    MemberMetadataBudget metadata =
+        new MemberMetadataBudget(RequestLimits.get().maxHeldBytes(), new AtomicLong()::addAndGet);
+    this.runtime =
+        host.createRuntime(
+            OffsetsTopic.NAME,
+            () ->
+                new GroupCoordinatorShard(
+                    classicGroups,
+                    offsets.retentionCheckMs(),
+                    kinds,
+                    counts,
+                    newGroupCheck,
+                    metadata),
+            new PartitionCoordinatorLog(
+                OffsetsTopic.NAME,
+                host.partitions(),
+                (short) offsets.requiredAcks(),
+                offsets.commitTimeoutMs(),
+                offsets.loadBufferBytes()),
+            CHECKPOINT_FILE,
+            Objects.requireNonNull(Compression.ofId(offsets.compressionCodec())));
+
+    this.shards = new CoordinatorRouter<>(runtime, () -> host.partitionCount(OffsetsTopic.NAME));
+  }
+
+  private static ConsumerGroupOptions rules(
+      ConsumerGroupSettings config, GroupConfigCache<ConsumerGroupTimeouts> groupConfigs) {
+    return new ConsumerGroupOptions(
+        config.maxSize(),
+        groupId -> groupConfigs.get(groupId).assignmentIntervalMs,
+        config.regexRefreshMs(),
+        config.assignors().stream()
+            .map(name -> name.equals("range") ? new RangeAssignor() : new UniformAssignor())
+            .toList(),
+        ConsumerGroupOptions.MigrationPolicy.valueOf(
+            config.migrationPolicy().toUpperCase(Locale.ROOT)));
+  }
+
+  private void runOnShareGroup(String groupId, CoordinatorRuntime.Task<ShareGroup> task) {
+    shards.resume(
+        groupId,
+        (shard, nowMs, out) ->
+            shard.withGroup(
+                groupId,
+                GroupKind.SHARE,
+                ShareGroup.class,
+                false,
+                group -> task.run(group, nowMs, out),
+                error -> {},
+                nowMs,
+                out));
+  }
+
+  private void onTopicsFound(String groupId, Map<String, List<String>> topics) {
+    shards.resume(
+        groupId,
+        (shard, nowMs, out) ->
+            shard.withGroup(
+                groupId,
+                GroupKind.CONSUMER,
+                ConsumerGroup.class,
+                false,
+                group -> group.onRegexesResolved(topics, nowMs, out),
+                error -> {},
+                nowMs,
+                out));
+  }
+
+  /**
+   * Commits or discards a transaction's pending offsets after its marker was written to an offsets
+   * partition.
+   */
+  void onMarker(String topic, int partition, long producerId, long offset, boolean committed) {
+    if (topic.equals(OffsetsTopic.NAME)) {
+      runtime.onMarker(partition, producerId, offset, committed);
+    }
+  }
+
+  /** Deletes the committed offsets of topics that were deleted or re-created. */
+  void onImage(ClusterImage before, ClusterImage after) {
+    if (before.topics() == after.topics()) {
+      return;
+    }
+    List<TopicPartition> deletedPartitions = new ArrayList<>();
+    Set<Uuid> deletedTopicIds = new HashSet<>();
+    before
+        .topics()
+        .forEach(
+            (name, topic) -> {
+              TopicImage current = after.topic(name);
+              // A topic from an older cluster that gets its first ID is still the same topic.
+              if (current == null || !(topic.id().isZero() || topic.id().equals(current.id()))) {
+                deletedTopicIds.add(topic.id());
+                topic
+                    .partitions()
+                    .forEach(
+                        partition ->
+                            deletedPartitions.add(new TopicPartition(name, partition.partition())));
+              }
+            });
+    if (!deletedPartitions.isEmpty()) {
+      shards.forEach(
+          (shard, nowMs, out) -> {
+            shard.onPartitionsDeleted(deletedPartitions, out);
+            shard.onTopicsDeleted(deletedTopicIds, nowMs, out);
+          },
+          seen -> {});
+    }
+  }
+
+  /** Receives a snapshot of all groups that this broker coordinates. */
+  interface SnapshotCallback {
+    /**
+     * Called on a coordinator lane, so it must return quickly.
+     *
+     * @param states the number of groups in each state
+     * @param offsets the committed offsets, without log end offsets
+     * @param shareKeys the partitions that share groups consume; their progress is in the share
+     *     coordinator
+     */
+    void accept(
+        Map<String, Integer> states, List<GroupLag> offsets, List<SharePartitionKey> shareKeys);
+  }
+
+  /** Takes a snapshot of all groups that this broker coordinates. */
+  void collect(SnapshotCallback callback) {
+    // The shards add to these one after another, each on its own lane, so there is no concurrent
+    // access.
+    List<GroupLag> offsets = new ArrayList<>();
+    List<SharePartitionKey> shareKeys = new ArrayList<>();
+    Map<String, Integer> states = new TreeMap<>();
+    shards.forEach(
+        (shard, nowMs, out) -> {
+          for (Group group : shard.groups()) {
+            states.merge(group.stateAsString(), 1, Integer::sum);
+            if (group instanceof ShareGroup shareGroup) {
+              shareGroup
+                  .initializedPartitions()
+                  .forEach(
+                      (topic, partitions) ->
+                          partitions.forEach(
+                              number ->
+                                  shareKeys.add(new SharePartitionKey(group.id(), topic, number))));
+            }
+            shard
+                .offsets(group.id())
+                .forEach(
+                    (partition, committed) ->
+                        offsets.add(new GroupLag(group.id(), partition, committed.offset(), -1)));
+          }
+        },
+        error -> callback.accept(states, offsets, shareKeys));
+  }
+
+  /** Returns the group coordinator's activity counters. */
+  GroupCoordinatorCounters counts() {
+    return counts;
+  }
+
+  /** Returns the router from a group ID to its shard. */
+  CoordinatorRouter<GroupCoordinatorShard> shards() {
+    return shards;
+  }
+
+  CoordinatorRuntime<GroupCoordinatorShard> runtime() {
+    return runtime;
+  }
+}

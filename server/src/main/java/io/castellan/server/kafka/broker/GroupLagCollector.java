@@ -1,0 +1,168 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.GroupLag;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
+import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
+import io.castellan.server.kafka.metrics.GroupMetricsSnapshot;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.share.SharePartitionKey;
+import io.castellan.server.kafka.sharehost.HighWatermarkFinder;
+import io.castellan.server.kafka.sharehost.ShareStatePersister;
+import io.castellan.server.net.BlockingTaskPools;
+import io.netty.channel.EventLoop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * Computes the lag of this broker's groups. Committed offsets come from the group coordinator,
+ * share group progress from the share coordinator, and end offsets from the partition leaders. Each
+ * leader gets one request for all of its partitions.
+ */
+final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoCloseable {
+  /**
+   * Metrics scrapers time out after a few seconds, so a partial report is better than a late one.
+   */
+  private static final int TIMEOUT_MS = 2_000;
+
+  private static final int MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
+
+  private final GroupCoordinatorService groups;
+  private final ShareStatePersister states;
+  private final Supplier<ClusterImage> cluster;
+  private final EventLoop timer;
+  private final PerBrokerClientCache<InterBrokerClient> links;
+  private final HighWatermarkFinder ends;
+
+  /** Runs the work that iterates over every offset. */
+  private final Executor worker = BlockingTaskPools.cpu();
+
+  /**
+   * @param states knows how far share groups are
+   */
+  GroupLagCollector(
+      GroupCoordinatorService groups,
+      ShareStatePersister states,
+      PartitionTable partitions,
+      Supplier<ClusterImage> cluster,
+      InterBrokerTransport interBroker) {
+    this.groups = groups;
+    this.states = states;
+    this.cluster = cluster;
+    this.timer = interBroker.eventLoops().next();
+    this.links =
+        interBroker.perBroker(
+            new InterBrokerClientConfig("group-lag", TIMEOUT_MS, TIMEOUT_MS, MAX_RESPONSE_BYTES),
+            (link, loop) -> link);
+    this.ends = new HighWatermarkFinder(partitions, cluster, links);
+  }
+
+  @Override
+  public void collect(Consumer<GroupMetricsSnapshot> report) {
+    groups.collect(
+        (byState, offsets, shareKeys) ->
+            worker.execute(
+                () ->
+                    fetchShareOffsets(
+                        shareKeys,
+                        callback ->
+                            worker.execute(
+                                () -> fetchEndOffsets(byState, offsets, callback, report)))));
+  }
+
+  /**
+   * Fetches the progress of share partitions. Reports a partial result after a timeout, because
+   * some share coordinators may be down.
+   */
+  private void fetchShareOffsets(
+      List<SharePartitionKey> shareKeys, Consumer<List<GroupLag>> callback) {
+    Queue<GroupLag> results = new ConcurrentLinkedQueue<>();
+    AtomicInteger pending = new AtomicInteger(shareKeys.size());
+    AtomicBoolean completed = new AtomicBoolean();
+    Runnable complete =
+        () -> {
+          if (completed.compareAndSet(false, true)) {
+            callback.accept(List.copyOf(results));
+          }
+        };
+    if (shareKeys.isEmpty()) {
+      complete.run();
+      return;
+    }
+    ClusterImage image = cluster.get();
+    for (SharePartitionKey key : shareKeys) {
+      TopicImage topic = image.topic(key.topicId());
+      states.summary(
+          key,
+          (error, summary) -> {
+            if (topic != null && error == ErrorCode.NONE && summary.startOffset() >= 0) {
+              results.add(
+                  new GroupLag(
+                      key.groupId(),
+                      new TopicPartition(topic.name(), key.partition()),
+                      summary.startOffset() + Math.max(0, summary.deliveryCompleteCount()),
+                      -1));
+            }
+            if (pending.decrementAndGet() == 0) {
+              complete.run();
+            }
+          });
+    }
+    var unused = timer.schedule(complete, TIMEOUT_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private void fetchEndOffsets(
+      Map<String, Integer> byState,
+      List<GroupLag> committed,
+      List<GroupLag> shareKeys,
+      Consumer<GroupMetricsSnapshot> report) {
+    List<GroupLag> offsets = new ArrayList<>(committed);
+    offsets.addAll(shareKeys);
+    ends.find(
+        offsets.stream().map(GroupLag::partition).collect(Collectors.toSet()),
+        results ->
+            worker.execute(
+                () ->
+                    report.accept(
+                        new GroupMetricsSnapshot(
+                            byState, committed.size(), withEndOffsets(offsets, results)))));
+  }
+
+  private static List<GroupLag> withEndOffsets(
+      List<GroupLag> offsets, Map<TopicPartition, Long> ends) {
+    return offsets.stream()
+        .map(
+            lag ->
+                new GroupLag(
+                    lag.group(),
+                    lag.partition(),
+                    lag.committedOffset(),
+                    ends.getOrDefault(lag.partition(), -1L)))
+        .toList();
+  }
+
+  /** Closes the connections to brokers that are no longer live. */
+  void retain(Set<Integer> liveBrokers) {
+    links.retain(liveBrokers);
+  }
+
+  @Override
+  public void close() {
+    links.close();
+  }
+}

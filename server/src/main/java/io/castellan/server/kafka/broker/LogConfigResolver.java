@@ -1,0 +1,61 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.server.config.Settings;
+import io.castellan.server.config.TopicConfig;
+import io.castellan.server.kafka.log.LogConfig;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Resolves a topic's log config: the overrides in its znode on top of the broker's defaults.
+ * Thread-safe.
+ */
+final class LogConfigResolver {
+  private static final Logger log = LoggerFactory.getLogger(LogConfigResolver.class);
+
+  /**
+   * A resolved config and the inputs that produced it.
+   *
+   * @param topic the only topic that the entry applies to, if an invalid value was logged for it;
+   *     null if it applies to any topic with the same overrides
+   */
+  private record CacheEntry(
+      @Nullable String topic, Map<String, String> overrides, Settings broker, LogConfig config) {
+    boolean matches(String otherTopic, Map<String, String> otherOverrides, Settings currentBroker) {
+      return broker == currentBroker
+          && overrides.equals(otherOverrides)
+          && (topic == null || topic.equals(otherTopic));
+    }
+  }
+
+  /**
+   * One cache entry is enough: a topic's partitions are resolved consecutively, and most topics
+   * have no overrides.
+   */
+  private volatile @Nullable CacheEntry last;
+
+  /**
+   * Returns a topic's log config. An invalid value is logged and skipped on its own, because
+   * dropping the other overrides, such as unlimited retention, could delete records.
+   *
+   * @param overrides the overrides from the topic's znode
+   */
+  LogConfig resolve(String topic, Map<String, String> overrides, Settings broker) {
+    CacheEntry cached = last;
+    if (cached != null && cached.matches(topic, overrides, broker)) {
+      return cached.config;
+    }
+    List<String> problems = new ArrayList<>();
+    Map<String, String> usable = TopicConfig.usable(overrides, problems::add);
+    for (String problem : problems) {
+      log.error("Skipping invalid topic config topic={} reason={}", topic, problem);
+    }
+    LogConfig config = LogConfig.of(TopicConfig.of(usable, broker));
+    last = new CacheEntry(problems.isEmpty() ? null : topic, Map.copyOf(overrides), broker, config);
+    return config;
+  }
+}

@@ -1,0 +1,151 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.server.kafka.admin.BoundedRegex;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.group.consumer.TopicRegexResolver;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Resolves regex subscriptions to topic names. Expressions are compiled one at a time to bound
+ * memory, and matched in time slices so that other tasks on the executor are not starved. A search
+ * that exceeds its time budget returns the finished expressions, and the group requests the rest
+ * again.
+ */
+final class RegexSubscriptionResolver implements TopicRegexResolver {
+  private static final Logger log = LoggerFactory.getLogger(RegexSubscriptionResolver.class);
+  private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long BUDGET_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** Maximum time charged for one slice. A longer slice means that the thread was paused. */
+  private static final long MAX_CHARGED_SLICE_NANOS = 10 * SLICE_NANOS;
+
+  private final Executor executor;
+  private final Supplier<ClusterImage> cluster;
+  private final ResultCallback callback;
+  private final LongSupplier nanoClock;
+
+  /** Delivers the result of a search to the group that requested it. */
+  interface ResultCallback {
+    /**
+     * Accepts a result.
+     *
+     * @param topics the sorted matching topics by expression; unfinished expressions are absent
+     */
+    void accept(String groupId, Map<String, List<String>> topics);
+  }
+
+  RegexSubscriptionResolver(
+      Executor executor,
+      Supplier<ClusterImage> cluster,
+      ResultCallback callback,
+      LongSupplier nanoClock) {
+    this.executor = executor;
+    this.cluster = cluster;
+    this.callback = callback;
+    this.nanoClock = nanoClock;
+  }
+
+  @Override
+  public boolean isValid(String regex) {
+    return BoundedRegex.compile(regex) != null;
+  }
+
+  @Override
+  public void resolve(String groupId, Collection<String> regexes, Predicate<String> visible) {
+    executor.execute(() -> new Search(groupId, regexes, visible).runSlice());
+  }
+
+  /** The state of one search. Runs on the executor. */
+  private final class Search {
+    private final String groupId;
+    private final Predicate<String> visible;
+    private final List<String> names = new ArrayList<>(cluster.get().topics().keySet());
+    private final Iterator<String> regexes;
+    private final Map<String, List<String>> topics = new HashMap<>();
+    private long spentNanos;
+
+    /** The current expression, or null before the first one. */
+    private @Nullable String regex;
+
+    private @Nullable BoundedRegex pattern;
+
+    /** The topics that have matched the current expression so far. */
+    private List<String> matching = List.of();
+
+    /** The index of the next topic name to match against the current expression. */
+    private int nextTopicIndex;
+
+    Search(String groupId, Collection<String> regexes, Predicate<String> visible) {
+      this.groupId = groupId;
+      this.regexes = regexes.iterator();
+      this.visible = visible;
+      names.sort(null);
+    }
+
+    void runSlice() {
+      long startNanos = nanoClock.getAsLong();
+      long nanos = 0;
+      boolean more = step();
+      while (more && nanos < SLICE_NANOS) {
+        more = step();
+        nanos = nanoClock.getAsLong() - startNanos;
+      }
+      spentNanos += Math.min(nanos, MAX_CHARGED_SLICE_NANOS);
+      if (more && spentNanos < BUDGET_NANOS) {
+        executor.execute(this::runSlice);
+        return;
+      }
+      if (more) {
+        log.warn(
+            "Resolving regex subscriptions exceeded its time budget and will be retried group={}"
+                + " regex={} finishedRegexes={} topics={} ms={}",
+            groupId,
+            regex,
+            topics.size(),
+            names.size(),
+            TimeUnit.NANOSECONDS.toMillis(spentNanos));
+      }
+      callback.accept(groupId, topics);
+    }
+
+    /**
+     * Matches one topic name or advances to the next expression. Returns false when the search is
+     * complete.
+     */
+    private boolean step() {
+      BoundedRegex currentPattern = pattern;
+      if (currentPattern != null && nextTopicIndex < names.size()) {
+        String topic = names.get(nextTopicIndex++);
+        if (currentPattern.matches(topic) && visible.test(topic)) {
+          matching.add(topic);
+        }
+        return true;
+      }
+      if (regex != null) {
+        topics.put(regex, matching);
+      }
+      if (!regexes.hasNext()) {
+        return false;
+      }
+      regex = regexes.next();
+      matching = new ArrayList<>();
+      // null if another broker accepted an expression that is invalid here
+      pattern = BoundedRegex.compile(regex);
+      nextTopicIndex = 0;
+      return true;
+    }
+  }
+}

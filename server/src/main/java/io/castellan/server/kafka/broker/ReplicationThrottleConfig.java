@@ -1,0 +1,102 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.server.config.BrokerConfigLayers;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.fetcher.ReplicationThrottle;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the replication throttles that {@code kafka-reassign-partitions.sh --throttle} sets: a rate
+ * in the broker config and the throttled replicas in the topic config. Thread-safe.
+ *
+ * <p>The tool lists all replicas of a topic in one value, and every fetch checks each lagging
+ * partition, so the value is parsed once and cached until any topic config changes.
+ */
+final class ReplicationThrottleConfig implements ReplicationThrottle.Config {
+  private static final String ALL = "*";
+
+  private final Supplier<ClusterImage> image;
+  private final int brokerId;
+  private final String side;
+  private volatile ParsedConfigs parsed = new ParsedConfigs(Map.of(), new ConcurrentHashMap<>());
+
+  /**
+   * The parsed form of one version of the topic configs.
+   *
+   * @param throttled the partitions that are throttled on this broker, or {@link #ALL}, by topic
+   */
+  private record ParsedConfigs(
+      Map<String, Map<String, String>> configs, Map<String, Set<String>> throttled) {}
+
+  /**
+   * Creates the throttle config of one side.
+   *
+   * @param side {@code leader} or {@code follower}
+   */
+  ReplicationThrottleConfig(Supplier<ClusterImage> image, int brokerId, String side) {
+    this.image = image;
+    this.brokerId = brokerId;
+    this.side = side;
+  }
+
+  @Override
+  public long bytesPerSecond() {
+    return rate(image.get(), brokerId, side + ".replication.throttled.rate");
+  }
+
+  /**
+   * Returns a rate from the broker's dynamic config, or {@link Long#MAX_VALUE} if it is unset or
+   * invalid.
+   */
+  static long rate(ClusterImage current, int brokerId, String key) {
+    String rate = current.brokerConfig(String.valueOf(brokerId)).get(key);
+    if (rate == null) {
+      rate = current.brokerConfig(BrokerConfigLayers.DEFAULT_NAME).get(key);
+    }
+    try {
+      return rate == null ? Long.MAX_VALUE : Long.parseLong(rate.strip());
+    } catch (NumberFormatException e) {
+      return Long.MAX_VALUE;
+    }
+  }
+
+  @Override
+  public boolean appliesTo(TopicPartition partition) {
+    Map<String, Map<String, String>> configs = image.get().topicConfigs();
+    ParsedConfigs current = parsed;
+    if (current.configs() != configs) {
+      current = new ParsedConfigs(configs, new ConcurrentHashMap<>());
+      parsed = current;
+    }
+    Set<String> throttled =
+        current
+            .throttled()
+            .computeIfAbsent(
+                partition.topic(), topic -> parseThrottledPartitions(configs.get(topic)));
+    return throttled.contains(ALL) || throttled.contains(String.valueOf(partition.partition()));
+  }
+
+  private Set<String> parseThrottledPartitions(@Nullable Map<String, String> config) {
+    String replicas = config == null ? null : config.get(side + ".replication.throttled.replicas");
+    if (replicas == null) {
+      return Set.of();
+    }
+    String brokerSuffix = ":" + brokerId;
+    return Stream.of(replicas.split(",", -1))
+        .map(String::strip)
+        .filter(entry -> entry.equals(ALL) || entry.endsWith(brokerSuffix))
+        .map(
+            entry ->
+                entry.equals(ALL)
+                    ? ALL
+                    : entry.substring(0, entry.length() - brokerSuffix.length()))
+        .collect(Collectors.toUnmodifiableSet());
+  }
+}

@@ -1,0 +1,62 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.server.config.DeadLetterSettings;
+import io.castellan.server.config.Settings;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.group.base.MemberHeartbeatConfig;
+import io.castellan.server.kafka.share.SharePartitionConfig;
+import io.castellan.server.kafka.sharehost.DeadLetterTopicProducer;
+import java.util.function.Supplier;
+
+/** Provides the effective config of share groups. Thread-safe. */
+final class ShareGroupConfigProvider {
+  private final Supplier<Settings> brokerConfig;
+  private final GroupConfigCache<ParsedConfig> configs;
+
+  private record ParsedConfig(
+      SharePartitionConfig partitionConfig,
+      DeadLetterTopicProducer.DeadLetterTarget deadLetterConfig,
+      MemberHeartbeatConfig memberTimeouts) {}
+
+  ShareGroupConfigProvider(Supplier<Settings> brokerConfig, Supplier<ClusterImage> cluster) {
+    this.brokerConfig = brokerConfig;
+    this.configs = new GroupConfigCache<>(brokerConfig, cluster, ShareGroupConfigProvider::parse);
+  }
+
+  /** Returns the group's record delivery config. */
+  SharePartitionConfig partitionConfig(String groupId) {
+    return configs.get(groupId).partitionConfig;
+  }
+
+  /** Returns the group's dead-letter queue config. */
+  DeadLetterTopicProducer.DeadLetterTarget deadLetterConfig(String groupId) {
+    return configs.get(groupId).deadLetterConfig;
+  }
+
+  /** Returns the broker-wide config for dead-letter topics. */
+  DeadLetterSettings deadLetterTopics() {
+    return DeadLetterSettings.of(brokerConfig.get());
+  }
+
+  /** Returns the group's session timeout and heartbeat interval. */
+  MemberHeartbeatConfig memberTimeouts(String groupId) {
+    return configs.get(groupId).memberTimeouts;
+  }
+
+  private static ParsedConfig parse(Settings group) {
+    String topic = group.getText("errors.deadletterqueue.topic.name");
+    return new ParsedConfig(
+        new SharePartitionConfig(
+            group.getInt("share.record.lock.duration.ms"),
+            group.getInt("share.partition.max.record.locks"),
+            group.getInt("share.delivery.count.limit"),
+            group.getBoolean("share.renew.acknowledge.enable"),
+            group.getText("share.isolation.level").equals("read_committed"),
+            !topic.isEmpty(),
+            SharePartitionConfig.AutoOffsetReset.of(group.getText("share.auto.offset.reset"))),
+        new DeadLetterTopicProducer.DeadLetterTarget(
+            topic, group.getBoolean("errors.deadletterqueue.copy.record.enable")),
+        new MemberHeartbeatConfig(
+            group.getInt("share.session.timeout.ms"), group.getInt("share.heartbeat.interval.ms")));
+  }
+}

@@ -1,0 +1,179 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ShareStateSettings;
+import io.castellan.server.kafka.admin.AutoTopicCreationManager;
+import io.castellan.server.kafka.admin.StreamsInternalTopicCreator;
+import io.castellan.server.kafka.admin.ValidatedTopic;
+import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.controller.ZkStores;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
+import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
+import io.castellan.server.kafka.partition.AppendRequest;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.shard.CoordinatorLog;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.shard.CoordinatorRuntime;
+import io.castellan.server.kafka.shard.PartitionCoordinatorLog;
+import io.castellan.server.kafka.share.state.ShareCoordinatorShard;
+import io.castellan.server.kafka.share.state.ShareStateTopic;
+import io.castellan.server.kafka.sharehost.DeadLetterTopicProducer;
+import io.castellan.server.kafka.sharehost.DefaultShareStatePersister;
+import io.castellan.server.kafka.sharehost.HighWatermarkFinder;
+import io.castellan.server.kafka.sharehost.RemoteShareCoordinator;
+import io.castellan.server.kafka.sharehost.SharePartitionManager;
+import io.castellan.server.kafka.sharehost.ShareStateLogPruner;
+import io.castellan.server.kafka.sharehost.ShareStatePersister;
+import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.net.BlockingTaskPools;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Creates and wires the share partition manager and the share coordinator. Share group membership
+ * is handled by the group coordinator.
+ */
+final class ShareGroupService implements AutoCloseable {
+  private static final int CONNECT_TIMEOUT_MS = 10_000;
+  private static final int MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+  private static final int CREATION_BACKOFF_MS = 5_000;
+
+  private final CoordinatorRuntime<ShareCoordinatorShard> runtime;
+  private final CoordinatorRouter<ShareCoordinatorShard> shards;
+  private final PerBrokerClientCache<RemoteShareCoordinator> stateClients;
+  private final PerBrokerClientCache<InterBrokerClient> links;
+  private final ShareStatePersister store;
+  private final SharePartitionManager sharePartitionManager;
+  private final HighWatermarkFinder logEnds;
+
+  /**
+   * Creates the share coordinator and the share partition manager.
+   *
+   * @param sharePartitionLanes the lanes of the share partitions, not yet started; closed with this
+   *     object
+   */
+  ShareGroupService(
+      BrokerConfig config,
+      CoordinatorHost host,
+      ShareGroupConfigProvider groupConfigs,
+      LaneGroup sharePartitionLanes,
+      ZkStores zkStores,
+      InterBrokerTransport interBroker) {
+    MetadataCache metadataCache = host.metadataCache();
+    PartitionTable partitions = host.partitions();
+    ShareStateSettings state = config.shareState();
+    CoordinatorLog log =
+        new PartitionCoordinatorLog(
+            ShareStateTopic.NAME,
+            partitions,
+            AppendRequest.ACKS_ALL,
+            state.writeTimeoutMs(),
+            state.loadBufferBytes());
+    this.runtime =
+        host.createRuntime(
+            ShareStateTopic.NAME,
+            () -> new ShareCoordinatorShard(state.updatesPerSnapshot()),
+            log,
+            null,
+            Objects.requireNonNull(Compression.ofId(state.compressionCodec())));
+    this.shards = new CoordinatorRouter<>(runtime, () -> host.partitionCount(ShareStateTopic.NAME));
+    InterBrokerClientConfig link =
+        new InterBrokerClientConfig(
+            "share-groups", CONNECT_TIMEOUT_MS, 2 * state.writeTimeoutMs(), MAX_RESPONSE_BYTES);
+
+    this.stateClients =
+        interBroker.perBroker(link, (peer, loop) -> new RemoteShareCoordinator(peer));
+    this.links = interBroker.perBroker(link);
+    AutoTopicCreationManager creation =
+        new AutoTopicCreationManager(metadataCache, zkStores, config);
+    this.store =
+        new DefaultShareStatePersister(
+            shards,
+            metadataCache::image,
+            metadataCache::brokerId,
+            stateClients,
+            () -> creation.create(ShareStateTopic.NAME));
+    StreamsInternalTopicCreator topics =
+        new StreamsInternalTopicCreator(
+            metadataCache, zkStores, config, host.maintenanceLane().clock());
+    DeadLetterTopicProducer deadLetters =
+        new DeadLetterTopicProducer(
+            groupConfigs::deadLetterConfig,
+            groupConfigs::deadLetterTopics,
+            metadataCache::image,
+            partitions,
+            links,
+            new DeadLetterTopicProducer.TopicOperations() {
+              @Override
+              public void create(String name) {
+                topics.create(List.of(deadLetterTopic(name)), CREATION_BACKOFF_MS);
+              }
+
+              @Override
+              public void loadConfig(String name, Runnable callback) {
+                zkStores.topicAdmin().loadConfigs(List.of(name), callback);
+              }
+            },
+            host.anyLane(),
+            BlockingTaskPools.cpu());
+    this.logEnds = new HighWatermarkFinder(partitions, metadataCache::image, links);
+    this.sharePartitionManager =
+        new SharePartitionManager(
+            sharePartitionLanes, store, deadLetters, groupConfigs::partitionConfig);
+    new ShareStateLogPruner(runtime, partitions, host.maintenanceLane(), state.pruneIntervalMs())
+        .start();
+  }
+
+  private static ValidatedTopic.Spec deadLetterTopic(String name) {
+    return new ValidatedTopic.Spec(
+        name,
+        ValidatedTopic.DEFAULT,
+        ValidatedTopic.DEFAULT,
+        Map.of(),
+        new HashMap<>(
+            Map.of(
+                "errors.deadletterqueue.group.enable",
+                "true",
+                "message.timestamp.type",
+                "CreateTime")));
+  }
+
+  CoordinatorRouter<ShareCoordinatorShard> shards() {
+    return shards;
+  }
+
+  SharePartitionManager sharePartitions() {
+    return sharePartitionManager;
+  }
+
+  HighWatermarkFinder logEnds() {
+    return logEnds;
+  }
+
+  /** Returns access to share group state, on this broker or another. */
+  ShareStatePersister store() {
+    return store;
+  }
+
+  /** See {@link PerBrokerClientCache#retain}. */
+  void retain(Set<Integer> liveBrokers) {
+    stateClients.retain(liveBrokers);
+    links.retain(liveBrokers);
+  }
+
+  CoordinatorRuntime<ShareCoordinatorShard> runtime() {
+    return runtime;
+  }
+
+  @Override
+  public void close() {
+    sharePartitionManager.close();
+    stateClients.close();
+    links.close();
+  }
+}

@@ -1,0 +1,93 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.TransactionSettings;
+import io.castellan.server.kafka.cluster.ClusterFeatures;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
+import io.castellan.server.kafka.partition.AppendRequest;
+import io.castellan.server.kafka.shard.CoordinatorRouter;
+import io.castellan.server.kafka.shard.CoordinatorRuntime;
+import io.castellan.server.kafka.shard.PartitionCoordinatorLog;
+import io.castellan.server.kafka.txn.TransactionCoordinatorShard;
+import io.castellan.server.kafka.txn.TransactionStateTopic;
+import io.castellan.server.kafka.txn.TxnCoordinatorOptions;
+import io.castellan.server.kafka.txnlink.TxnMarkerAppender;
+import io.castellan.server.kafka.txnlink.TxnMarkerChannel;
+import io.castellan.server.kafka.txnlink.TxnMarkerSender;
+import java.util.function.Supplier;
+
+/** Creates and wires the transaction coordinator. */
+final class TransactionCoordinatorService {
+  /** How long a write waits for the replicas: the default of {@code request.timeout.ms}. */
+  static final int WRITE_TIMEOUT_MS = 30_000;
+
+  private static final String CHECKPOINT_FILE = ".castellan_transactions";
+
+  private final CoordinatorRuntime<TransactionCoordinatorShard> runtime;
+  private final CoordinatorRouter<TransactionCoordinatorShard> shards;
+  private final Supplier<ClusterImage> cluster;
+
+  /**
+   * Creates the transaction coordinator.
+   *
+   * @param appender writes markers to the partitions that this broker leads
+   * @param markerClients send the other markers to the leaders of their partitions
+   */
+  TransactionCoordinatorService(
+      BrokerConfig config,
+      CoordinatorHost host,
+      TxnMarkerAppender appender,
+      PerBrokerClientCache<TxnMarkerChannel> markerClients) {
+    this.cluster = host.metadataCache()::image;
+    TransactionSettings limits = config.transactions();
+    TxnCoordinatorOptions settings =
+        new TxnCoordinatorOptions(
+            limits.timeoutCheckMs(), limits.idExpirationMs(), limits.expiryCheckMs());
+    TxnMarkerSender markers =
+        new TxnMarkerSender(
+            host.partitions(),
+            cluster,
+            appender,
+            markerClients,
+            (sent, outcomes) ->
+                shards()
+                    .resume(
+                        sent.transactionalId(),
+                        (shard, nowMs, out) -> shard.onMarkers(sent, outcomes, nowMs, out)));
+    this.runtime =
+        host.createRuntime(
+            TransactionStateTopic.NAME,
+            () ->
+                new TransactionCoordinatorShard(
+                    settings, markers, this::isTransactionVersionFinalized),
+            new PartitionCoordinatorLog(
+                TransactionStateTopic.NAME,
+                host.partitions(),
+                AppendRequest.ACKS_ALL,
+                WRITE_TIMEOUT_MS,
+                limits.loadBufferBytes()),
+            CHECKPOINT_FILE,
+            Compression.NONE);
+    this.shards =
+        new CoordinatorRouter<>(runtime, () -> host.partitionCount(TransactionStateTopic.NAME));
+  }
+
+  /**
+   * Returns whether {@code transaction.version} is finalized, so that all brokers can read the
+   * newer record format.
+   */
+  private boolean isTransactionVersionFinalized() {
+    return cluster.get().features().levels().containsKey(ClusterFeatures.TRANSACTION_VERSION);
+  }
+
+  /** Returns the router from a transactional ID to its shard. */
+  CoordinatorRouter<TransactionCoordinatorShard> shards() {
+    return shards;
+  }
+
+  CoordinatorRuntime<TransactionCoordinatorShard> runtime() {
+    return runtime;
+  }
+}

@@ -1,0 +1,210 @@
+package io.castellan.server.kafka.controller;
+
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.cluster.ClusterDelta;
+import io.castellan.server.kafka.cluster.ControllerOutput;
+import io.castellan.server.kafka.cluster.ControllerStateMachine;
+import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.cluster.TopicSnapshot;
+import io.castellan.server.kafka.znodes.BrokerZnode;
+import io.castellan.server.kafka.znodes.DeleteTopicZnode;
+import io.castellan.server.kafka.znodes.TopicZnode;
+import io.castellan.zk.protocol.EventType;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rereads brokers and topics when their watches fire and passes the changes to the controller.
+ * Owned by the controller lane.
+ */
+final class BrokerAndTopicWatcher {
+  private static final Logger log = LoggerFactory.getLogger(BrokerAndTopicWatcher.class);
+
+  private final ControllerStateMachine controller;
+  private final ZkClusterStateReader reader;
+  private final Supplier<Map<String, TopicImage>> visibleTopics;
+  private final Consumer<ClusterDelta> publishConfigs;
+  private final Consumer<ControllerOutput> outputHandler;
+  private final Set<String> topicsBeingRead = new HashSet<>();
+
+  /**
+   * Creates the watcher.
+   *
+   * @param visibleTopics the topics currently visible to clients, by name
+   * @param publishConfigs publishes configs immediately, ahead of pending metadata changes
+   * @param outputHandler executes the controller's output
+   */
+  BrokerAndTopicWatcher(
+      ControllerStateMachine controller,
+      ZkClusterStateReader reader,
+      Supplier<Map<String, TopicImage>> visibleTopics,
+      Consumer<ClusterDelta> publishConfigs,
+      Consumer<ControllerOutput> outputHandler) {
+    this.controller = controller;
+    this.reader = reader;
+    this.visibleTopics = visibleTopics;
+    this.publishConfigs = publishConfigs;
+    this.outputHandler = outputHandler;
+  }
+
+  /** Handles a watch event. */
+  void onEvent(EventType type, String path) {
+    if (path.startsWith(BrokerZnode.PARENT)) {
+      refreshBrokers();
+    } else if (path.equals(TopicZnode.PARENT)) {
+      refreshTopics();
+    } else if (path.equals(DeleteTopicZnode.PARENT)) {
+      refreshDeletions();
+    } else if (path.startsWith(TopicZnode.PARENT + "/") && type == EventType.NODE_DATA_CHANGED) {
+      refreshTopic(path.substring(TopicZnode.PARENT.length() + 1));
+    }
+  }
+
+  private void refreshBrokers() {
+    reader.brokers(
+        brokers -> {
+          log.info("Live brokers are now {}", brokers.keySet());
+          outputHandler.accept(controller.onBrokersChanged(brokers));
+        });
+  }
+
+  void refreshTopics() {
+    refreshTopics(() -> {});
+  }
+
+  /**
+   * Rereads the topic list.
+   *
+   * @param done runs once the new topics have been processed
+   */
+  private void refreshTopics(Runnable done) {
+    reader.childNames(
+        TopicZnode.PARENT,
+        names -> {
+          Set<String> removed = new HashSet<>(controller.topicNames());
+          removed.removeAll(names);
+          ControllerOutput output = controller.onTopicZnodesRemoved(removed);
+          removeUnknownTopics(names, output);
+          outputHandler.accept(output);
+          Set<String> added = new HashSet<>(names);
+          added.removeIf(name -> controller.knowsTopic(name) || topicsBeingRead.contains(name));
+          if (added.isEmpty()) {
+            done.run();
+          } else {
+            readNewTopics(added, done);
+          }
+        });
+  }
+
+  /**
+   * Removes topics that are visible to clients but exist neither in ZooKeeper nor in this
+   * controller, such as those deleted while there was no controller.
+   */
+  private void removeUnknownTopics(Set<String> names, ControllerOutput output) {
+    for (TopicImage visible : visibleTopics.get().values()) {
+      String name = visible.name();
+      if (!names.contains(name)
+          && !controller.knowsTopic(name)
+          && !topicsBeingRead.contains(name)) {
+        output.removeTopic(visible);
+      }
+    }
+  }
+
+  private void readNewTopics(Set<String> added, Runnable done) {
+    topicsBeingRead.addAll(added);
+    read(
+        added,
+        found -> reader.newTopics(added, found),
+        topics -> {
+          topicsBeingRead.removeAll(added);
+          log.info("Discovered new topics {}", added);
+          outputHandler.accept(controller.onNewTopics(topics));
+          // Deletion requests for these topics were deferred while they were being read.
+          refreshDeletions();
+          done.run();
+        });
+  }
+
+  void refreshTopic(String name) {
+    reader.topic(
+        name,
+        topic -> {
+          if (topic != null) {
+            outputHandler.accept(controller.onTopicChanged(name, topic.znode(), topic.version()));
+          }
+        });
+  }
+
+  void refreshDeletions() {
+    reader.childNames(
+        DeleteTopicZnode.PARENT,
+        names -> {
+          Set<String> requested = new HashSet<>(names);
+          requested.removeAll(topicsBeingRead);
+          outputHandler.accept(controller.onDeleteRequests(requested));
+        });
+  }
+
+  /** Removes the config of a deleted topic from the image. */
+  void removeTopicConfig(String topic) {
+    ClusterDelta config = new ClusterDelta();
+    config.putTopicConfig(topic, Map.of());
+    publishConfigs.accept(config);
+  }
+
+  /**
+   * Handles a missing state znode. Most likely the whole topic was removed; otherwise the state is
+   * recreated.
+   */
+  void onStateMissing(TopicPartition topicPartition) {
+    reader.topic(
+        topicPartition.topic(),
+        topic -> {
+          if (topic == null) {
+            refreshTopics();
+          } else {
+            outputHandler.accept(controller.onStateConflict(topicPartition, null));
+          }
+        });
+  }
+
+  /** Reads the given topics for the initial load. */
+  void readAll(Set<String> names, Consumer<List<TopicSnapshot>> done) {
+    read(names, found -> reader.topics(names, visibleTopics.get(), found), done);
+  }
+
+  /**
+   * Reads topics together with their configs, so that a config is known before its topic is.
+   * Configs are published as soon as they are read, so that they cannot overwrite newer ones.
+   */
+  private void read(
+      Set<String> names,
+      Consumer<Consumer<List<TopicSnapshot>>> topicReader,
+      Consumer<List<TopicSnapshot>> done) {
+    List<TopicSnapshot> found = new ArrayList<>();
+    RetryingZkClient.runConcurrently(
+        List.of(
+            next ->
+                reader.topicConfigs(
+                    names,
+                    configs -> {
+                      publishConfigs.accept(configs);
+                      next.run();
+                    }),
+            next ->
+                topicReader.accept(
+                    topics -> {
+                      found.addAll(topics);
+                      next.run();
+                    })),
+        () -> done.accept(found));
+  }
+}

@@ -1,0 +1,329 @@
+package io.castellan.server.kafka.controller;
+
+import io.castellan.server.kafka.znodes.ControllerEpochZnode;
+import io.castellan.server.kafka.znodes.ControllerZnode;
+import io.castellan.server.kafka.znodes.ZnodeFormatException;
+import io.castellan.server.zkclient.ZkWrite;
+import io.castellan.zk.protocol.CreateMode;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.message.GetData;
+import java.util.List;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Elects the controller through the {@code /controller} znode. Owned by the controller lane.
+ *
+ * <p>The winner creates {@code /controller} and increments {@code /controller_epoch} in one multi.
+ * Each epoch therefore belongs to one controller, and the epoch znode's version fences all earlier
+ * ones.
+ */
+final class ControllerElector {
+  private static final Logger log = LoggerFactory.getLogger(ControllerElector.class);
+
+  /** Receives changes of the election result. */
+  interface Listener {
+    /**
+     * Called when this broker becomes the controller.
+     *
+     * @param epochVersion the data version of the epoch znode, which is used for fencing
+     */
+    void onElected(int epoch, int epochVersion);
+
+    /** Called when this broker is no longer the controller. */
+    void onResigned();
+
+    /** Called when another broker is the controller. */
+    void onOtherControllerElected(int brokerId);
+  }
+
+  private final RetryingZkClient znodes;
+  private final int brokerId;
+  private final LongSupplier wallClockMs;
+  private final IntSupplier highestSeenEpoch;
+  private final Listener listener;
+  private boolean elected;
+  private boolean shuttingDown;
+
+  /** The epoch that this broker last ran for. */
+  private int candidateEpoch = -1;
+
+  /** The ID and session of the controller if it is another broker. */
+  private int otherControllerId = -1;
+
+  private long otherControllerSession;
+
+  /**
+   * Creates the elector.
+   *
+   * @param highestSeenEpoch supplies the highest controller epoch that this broker has seen
+   */
+  ControllerElector(
+      RetryingZkClient znodes,
+      int brokerId,
+      LongSupplier wallClockMs,
+      IntSupplier highestSeenEpoch,
+      Listener listener) {
+    this.znodes = znodes;
+    this.brokerId = brokerId;
+    this.wallClockMs = wallClockMs;
+    this.highestSeenEpoch = highestSeenEpoch;
+    this.listener = listener;
+  }
+
+  /** Returns whether a watch event on this path requires a call to {@link #checkController}. */
+  static boolean isElectionPath(String path) {
+    return path.equals(ControllerZnode.PATH) || path.equals(ControllerEpochZnode.PATH);
+  }
+
+  /** Reads and watches {@code /controller}, and runs for controller if it does not exist. */
+  void checkController() {
+    znodes.exists(
+        ControllerZnode.PATH,
+        true,
+        result -> {
+          if (result.isOk()) {
+            readController();
+          } else if (result.error() == KeeperError.NO_NODE) {
+            resign("/controller was deleted");
+            if (!shuttingDown) {
+              runForController();
+            }
+          }
+        });
+  }
+
+  /** Gives up the controller role before shutdown and stops running for it. */
+  void resignForShutdown() {
+    shuttingDown = true;
+    if (elected) {
+      deleteControllerZnodeIfOwnedBy(
+          znodes.sessionId(), "broker " + brokerId + " is shutting down");
+    }
+  }
+
+  /** Resigns because the session expired, which deleted {@code /controller}. */
+  void onExpired() {
+    resign("the ZooKeeper session expired");
+  }
+
+  /** Resigns because a fenced write showed that another controller was elected. */
+  void onFenced() {
+    resign("another controller was elected");
+    checkController();
+  }
+
+  /**
+   * Deletes the znode of a controller whose process is down but whose session has not expired. The
+   * deletion checks the epoch version, so it cannot remove a newly elected controller.
+   */
+  void evictDeadController(int controllerId) {
+    if (controllerId != otherControllerId) {
+      return;
+    }
+    // Pass the session, because a healthy controller may be elected before the reads return.
+    deleteControllerZnodeIfOwnedBy(otherControllerSession, "broker " + controllerId + " is down");
+  }
+
+  /**
+   * Deletes {@code /controller} if it still belongs to the given session, which triggers a new
+   * election.
+   */
+  private void deleteControllerZnodeIfOwnedBy(long session, String reason) {
+    znodes.read(
+        ControllerEpochZnode.PATH,
+        false,
+        epoch -> {
+          if (epoch.isOk()) {
+            znodes.exists(
+                ControllerZnode.PATH,
+                false,
+                found -> {
+                  if (found.isOk() && found.get().stat().ephemeralOwner() == session) {
+                    log.warn(
+                        "Deleting /controller to trigger a new controller election reason={}",
+                        reason);
+                    deleteControllerZnode(session, epoch.get().stat().version(), reason);
+                  }
+                });
+          } else if (epoch.error() == KeeperError.NO_NODE) {
+            createEpochZnode(() -> deleteControllerZnodeIfOwnedBy(session, reason));
+          }
+        });
+  }
+
+  private void deleteControllerZnode(long session, int epochVersion, String reason) {
+    znodes.multi(
+        List.of(
+            new ZkWrite.CheckVersion(ControllerEpochZnode.PATH, epochVersion),
+            new ZkWrite.DeleteNode(ControllerZnode.PATH, -1)),
+        removed -> {
+          log.debug("Deletion of /controller finished result={}", removed.error());
+          if (removed.error() == KeeperError.BAD_VERSION) {
+            deleteControllerZnodeIfOwnedBy(
+                session, reason); // The epoch changed in between, possibly manually.
+          }
+        });
+  }
+
+  private void readController() {
+    znodes.read(
+        ControllerZnode.PATH,
+        false,
+        result -> {
+          if (result.error() == KeeperError.NO_NODE) {
+            checkController();
+          } else if (result.isOk()) {
+            onController(result.get());
+          }
+        });
+  }
+
+  private void onController(GetData.Response node) {
+    ControllerZnode controller;
+    try {
+      controller = ControllerZnode.decode(node.data());
+    } catch (ZnodeFormatException e) {
+      // No broker can identify the controller, so force a new election.
+      deleteControllerZnodeIfOwnedBy(node.stat().ephemeralOwner(), String.valueOf(e.getMessage()));
+      return;
+    }
+    if (node.stat().ephemeralOwner() != znodes.sessionId()) {
+      otherControllerId = controller.brokerId();
+      otherControllerSession = node.stat().ephemeralOwner();
+      resign("broker " + controller.brokerId() + " holds /controller");
+      listener.onOtherControllerElected(controller.brokerId());
+    } else if (!elected) {
+      // This broker owns the znode, but the response to its multi was lost.
+      znodes.read(
+          ControllerEpochZnode.PATH,
+          false,
+          result -> {
+            if (elected || (!result.isOk() && result.error() != KeeperError.NO_NODE)) {
+              return;
+            }
+            Integer epoch = // Null if the epoch znode, which does the fencing, was deleted.
+                ZkClusterStateReader.parseOrNull(
+                    result, epochNode -> ControllerEpochZnode.decode(epochNode.data()));
+            if (epoch != null && epoch == candidateEpoch) {
+              becomeController(epoch, result.get().stat().version());
+            } else {
+              // The epoch may belong to a controller elected since.
+              deleteControllerZnodeIfOwnedBy(
+                  znodes.sessionId(),
+                  "/controller_epoch is "
+                      + epoch
+                      + " but this broker was elected with epoch "
+                      + candidateEpoch);
+            }
+          });
+    }
+  }
+
+  private void runForController() {
+    znodes.read(
+        ControllerEpochZnode.PATH,
+        false,
+        result -> {
+          if (result.isOk()) {
+            runForController(result.get());
+          } else if (result.error() == KeeperError.NO_NODE) {
+            createEpochZnode(this::runForController);
+          }
+        });
+  }
+
+  /**
+   * Creates a missing epoch znode, either in a new cluster or after an operator deleted it. It
+   * starts at the highest known epoch, because brokers would reject a controller that restarted
+   * from 0.
+   */
+  private void createEpochZnode(Runnable onCreated) {
+    new ZkClusterStateReader(znodes)
+        .highestControllerEpoch(
+            highestInStates -> {
+              int epoch = Math.max(highestInStates, highestSeenEpoch.getAsInt());
+              if (epoch > ControllerEpochZnode.INITIAL) {
+                log.warn(
+                    "{} is missing, recreating it with the highest known epoch={}",
+                    ControllerEpochZnode.PATH,
+                    epoch);
+              }
+              znodes.create(
+                  ControllerEpochZnode.PATH,
+                  ControllerEpochZnode.encode(epoch),
+                  CreateMode.PERSISTENT,
+                  created -> {
+                    if (created.isOk() || created.error() == KeeperError.NODE_EXISTS) {
+                      onCreated.run();
+                    }
+                  });
+            });
+  }
+
+  private void runForController(GetData.Response epochNode) {
+    int epoch;
+    try {
+      epoch = ControllerEpochZnode.decode(epochNode.data());
+    } catch (ZnodeFormatException e) {
+      // Do not guess: brokers would reject a controller whose epoch is too low.
+      log.error(
+          "Cannot elect a controller ({}). Set the znode to the highest controller_epoch found in"
+              + " the partition states",
+          e.getMessage());
+      awaitEpochZnodeRepair(epochNode.stat().version());
+      return;
+    }
+    runForController(epoch, epochNode.stat().version());
+  }
+
+  private void awaitEpochZnodeRepair(int corruptVersion) {
+    znodes.exists(
+        ControllerEpochZnode.PATH,
+        true, // The watch event leads to checkController().
+        current -> {
+          if (current.error() == KeeperError.NO_NODE
+              || (current.isOk() && current.get().stat().version() != corruptVersion)) {
+            checkController();
+          }
+        });
+  }
+
+  private void runForController(int lastEpoch, int epochVersion) {
+    int epoch = Math.max(lastEpoch, highestSeenEpoch.getAsInt()) + 1;
+    candidateEpoch = epoch;
+    byte[] controller = new ControllerZnode(brokerId, wallClockMs.getAsLong(), -1).encode();
+    List<ZkWrite> writes =
+        List.of(
+            znodes.createOp(ControllerZnode.PATH, controller, CreateMode.EPHEMERAL),
+            new ZkWrite.SetNode(
+                ControllerEpochZnode.PATH, ControllerEpochZnode.encode(epoch), epochVersion));
+    znodes.multi(
+        writes,
+        result -> {
+          if (result.isOk()) {
+            becomeController(epoch, epochVersion + 1);
+          } else if (result.error() != KeeperError.SESSION_EXPIRED) {
+            checkController(); // Another broker won, or the response to this multi was lost.
+          }
+        });
+  }
+
+  private void becomeController(int epoch, int epochVersion) {
+    if (!elected) {
+      elected = true;
+      log.info("Elected as controller broker={} epoch={}", brokerId, epoch);
+      listener.onElected(epoch, epochVersion);
+    }
+  }
+
+  private void resign(String reason) {
+    if (elected) {
+      elected = false;
+      log.info("Resigned as controller broker={} reason={}", brokerId, reason);
+      listener.onResigned();
+    }
+  }
+}

@@ -1,0 +1,184 @@
+package io.castellan.server.kafka.controller;
+
+import io.castellan.server.config.BrokerConfigLayers;
+import io.castellan.server.kafka.cluster.ClusterDelta;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.ControllerConfig;
+import io.castellan.server.kafka.cluster.ControllerStateMachine;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import io.castellan.server.kafka.partition.ReplicationStats;
+import io.castellan.server.kafka.znodes.ZnodeFormat;
+import io.castellan.server.lane.Lane;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts a controller each time this broker wins the election and stops it on resignation. Owned by
+ * the controller lane, except for {@link #lastEpoch()}.
+ */
+final class ControllerLifecycle implements ControllerElector.Listener {
+  private static final Logger log = LoggerFactory.getLogger(ControllerLifecycle.class);
+
+  private static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
+
+  private final int brokerId;
+  private final BrokerMembershipConfig settings;
+  private final ZnodeFormat format;
+  private final RetryingZkClient znodes;
+  private final LocalLeaderAndIsrApplier localApplier;
+  private final ReplicaLifecycle host;
+  private final ReplicationStats counts;
+  private final InterBrokerClientFactory clientFactory;
+  private final Lane lane;
+  private final Supplier<ClusterImage> image;
+  private final Consumer<ClusterDelta> publish;
+  private final Runnable onFenced;
+  private volatile int lastEpoch;
+  private @Nullable ControllerDriver driver;
+  private boolean closed;
+
+  /**
+   * Creates the lifecycle.
+   *
+   * @param image supplies the current cluster image
+   * @param publish makes a metadata change visible on this broker
+   * @param onFenced runs when a write shows that another controller has been elected
+   */
+  ControllerLifecycle(
+      int brokerId,
+      BrokerMembershipConfig settings,
+      ZnodeFormat format,
+      RetryingZkClient znodes,
+      LocalLeaderAndIsrApplier localApplier,
+      ReplicaLifecycle host,
+      ReplicationStats counts,
+      InterBrokerClientFactory clientFactory,
+      Lane lane,
+      Supplier<ClusterImage> image,
+      Consumer<ClusterDelta> publish,
+      Runnable onFenced) {
+    this.brokerId = brokerId;
+    this.settings = settings;
+    this.format = format;
+    this.znodes = znodes;
+    this.localApplier = localApplier;
+    this.host = host;
+    this.counts = counts;
+    this.clientFactory = clientFactory;
+    this.lane = lane;
+    this.image = image;
+    this.publish = publish;
+    this.onFenced = onFenced;
+  }
+
+  /** Returns the driver of the running controller, or null. */
+  @Nullable ControllerDriver driver() {
+    return driver;
+  }
+
+  /** Returns the last controller epoch that this broker won, or 0. */
+  int lastEpoch() {
+    return lastEpoch;
+  }
+
+  /** Stops the controller and ignores later elections. */
+  void close() {
+    closed = true;
+    onResigned();
+  }
+
+  @Override
+  public void onElected(int epoch, int epochVersion) {
+    if (closed) {
+      return;
+    }
+    onResigned();
+    lastEpoch = epoch;
+    ControllerStateMachine controller =
+        new ControllerStateMachine(
+            new ControllerConfig(
+                brokerId,
+                epoch,
+                format.topicIds(),
+                settings.config().topicCreation().deletable(),
+                this::isUncleanElectionEnabled,
+                (topic, replicas) -> MinIsrResolver.resolve(image.get(), topic, replicas),
+                UuidGenerator::next));
+    ControllerDriver elected =
+        new ControllerDriver(
+            brokerId,
+            controller,
+            znodes,
+            fencedWriter(epoch, epochVersion),
+            format,
+            settings,
+            localApplier,
+            host,
+            counts,
+            clientFactory,
+            lane,
+            () -> image.get().topics(),
+            publish);
+    driver = elected;
+    elected.start();
+  }
+
+  /**
+   * Returns the writer for one controller epoch. A write from an earlier epoch may be fenced after
+   * this broker was re-elected, which must not make the new controller resign.
+   */
+  FencedZkWriter fencedWriter(int epoch, int epochVersion) {
+    return new FencedZkWriter(
+        znodes,
+        epochVersion,
+        () -> {
+          if (epoch == lastEpoch) {
+            onFenced.run();
+          }
+        });
+  }
+
+  /**
+   * Returns whether a topic allows unclean election. As in Apache Kafka, the controller's own
+   * broker config is the default.
+   */
+  private boolean isUncleanElectionEnabled(String topic) {
+    ClusterImage current = image.get();
+    String setting = current.topicConfig(topic).get(UNCLEAN_ELECTION);
+    if (setting == null) {
+      setting = current.brokerConfig(Integer.toString(brokerId)).get(UNCLEAN_ELECTION);
+    }
+    if (setting == null) {
+      setting = current.brokerConfig(BrokerConfigLayers.DEFAULT_NAME).get(UNCLEAN_ELECTION);
+    }
+    return (setting == null || setting.isBlank())
+        ? settings.config().controller().uncleanElection()
+        : Boolean.parseBoolean(setting.strip());
+  }
+
+  void onClusterConfigChanged() {
+    if (driver != null) {
+      driver.onClusterConfigChanged();
+    }
+  }
+
+  @Override
+  public void onResigned() {
+    if (driver != null) {
+      driver.resign();
+      driver = null;
+    }
+  }
+
+  @Override
+  public void onOtherControllerElected(int otherBrokerId) {
+    log.info("Active controller is broker {}", otherBrokerId);
+    ClusterDelta delta = new ClusterDelta();
+    delta.setController(otherBrokerId);
+    publish.accept(delta);
+  }
+}

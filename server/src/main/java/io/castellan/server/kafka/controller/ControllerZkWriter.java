@@ -1,0 +1,322 @@
+package io.castellan.server.kafka.controller;
+
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.cluster.ControllerWrite;
+import io.castellan.server.kafka.znodes.ConfigZnode;
+import io.castellan.server.kafka.znodes.DeleteTopicZnode;
+import io.castellan.server.kafka.znodes.PartitionListZnode;
+import io.castellan.server.kafka.znodes.PartitionStateZnode;
+import io.castellan.server.kafka.znodes.ReassignmentZnode;
+import io.castellan.server.kafka.znodes.TopicZnode;
+import io.castellan.server.kafka.znodes.ZnodeFormat;
+import io.castellan.server.zkclient.ZkWrite;
+import io.castellan.zk.protocol.CreateMode;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.message.SetData;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes the controller's ZooKeeper writes and reports their results. Owned by the controller
+ * lane.
+ */
+final class ControllerZkWriter {
+  private static final Logger log = LoggerFactory.getLogger(ControllerZkWriter.class);
+
+  /**
+   * The number of partitions per multi, which keeps it far below ZooKeeper's request size limit.
+   */
+  private static final int PARTITIONS_PER_MULTI = 500;
+
+  /** Receives the results of the writes. */
+  interface ResultListener {
+    /** Called with the new versions of successfully written states. */
+    void onStatesWritten(Map<TopicPartition, Integer> versions);
+
+    /** Called when a state write failed because the znode differs from what was expected. */
+    void onStateConflict(TopicPartition topicPartition);
+
+    /** Called with the new version of a written assignment, or -1 on a conflict. */
+    void onTopicWritten(String topic, int version);
+
+    /** Called when an assignment exceeds ZooKeeper's size limit. */
+    void onTopicZnodeTooLarge(String topic);
+
+    /** Called when a topic's znodes have been deleted. */
+    void onTopicDeleted(String topic);
+  }
+
+  private final RetryingZkClient znodes;
+  private final FencedZkWriter fencedWriter;
+  private final ZnodeFormat format;
+  private final ResultListener listener;
+
+  ControllerZkWriter(
+      RetryingZkClient znodes,
+      FencedZkWriter fencedWriter,
+      ZnodeFormat format,
+      ResultListener listener) {
+    this.znodes = znodes;
+    this.fencedWriter = fencedWriter;
+    this.format = format;
+    this.listener = listener;
+  }
+
+  /** Starts all writes without waiting for each other. */
+  void write(List<ControllerWrite> writes) {
+    List<ControllerWrite.SetState> states = new ArrayList<>();
+    for (ControllerWrite write : writes) {
+      if (write instanceof ControllerWrite.SetState set) {
+        states.add(set);
+      } else {
+        write(write);
+      }
+    }
+    for (int from = 0; from < states.size(); from += PARTITIONS_PER_MULTI) {
+      setStates(states.subList(from, Math.min(states.size(), from + PARTITIONS_PER_MULTI)));
+    }
+  }
+
+  private void write(ControllerWrite write) {
+    if (write instanceof ControllerWrite.SetTopic set) {
+      setTopic(set);
+    } else if (write instanceof ControllerWrite.CreateStates create) {
+      createStates(create);
+    } else if (write instanceof ControllerWrite.DeleteTopic delete) {
+      deleteTopic(delete);
+    } else if (write instanceof ControllerWrite.RemoveDeleteRequest drop) {
+      deleteNode(DeleteTopicZnode.path(drop.topic()), () -> {});
+    } else if (write instanceof ControllerWrite.DeletePreferredElectionZnode) {
+      deleteNode(PartitionListZnode.PREFERRED_ELECTION_PATH, () -> {});
+    } else if (write instanceof ControllerWrite.SetReassignments set) {
+      setReassignments(set);
+    }
+  }
+
+  private void setReassignments(ControllerWrite.SetReassignments set) {
+    if (set.targets().isEmpty()) {
+      deleteNode(ReassignmentZnode.PATH, () -> {});
+    } else {
+      byte[] data = new ReassignmentZnode(set.targets()).encode();
+      fencedWriter.write(
+          List.of(new ZkWrite.SetNode(ReassignmentZnode.PATH, data, -1)),
+          result -> {
+            if (!result.isOk() && result.error() != KeeperError.NO_NODE) {
+              log.warn("Failed to write {} error={}", ReassignmentZnode.PATH, result.error());
+            }
+          });
+    }
+  }
+
+  private void setTopic(ControllerWrite.SetTopic set) {
+    String path = TopicZnode.path(set.topic());
+    fencedWriter.write(
+        List.of(new ZkWrite.SetNode(path, set.znode().encode(), set.version())),
+        result -> {
+          if (result.isOk()) {
+            SetData.Response written = (SetData.Response) result.get().get(0);
+            listener.onTopicWritten(set.topic(), written.stat().version());
+          } else if (result.error() == KeeperError.MARSHALLING_ERROR) {
+            listener.onTopicZnodeTooLarge(set.topic());
+          } else if (result.error() != KeeperError.SESSION_EXPIRED) {
+            listener.onTopicWritten(set.topic(), -1);
+          }
+        });
+  }
+
+  /**
+   * Returns an encoder that caches its results, because thousands of partitions share a few
+   * distinct states.
+   */
+  private Function<PartitionStateZnode, byte[]> cachingEncoder() {
+    Map<PartitionStateZnode, byte[]> written = new HashMap<>();
+    return state -> written.computeIfAbsent(state, key -> key.encode(format));
+  }
+
+  /** Writes the states in one multi, and retries them individually if it fails. */
+  private void setStates(List<ControllerWrite.SetState> sets) {
+    Function<PartitionStateZnode, byte[]> encoder = cachingEncoder();
+    List<ZkWrite> writes = new ArrayList<>(sets.size());
+    for (ControllerWrite.SetState set : sets) {
+      TopicPartition partition = set.topicPartition();
+      writes.add(
+          new ZkWrite.SetNode(
+              PartitionStateZnode.path(partition.topic(), partition.partition()),
+              encoder.apply(set.state()),
+              set.version()));
+    }
+    fencedWriter.write(
+        writes,
+        result -> {
+          if (result.isOk()) {
+            Map<TopicPartition, Integer> versions = new LinkedHashMap<>();
+            for (int i = 0; i < sets.size(); i++) {
+              SetData.Response written = (SetData.Response) result.get().get(i);
+              versions.put(sets.get(i).topicPartition(), written.stat().version());
+            }
+            listener.onStatesWritten(versions);
+          } else if (result.error() == KeeperError.SESSION_EXPIRED) {
+            return; // The next controller takes over.
+          } else if (sets.size() > 1) {
+            sets.forEach(set -> setStates(List.of(set)));
+          } else {
+            listener.onStateConflict(sets.get(0).topicPartition());
+          }
+        });
+  }
+
+  /**
+   * Creates the states in batches. A failed batch is retried per partition, because a previous
+   * controller or a retried multi may have created some of the znodes.
+   */
+  private void createStates(ControllerWrite.CreateStates create) {
+    List<Map.Entry<Integer, PartitionStateZnode>> all = new ArrayList<>(create.states().entrySet());
+    // The partitions znode is created together with partition 0.
+    boolean withParent = create.states().containsKey(0);
+    Function<PartitionStateZnode, byte[]> encoder = cachingEncoder();
+    for (int from = 0; from < all.size(); from += PARTITIONS_PER_MULTI) {
+      List<Map.Entry<Integer, PartitionStateZnode>> batch =
+          all.subList(from, Math.min(all.size(), from + PARTITIONS_PER_MULTI));
+      List<ZkWrite> writes = new ArrayList<>();
+      if (withParent && from == 0) {
+        writes.add(createPersistentOp(PartitionStateZnode.partitionsPath(create.topic())));
+      }
+      for (var state : batch) {
+        writes.add(
+            createPersistentOp(PartitionStateZnode.partitionPath(create.topic(), state.getKey())));
+        byte[] data = encoder.apply(state.getValue());
+        writes.add(createStateOp(create.topic(), state.getKey(), data));
+      }
+      fencedWriter.write(
+          writes,
+          result -> {
+            if (result.isOk()) {
+              Map<TopicPartition, Integer> versions = new LinkedHashMap<>();
+              for (var state : batch) {
+                versions.put(new TopicPartition(create.topic(), state.getKey()), 0);
+              }
+              listener.onStatesWritten(versions);
+            } else if (result.error() != KeeperError.SESSION_EXPIRED) {
+              batch.forEach(state -> createState(create.topic(), state.getKey(), state.getValue()));
+            }
+          });
+    }
+  }
+
+  private void createState(String topic, int partition, PartitionStateZnode state) {
+    TopicPartition topicPartition = new TopicPartition(topic, partition);
+    ensureExists(
+        PartitionStateZnode.partitionsPath(topic),
+        () ->
+            ensureExists(
+                PartitionStateZnode.partitionPath(topic, partition),
+                () ->
+                    fencedWriter.write(
+                        List.of(createStateOp(topic, partition, state.encode(format))),
+                        result -> {
+                          if (result.isOk()) {
+                            listener.onStatesWritten(Map.of(topicPartition, 0));
+                          } else if (result.error() == KeeperError.NODE_EXISTS) {
+                            listener.onStateConflict(topicPartition);
+                          } else if (result.error() != KeeperError.SESSION_EXPIRED) {
+                            log.warn(
+                                "Failed to create the partition state znode partition={} error={}",
+                                topicPartition,
+                                result.error());
+                          }
+                        })));
+  }
+
+  private void ensureExists(String path, Runnable done) {
+    fencedWriter.write(
+        List.of(createPersistentOp(path)),
+        result -> {
+          if (result.error() != KeeperError.SESSION_EXPIRED) {
+            done.run(); // Any real error shows up when the child is created.
+          }
+        });
+  }
+
+  /** Deletes the partitions in batches, then whatever is left of the topic one znode at a time. */
+  private void deleteTopic(ControllerWrite.DeleteTopic delete) {
+    String topic = delete.topic();
+    List<Integer> all = List.copyOf(delete.partitions());
+    List<List<Integer>> parts = new ArrayList<>();
+    for (int from = 0; from < all.size(); from += PARTITIONS_PER_MULTI) {
+      parts.add(all.subList(from, Math.min(all.size(), from + PARTITIONS_PER_MULTI)));
+    }
+    znodes.forEach(
+        parts,
+        (part, next) -> deletePartitions(topic, part, next),
+        () ->
+            deleteTree(
+                TopicZnode.path(topic),
+                () ->
+                    deleteNode(
+                        ConfigZnode.topicPath(topic),
+                        () ->
+                            deleteNode(
+                                DeleteTopicZnode.path(topic),
+                                () -> listener.onTopicDeleted(topic)))));
+  }
+
+  private void deletePartitions(String topic, List<Integer> partitions, Runnable done) {
+    List<ZkWrite> writes = new ArrayList<>(2 * partitions.size());
+    for (int partition : partitions) {
+      writes.add(new ZkWrite.DeleteNode(PartitionStateZnode.path(topic, partition), -1));
+      writes.add(new ZkWrite.DeleteNode(PartitionStateZnode.partitionPath(topic, partition), -1));
+    }
+    fencedWriter.write(
+        writes,
+        result -> {
+          if (result.error() != KeeperError.SESSION_EXPIRED) {
+            done.run();
+          }
+        });
+  }
+
+  private void deleteTree(String path, Runnable done) {
+    znodes.children(
+        path,
+        false,
+        result -> {
+          if (result.isOk()) {
+            znodes.forEach(
+                result.get().children(),
+                (child, next) -> deleteTree(path + "/" + child, next),
+                () -> deleteNode(path, done));
+          } else if (result.error() == KeeperError.NO_NODE) {
+            done.run();
+          }
+        });
+  }
+
+  private void deleteNode(String path, Runnable done) {
+    fencedWriter.write(
+        List.of(new ZkWrite.DeleteNode(path, -1)),
+        result -> {
+          if (result.isOk() || result.error() == KeeperError.NO_NODE) {
+            done.run();
+          } else if (result.error() == KeeperError.NOT_EMPTY) {
+            deleteTree(path, done); // A child was added in the meantime.
+          } else if (result.error() != KeeperError.SESSION_EXPIRED) {
+            log.error("Failed to delete znode path={} error={}", path, result.error());
+          }
+        });
+  }
+
+  private ZkWrite createPersistentOp(String path) {
+    return znodes.createOp(path, null, CreateMode.PERSISTENT);
+  }
+
+  private ZkWrite createStateOp(String topic, int partition, byte[] state) {
+    return znodes.createOp(
+        PartitionStateZnode.path(topic, partition), state, CreateMode.PERSISTENT);
+  }
+}

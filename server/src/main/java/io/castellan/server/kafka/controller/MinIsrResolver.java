@@ -1,0 +1,49 @@
+package io.castellan.server.kafka.controller;
+
+import io.castellan.server.config.BrokerConfigLayers;
+import io.castellan.server.kafka.cluster.BrokerImage;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resolves a partition's effective {@code min.insync.replicas} for the controller. Without a topic
+ * override, each broker applies its own config, and these differ during a rolling change. The
+ * controller's own config file therefore says nothing about the others.
+ */
+final class MinIsrResolver {
+  private static final String KEY = "min.insync.replicas";
+
+  private MinIsrResolver() {}
+
+  /**
+   * Returns the smallest value that any of these brokers would apply.
+   *
+   * @param replicas the leader candidates; if there are none and the topic has no override, the
+   *     result is 1
+   */
+  static int resolve(ClusterImage image, String topic, List<BrokerImage> replicas) {
+    Integer topicValue = parse(image.topicConfig(topic));
+    if (topicValue != null) {
+      return topicValue;
+    }
+    Integer clusterDefault = parse(image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME));
+    int min = replicas.isEmpty() ? 1 : Integer.MAX_VALUE;
+    for (BrokerImage replica : replicas) {
+      Integer brokerValue = parse(image.brokerConfig(Integer.toString(replica.id())));
+      brokerValue = brokerValue == null ? clusterDefault : brokerValue;
+      min = Math.min(min, brokerValue == null ? replica.minIsr() : brokerValue);
+    }
+    return min;
+  }
+
+  private static @Nullable Integer parse(Map<String, String> config) {
+    String setting = config.get(KEY);
+    try {
+      return setting == null ? null : Integer.valueOf(setting.strip());
+    } catch (NumberFormatException invalid) {
+      return null; // Brokers ignore an invalid value too.
+    }
+  }
+}

@@ -1,0 +1,21 @@
+package io.castellan.server.kafka.group;
+
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request to commit offsets for a group.
+ *
+ * @param producer the transactional producer; null for a non-transactional commit
+ */
+public record CommitOffsetsRequest(
+    CommitterIdentity committer,
+    CoordinatorEffects.@Nullable Producer producer,
+    List<Offset> offsets) {
+
+  /** The offset to commit for one partition. */
+  public record Offset(TopicPartition partition, CommittedOffset committed) {}
+}

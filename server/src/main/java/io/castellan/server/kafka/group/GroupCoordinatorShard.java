@@ -1,0 +1,286 @@
+package io.castellan.server.kafka.group;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.group.base.Group;
+import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.base.GroupKind;
+import io.castellan.server.kafka.group.base.ModernGroup;
+import io.castellan.server.kafka.group.classic.ClassicGroup;
+import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.shard.CoordinatorShard;
+import io.castellan.server.kafka.shard.PendingTransactionalKeys;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The group coordinator state of one {@code __consumer_offsets} partition. Owned by its lane. */
+public final class GroupCoordinatorShard implements CoordinatorShard {
+  private final long retentionCheckMs;
+  private final Supplier<ErrorCode> creationCheck;
+  private final GroupRegistry groups;
+  private final OffsetCommitManager commits;
+  private final GroupDeletionManager deletions;
+  private final ClassicGroupRequests classic;
+  private final MemberMetadataBudget.Account metadataBudget;
+  private final GroupRecordReplayer replayer;
+  private final PendingTransactionalOffsets pending = new PendingTransactionalOffsets();
+  private long nextRetentionCheckMs = Long.MAX_VALUE;
+
+  /**
+   * Creates a shard without metrics or a member metadata limit.
+   *
+   * @param retentionCheckMs {@code offsets.retention.check.interval.ms}
+   * @param factories a factory for each enabled group type other than classic
+   */
+  public GroupCoordinatorShard(
+      ClassicGroupFactory classicFactory,
+      long retentionCheckMs,
+      Map<GroupKind, ModernGroup.Factory> factories) {
+    this(
+        classicFactory,
+        retentionCheckMs,
+        factories,
+        GroupMetricsListener.NOOP,
+        () -> ErrorCode.NONE,
+        new MemberMetadataBudget(Long.MAX_VALUE, bytes -> 0));
+  }
+
+  /**
+   * Creates a shard.
+   *
+   * @param creationCheck returns {@code NONE} if a consumer, share or streams group may be created,
+   *     or the error for its first member
+   * @param budget the member metadata budget shared by all shards of the broker
+   */
+  public GroupCoordinatorShard(
+      ClassicGroupFactory classicFactory,
+      long retentionCheckMs,
+      Map<GroupKind, ModernGroup.Factory> factories,
+      GroupMetricsListener metrics,
+      Supplier<ErrorCode> creationCheck,
+      MemberMetadataBudget budget) {
+    this.retentionCheckMs = retentionCheckMs;
+    this.creationCheck = creationCheck;
+    GroupCoordinatorOptions settings = classicFactory.settings();
+    this.groups = new GroupRegistry(classicFactory, factories);
+    this.commits = new OffsetCommitManager(groups, settings, metrics);
+    this.deletions = new GroupDeletionManager(groups, pending, settings, metrics);
+    this.metadataBudget = budget.new Account(groups);
+    this.classic = new ClassicGroupRequests(groups, metrics, metadataBudget);
+    this.replayer = new GroupRecordReplayer(groups);
+  }
+
+  // ---- member requests ----
+
+  /** Returns the entry point for JoinGroup, SyncGroup, Heartbeat and LeaveGroup. */
+  public ClassicGroupRequests classic() {
+    return classic;
+  }
+
+  /** An action on a consumer, share or streams group. */
+  public interface GroupAction<G extends ModernGroup> {
+    /** Runs the action on the shard's lane. */
+    void run(G group);
+  }
+
+  /**
+   * Runs an action on a consumer, share or streams group. An empty group of another type may be
+   * converted.
+   *
+   * @param type the class that implements the group type
+   * @param createIfAbsent whether to create the group if it does not exist or holds only offsets
+   * @param onError called instead of the action if no group of this type exists or can be created
+   */
+  public <G extends ModernGroup> void withGroup(
+      String groupId,
+      GroupKind kind,
+      Class<G> type,
+      boolean createIfAbsent,
+      GroupAction<G> request,
+      Consumer<ErrorCode> onError,
+      long nowMs,
+      CoordinatorEffects out) {
+    GroupEntry existing = groups.get(groupId);
+    if (existing != null && type.isInstance(existing.group)) {
+      request.run(type.cast(existing.group));
+      groups.schedule(existing);
+      return;
+    }
+    Group before = existing == null ? null : existing.group;
+    ErrorCode error = createIfAbsent ? creationCheck.get() : ErrorCode.GROUP_ID_NOT_FOUND;
+    if (error != ErrorCode.NONE) {
+      onError.accept(error);
+      return;
+    }
+    G group = type.cast(groups.create(groupId, kind));
+    // Pending members of a classic group can use their member ids in any other group type.
+    boolean replaceable =
+        before != null
+            && before.isEmpty()
+            && (before.kind() == GroupKind.CLASSIC || !before.hasPendingMembers());
+    if (before != null && replaceable) {
+      // The log may hold a classic group record that a previous coordinator failed to delete.
+      group.replace(
+          before instanceof ClassicGroup classic ? classic.allTombstones() : before.tombstones());
+    } else if (before != null && !group.upgradeFrom(before, nowMs, out)) {
+      onError.accept(ErrorCode.GROUP_ID_NOT_FOUND);
+      return;
+    }
+    GroupEntry entry = groups.put(group);
+    request.run(group);
+    if (!group.hasRecords()) { // the group's first member was rejected
+      if (before == null) {
+        groups.remove(entry);
+      } else {
+        entry.group = before;
+      }
+    }
+    groups.schedule(entry);
+  }
+
+  /** Returns whether a group of any type, or committed offsets, exist under the group id. */
+  public boolean hasGroup(String groupId) {
+    return groups.get(groupId) != null;
+  }
+
+  // ---- offsets ----
+
+  /** Commits offsets; see {@link OffsetCommitManager#commit}. */
+  public void commit(
+      String groupId,
+      CommitOffsetsRequest request,
+      Consumer<List<ErrorCode>> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    commits.commit(groupId, request, callback, nowMs, out);
+  }
+
+  /** Returns a group's committed offsets; empty if the group does not exist. */
+  public Map<TopicPartition, CommittedOffset> offsets(String groupId) {
+    GroupEntry entry = groups.get(groupId);
+    return entry == null ? Map.of() : Map.copyOf(entry.offsets);
+  }
+
+  /** Returns a group's committed offset for one partition, or null. */
+  public @Nullable CommittedOffset offset(String groupId, TopicPartition partition) {
+    GroupEntry entry = groups.get(groupId);
+    return entry == null ? null : entry.offsets.get(partition);
+  }
+
+  /**
+   * Returns whether an open transaction has a pending offset commit for the partition (KIP-447).
+   */
+  public boolean hasPendingOffset(String groupId, TopicPartition partition) {
+    return pending.contains(groupId, partition);
+  }
+
+  // ---- administration ----
+
+  /** Returns all groups of this shard. */
+  public Collection<Group> groups() {
+    return groups.all().stream().map(entry -> entry.group).toList();
+  }
+
+  /** Returns the group, or null if it does not exist. */
+  public @Nullable Group group(String groupId) {
+    GroupEntry entry = groups.get(groupId);
+    return entry == null ? null : entry.group;
+  }
+
+  /** Deletes a group; see {@link GroupDeletionManager#deleteGroup}. */
+  public void deleteGroup(
+      String groupId, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+    deletions.deleteGroup(groupId, callback, nowMs, out);
+  }
+
+  /** Deletes offsets; see {@link GroupDeletionManager#deleteOffsets}. */
+  public void deleteOffsets(
+      String groupId,
+      Collection<TopicPartition> partitions,
+      Consumer<OffsetDeleteResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    deletions.deleteOffsets(groupId, partitions, callback, nowMs, out);
+  }
+
+  /** Deletes the committed offsets of deleted partitions. */
+  public void onPartitionsDeleted(Collection<TopicPartition> partitions, CoordinatorEffects out) {
+    deletions.onPartitionsDeleted(partitions, out);
+  }
+
+  /** Removes all group state for deleted topics, except committed offsets. */
+  public void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorEffects out) {
+    deletions.onTopicsDeleted(topics, nowMs, out);
+  }
+
+  // ---- loading ----
+
+  @Override
+  public void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
+    replayer.replay(key, value);
+  }
+
+  /**
+   * Returns false. Losing an offset commit only makes a group consume some records again, as any
+   * failure can, and groups should keep consuming while the partition is below its min ISR.
+   */
+  @Override
+  public boolean waitsForReplicas() {
+    return false;
+  }
+
+  /** Returns true. Otherwise a wall clock jump could make recent offsets look expired. */
+  @Override
+  public boolean reloadsOnClockJump() {
+    return true;
+  }
+
+  @Override
+  public void onLoaded(
+      int leaderEpoch, PendingTransactionalKeys open, long nowMs, CoordinatorEffects out) {
+    pending.track(open);
+    replayer.finish(nowMs, out);
+    groups.all().forEach(groups::schedule);
+    nextRetentionCheckMs = nowMs + retentionCheckMs;
+  }
+
+  @Override
+  public void onTransactionCommitted(long nowMs) {
+    replayer.finishTransaction(nowMs);
+  }
+
+  @Override
+  public void onUnloaded(long nowMs, CoordinatorEffects out) {
+    for (GroupEntry entry : groups.all()) {
+      entry.group.close(ErrorCode.NOT_COORDINATOR, nowMs, out);
+    }
+    groups.clear();
+    metadataBudget.update();
+    nextRetentionCheckMs = Long.MAX_VALUE;
+  }
+
+  // ---- timers ----
+
+  @Override
+  public long wakeAtMs() {
+    return Math.min(nextRetentionCheckMs, groups.wakeAtMs());
+  }
+
+  @Override
+  public void onTime(long nowMs, CoordinatorEffects out) {
+    groups.onTime(nowMs, out);
+    metadataBudget.update();
+    if (nextRetentionCheckMs <= nowMs) {
+      nextRetentionCheckMs = nowMs + retentionCheckMs;
+      deletions.cleanupExpiredOffsets(nowMs, out);
+    }
+  }
+}

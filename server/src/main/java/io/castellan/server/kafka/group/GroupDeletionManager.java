@@ -1,0 +1,349 @@
+package io.castellan.server.kafka.group;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.group.base.GroupAppendErrors;
+import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.base.GroupKind;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.shard.CoordinatorRecord;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes groups and committed offsets on an admin request, on topic deletion, or when their
+ * retention expires. Owned by its shard's lane.
+ *
+ * <p>An offset is removed from memory only after its tombstone is committed. Offset commits and
+ * deletions take effect in log order, so the shard's state always matches the log. Pending
+ * transactional offsets also get a tombstone; otherwise the commit marker would restore them.
+ */
+final class GroupDeletionManager {
+  private static final Logger log = LoggerFactory.getLogger(GroupDeletionManager.class);
+
+  private final GroupRegistry groups;
+  private final PendingTransactionalOffsets pending;
+  private final GroupCoordinatorOptions settings;
+  private final GroupMetricsListener metrics;
+
+  GroupDeletionManager(
+      GroupRegistry groups,
+      PendingTransactionalOffsets pending,
+      GroupCoordinatorOptions settings,
+      GroupMetricsListener metrics) {
+    this.groups = groups;
+    this.pending = pending;
+    this.settings = settings;
+    this.metrics = metrics;
+  }
+
+  /**
+   * Deletes an empty group and its offsets.
+   *
+   * @param callback receives {@code NONE} once the tombstones are committed, or {@code
+   *     GROUP_ID_NOT_FOUND}, {@code NON_EMPTY_GROUP}, or the append error
+   */
+  void deleteGroup(
+      String groupId, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+    GroupEntry entry = groups.get(groupId);
+    if (entry == null) {
+      out.respond(callback, ErrorCode.GROUP_ID_NOT_FOUND);
+      return;
+    }
+    if (!entry.group.isEmpty()) {
+      out.respond(callback, ErrorCode.NON_EMPTY_GROUP);
+      return;
+    }
+    entry.group.prepareDeletion(
+        (error, laterMs, next) -> {
+          if (error != ErrorCode.NONE) {
+            next.respond(callback, error);
+          } else if (!entry.group.isEmpty()) {
+            next.respond(callback, ErrorCode.NON_EMPTY_GROUP);
+          } else {
+            delete(entry, callback, laterMs, next);
+          }
+        },
+        nowMs,
+        out);
+    groups.schedule(entry);
+  }
+
+  private void delete(
+      GroupEntry entry, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+    String groupId = entry.group.id();
+    Set<TopicPartition> toDelete = new HashSet<>(entry.offsets.keySet());
+    pending.find((id, partition) -> id.equals(groupId)).values().forEach(toDelete::addAll);
+    List<CoordinatorRecord> tombstones = new ArrayList<>(tombstones(groupId, toDelete));
+    tombstones.addAll(entry.group.tombstones());
+    appendThen(
+        tombstones,
+        (error, laterMs, next) -> {
+          if (error == ErrorCode.NONE) {
+            removeOffsets(groupId, toDelete);
+            log.info(
+                "Deleted a group and its offsets on a DeleteGroups request group={} offsets={}",
+                groupId,
+                toDelete.size());
+            boolean idle = entry.group.isEmpty() && entry.offsets.isEmpty();
+            if (idle && groups.remove(entry)) {
+              entry.group.close(ErrorCode.UNKNOWN_MEMBER_ID, laterMs, next);
+            }
+          }
+          next.respond(callback, GroupAppendErrors.forOffsetCommit(error));
+        },
+        nowMs,
+        out);
+  }
+
+  /**
+   * Deletes offsets of a group (KIP-496). Offsets of subscribed topics are kept and reported as
+   * {@code GROUP_SUBSCRIBED_TO_TOPIC}; an offset that was never committed counts as deleted. An
+   * empty classic group is deleted with its last offset, as in Apache Kafka in ZooKeeper mode.
+   *
+   * @param callback receives the result once the tombstones are committed
+   */
+  void deleteOffsets(
+      String groupId,
+      Collection<TopicPartition> partitions,
+      Consumer<OffsetDeleteResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    GroupEntry entry = groups.get(groupId);
+    if (entry == null) {
+      ErrorCode error =
+          groupId.isEmpty() ? ErrorCode.INVALID_GROUP_ID : ErrorCode.GROUP_ID_NOT_FOUND;
+      out.respond(callback, new OffsetDeleteResult(error, Map.of()));
+      return;
+    }
+    Set<String> subscribed = Set.of();
+    if (!entry.group.isEmpty()) {
+      Set<String> known = entry.group.subscribedTopics();
+      if (known == null) {
+        out.respond(callback, new OffsetDeleteResult(ErrorCode.NON_EMPTY_GROUP, Map.of()));
+        return;
+      }
+      subscribed = known;
+    }
+    Map<TopicPartition, ErrorCode> outcome = new HashMap<>();
+    Set<TopicPartition> toDelete = new HashSet<>();
+    for (TopicPartition partition : partitions) {
+      boolean inUse = subscribed.contains(partition.topic());
+      outcome.put(partition, inUse ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC : ErrorCode.NONE);
+      if (!inUse
+          && (entry.offsets.containsKey(partition) || pending.contains(groupId, partition))) {
+        toDelete.add(partition);
+      }
+    }
+    appendThen(
+        tombstones(groupId, toDelete),
+        (error, laterMs, next) -> {
+          if (error == ErrorCode.NONE) {
+            removeOffsets(groupId, toDelete);
+            metrics.onOffsetsDeleted(toDelete.size());
+            if (!toDelete.isEmpty()) {
+              log.info(
+                  "Deleted committed offsets on an OffsetDelete request group={} offsets={}"
+                      + " topics={}",
+                  groupId,
+                  toDelete.size(),
+                  topics(toDelete));
+            }
+            if (!outcome.isEmpty()) {
+              maybeDeleteEmptyClassicGroup(groupId, laterMs, next);
+            }
+          }
+          ErrorCode failure = GroupAppendErrors.forOffsetCommit(error);
+          next.respond(
+              callback,
+              new OffsetDeleteResult(failure, error == ErrorCode.NONE ? outcome : Map.of()));
+        },
+        nowMs,
+        out);
+  }
+
+  private void maybeDeleteEmptyClassicGroup(String groupId, long nowMs, CoordinatorEffects out) {
+    GroupEntry entry = groups.get(groupId);
+    if (entry != null
+        && entry.group.kind() == GroupKind.CLASSIC
+        && pending.find((id, partition) -> id.equals(groupId)).isEmpty()) {
+      deleteGroupIfUnused(entry, nowMs, out);
+    }
+  }
+
+  /**
+   * Removes offsets from memory. Looks the group up again, because it may have been deleted or
+   * recreated during the append.
+   */
+  private void removeOffsets(String groupId, Collection<TopicPartition> partitions) {
+    GroupEntry entry = groups.get(groupId);
+    if (entry != null) {
+      partitions.forEach(entry.offsets::remove);
+    }
+  }
+
+  /**
+   * Appends the records and then runs the callback; runs it immediately if there are no records.
+   */
+  private static void appendThen(
+      List<CoordinatorRecord> records,
+      CoordinatorEffects.CommitCallback callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    if (records.isEmpty()) {
+      callback.onCommitted(ErrorCode.NONE, nowMs, out);
+    } else {
+      out.append(records, callback);
+    }
+  }
+
+  /** Removes all group state for deleted topics, except committed offsets. */
+  void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorEffects out) {
+    for (GroupEntry entry : groups.all()) {
+      entry.group.onTopicsDeleted(topics, nowMs, out);
+      groups.schedule(entry);
+    }
+  }
+
+  /** Deletes the committed offsets of deleted partitions. */
+  void onPartitionsDeleted(Collection<TopicPartition> partitions, CoordinatorEffects out) {
+    Set<TopicPartition> deleted = Set.copyOf(partitions);
+    Map<String, List<TopicPartition>> pendingByGroup =
+        pending.find((id, partition) -> deleted.contains(partition));
+    for (GroupEntry entry : groups.all()) {
+      Set<TopicPartition> toDelete =
+          new HashSet<>(pendingByGroup.getOrDefault(entry.group.id(), List.of()));
+      partitions.stream().filter(entry.offsets::containsKey).forEach(toDelete::add);
+      pendingByGroup.remove(entry.group.id());
+      deleteOffsetsOfDeletedTopics(entry.group.id(), toDelete, out);
+    }
+    // A group that has only pending offsets is not registered until the transaction commits.
+    pendingByGroup.forEach(
+        (groupId, toDelete) -> deleteOffsetsOfDeletedTopics(groupId, toDelete, out));
+  }
+
+  /**
+   * Deletes expired offsets, and then groups with no members and no offsets. An offset with a
+   * pending transactional commit does not expire.
+   */
+  void cleanupExpiredOffsets(long nowMs, CoordinatorEffects out) {
+    Map<String, List<TopicPartition>> pendingByGroup = pending.find((id, partition) -> true);
+    for (GroupEntry entry : groups.all()) {
+      List<TopicPartition> expired = entry.expiredOffsets(settings.offsetsRetentionMs(), nowMs);
+      List<TopicPartition> pendingPartitions = pendingByGroup.get(entry.group.id());
+      if (pendingPartitions != null) {
+        expired.removeAll(Set.copyOf(pendingPartitions));
+        deleteExpiredOffsets(entry, expired, (laterMs, next) -> {}, out);
+      } else if (expired.isEmpty()) {
+        deleteGroupIfUnused(entry, nowMs, out);
+      } else {
+        deleteExpiredOffsets(
+            entry, expired, (laterMs, next) -> deleteGroupIfUnused(entry, laterMs, next), out);
+      }
+    }
+  }
+
+  private void deleteExpiredOffsets(
+      GroupEntry entry,
+      List<TopicPartition> expired,
+      DeletionCallback callback,
+      CoordinatorEffects out) {
+    if (!expired.isEmpty()) {
+      deleteOffsetsThen(
+          entry.group.id(),
+          expired,
+          (nowMs, next) -> {
+            metrics.onOffsetsExpired(expired.size());
+            log.info(
+                "Deleted expired offsets; consumers of these partitions will start at"
+                    + " auto.offset.reset. Raise offsets.retention.minutes to keep offsets longer"
+                    + " group={} offsets={} retentionMs={} topics={}",
+                entry.group.id(),
+                expired.size(),
+                settings.offsetsRetentionMs(),
+                topics(expired));
+            callback.onDeleted(nowMs, next);
+          },
+          out);
+    }
+  }
+
+  /** Runs after the offsets have been deleted. */
+  private interface DeletionCallback {
+    void onDeleted(long nowMs, CoordinatorEffects next);
+  }
+
+  private void deleteOffsetsOfDeletedTopics(
+      String groupId, Collection<TopicPartition> partitions, CoordinatorEffects out) {
+    if (!partitions.isEmpty()) {
+      deleteOffsetsThen(
+          groupId,
+          partitions,
+          (nowMs, next) ->
+              log.info(
+                  "Deleted committed offsets because their topics were deleted group={} offsets={}"
+                      + " topics={}",
+                  groupId,
+                  partitions.size(),
+                  topics(partitions)),
+          out);
+    }
+  }
+
+  /**
+   * Appends tombstones and then removes the offsets. If the append fails, the offsets stay until
+   * the next expiration check.
+   */
+  private void deleteOffsetsThen(
+      String groupId,
+      Collection<TopicPartition> partitions,
+      DeletionCallback callback,
+      CoordinatorEffects out) {
+    out.append(
+        tombstones(groupId, partitions),
+        (error, laterMs, next) -> {
+          if (error == ErrorCode.NONE) {
+            removeOffsets(groupId, partitions);
+            callback.onDeleted(laterMs, next);
+          }
+        });
+  }
+
+  private static List<String> topics(Collection<TopicPartition> partitions) {
+    return partitions.stream().map(TopicPartition::topic).distinct().sorted().toList();
+  }
+
+  private static List<CoordinatorRecord> tombstones(
+      String groupId, Collection<TopicPartition> partitions) {
+    return partitions.stream()
+        .map(deleted -> OffsetRecords.deletedOffset(groupId, deleted))
+        .toList();
+  }
+
+  private void deleteGroupIfUnused(GroupEntry entry, long nowMs, CoordinatorEffects out) {
+    if (entry.isUnused() && groups.remove(entry)) {
+      entry.group.close(ErrorCode.UNKNOWN_MEMBER_ID, nowMs, out);
+      List<CoordinatorRecord> tombstones = entry.group.tombstones();
+      if (!tombstones.isEmpty()) {
+        out.append(
+            tombstones,
+            (error, laterMs, next) -> {
+              if (error == ErrorCode.NONE) {
+                log.info(
+                    "Deleted a group that has no members and no offsets group={}",
+                    entry.group.id());
+              }
+            });
+      }
+    }
+  }
+}

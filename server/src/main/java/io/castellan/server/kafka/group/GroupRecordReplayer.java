@@ -1,0 +1,100 @@
+package io.castellan.server.kafka.group;
+
+import io.castellan.server.kafka.group.base.GroupKind;
+import io.castellan.server.kafka.group.base.ModernGroup;
+import io.castellan.server.kafka.group.classic.ClassicGroupRecords;
+import io.castellan.server.kafka.group.classic.ClassicGroupSnapshot;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Accumulates groups and offsets from {@code __consumer_offsets} records until the log is fully
+ * replayed. Not thread-safe.
+ */
+final class GroupRecordReplayer {
+  private final GroupRegistry groups;
+  private final Map<String, ClassicGroupSnapshot> storedGroups = new HashMap<>();
+  private final Map<GroupKind, Map<String, ModernGroup>> modernGroups =
+      new EnumMap<>(GroupKind.class);
+  private final OffsetRecordReplayer storedOffsets = new OffsetRecordReplayer();
+
+  GroupRecordReplayer(GroupRegistry groups) {
+    this.groups = groups;
+  }
+
+  void replay(ByteBuffer key, @Nullable ByteBuffer value) {
+    short version = key.getShort();
+    if (version >= 0 && version <= OffsetRecords.LAST_KEY_VERSION) {
+      storedOffsets.replay(version, key, value);
+      return;
+    }
+    ByteBuf in = Unpooled.wrappedBuffer(key);
+    ByteBuf valueBuffer = value == null ? null : Unpooled.wrappedBuffer(value);
+    GroupKind kind = GroupKind.ofKey(version);
+    if (kind == null) {
+      throw new IllegalArgumentException(
+          "Unknown __consumer_offsets record type " + version + " (expected: 0 to 23)");
+    }
+    if (kind != GroupKind.CLASSIC && !groups.isEnabled(kind)) {
+      return;
+    }
+    // For every group type, a key holds the group id and at most one more string.
+    String groupId = readString(in);
+    if (kind != GroupKind.CLASSIC) {
+      modernGroups
+          .computeIfAbsent(kind, same -> new HashMap<>())
+          .computeIfAbsent(groupId, id -> groups.create(id, kind))
+          .load(version, in.isReadable() ? readString(in) : "", valueBuffer);
+    } else if (valueBuffer == null) {
+      storedGroups.remove(groupId);
+    } else {
+      storedGroups.put(groupId, ClassicGroupRecords.readGroup(groupId, valueBuffer));
+    }
+  }
+
+  private static String readString(ByteBuf in) {
+    return in.readCharSequence(in.readUnsignedShort(), StandardCharsets.UTF_8).toString();
+  }
+
+  /** Installs the replayed groups and offsets in the shard once the log is fully loaded. */
+  void finish(long nowMs, CoordinatorEffects out) {
+    storedGroups.values().forEach(stored -> groups.restore(stored, nowMs, out));
+    modernGroups
+        .values()
+        .forEach(
+            ofKind ->
+                ofKind
+                    .values()
+                    .forEach(
+                        group -> {
+                          // If two groups have the same id, the empty one is left over from an
+                          // incomplete deletion.
+                          GroupEntry other = groups.get(group.id());
+                          boolean superseded =
+                              group.isEmpty() && other != null && !other.group.isEmpty();
+                          if (group.hasRecords() && !superseded) {
+                            groups.put(group);
+                            group.onLoaded(nowMs, out);
+                          }
+                        }));
+    finishTransaction(nowMs);
+  }
+
+  /**
+   * Applies the replayed offsets of a committed transaction and discards any other replayed
+   * records.
+   */
+  void finishTransaction(long nowMs) {
+    storedOffsets.drainTo(
+        (groupId, offsets) -> groups.getOrCreate(groupId, nowMs).addOffsets(offsets));
+    modernGroups.clear();
+    storedGroups.clear();
+  }
+}

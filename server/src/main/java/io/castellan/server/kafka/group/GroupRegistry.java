@@ -1,0 +1,157 @@
+package io.castellan.server.kafka.group;
+
+import io.castellan.server.kafka.group.base.Group;
+import io.castellan.server.kafka.group.base.GroupKind;
+import io.castellan.server.kafka.group.base.ModernGroup;
+import io.castellan.server.kafka.group.classic.ClassicGroup;
+import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
+import io.castellan.server.kafka.group.classic.ClassicGroupSnapshot;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups of a shard by group id, with a timer queue of their next deadlines. Owned by its
+ * shard's lane.
+ */
+final class GroupRegistry {
+  private final ClassicGroupFactory classicFactory;
+  private final Map<GroupKind, ModernGroup.Factory> factories;
+  private final Map<String, GroupEntry> groups = new HashMap<>();
+  private final PriorityQueue<TimerEntry> timers = new PriorityQueue<>();
+
+  private record TimerEntry(long timeMs, GroupEntry entry) implements Comparable<TimerEntry> {
+    @Override
+    public int compareTo(TimerEntry other) {
+      return Long.compare(timeMs, other.timeMs);
+    }
+  }
+
+  GroupRegistry(ClassicGroupFactory classicFactory, Map<GroupKind, ModernGroup.Factory> factories) {
+    this.classicFactory = classicFactory;
+    this.factories = factories;
+  }
+
+  ClassicGroupFactory classicFactory() {
+    return classicFactory;
+  }
+
+  @Nullable GroupEntry get(String groupId) {
+    return groups.get(groupId);
+  }
+
+  /**
+   * Returns the group's entry, creating an empty classic group to hold offsets if there is none.
+   */
+  GroupEntry getOrCreate(String groupId, long nowMs) {
+    GroupEntry entry = groups.get(groupId);
+    if (entry == null) {
+      entry = new GroupEntry(classicFactory.create(groupId, nowMs));
+      groups.put(groupId, entry);
+    }
+    return entry;
+  }
+
+  void restore(ClassicGroupSnapshot stored, long nowMs, CoordinatorEffects out) {
+    ClassicGroup group = classicFactory.restore(stored, nowMs);
+    put(group);
+    group.onLoaded(classicFactory.settings().maxMembers(), nowMs, out);
+  }
+
+  /**
+   * Registers a group. It replaces any group with the same id and inherits that group's offsets.
+   */
+  GroupEntry put(Group group) {
+    GroupEntry entry = groups.get(group.id());
+    if (entry == null) {
+      entry = new GroupEntry(group);
+      groups.put(group.id(), entry);
+    } else {
+      entry.group = group;
+    }
+    return entry;
+  }
+
+  /** Returns whether a group type other than classic is enabled. */
+  boolean isEnabled(GroupKind kind) {
+    return factories.containsKey(kind);
+  }
+
+  /** Creates a consumer, share or streams group without registering it. */
+  ModernGroup create(String groupId, GroupKind kind) {
+    ModernGroup.Factory factory = factories.get(kind);
+    if (factory == null) {
+      throw new IllegalArgumentException("Group type is not enabled: " + kind);
+    }
+    return factory.create(
+        groupId,
+        new ModernGroup.ShardHandle() {
+          @Override
+          public void rescheduleTimer() {
+            GroupEntry entry = groups.get(groupId);
+            if (entry != null) {
+              schedule(entry);
+            }
+          }
+
+          @Override
+          public void replaceWith(Group successor) {
+            schedule(put(successor));
+          }
+        });
+  }
+
+  /** Removes the entry and returns whether it was registered. */
+  boolean remove(GroupEntry entry) {
+    return groups.remove(entry.group.id(), entry);
+  }
+
+  /** Returns a copy of all entries, so that the caller can remove groups while iterating. */
+  List<GroupEntry> all() {
+    return List.copyOf(groups.values());
+  }
+
+  void clear() {
+    groups.clear();
+    timers.clear();
+  }
+
+  /**
+   * Schedules the group's timer. Must be called after anything that may have changed its next
+   * deadline.
+   */
+  void schedule(GroupEntry entry) {
+    schedule(entry, entry.group.wakeAtMs());
+  }
+
+  private void schedule(GroupEntry entry, long wakeAtMs) {
+    if (wakeAtMs < entry.timerDeadlineMs) {
+      entry.timerDeadlineMs = wakeAtMs;
+      timers.add(new TimerEntry(wakeAtMs, entry));
+    }
+  }
+
+  /** Returns the time at which {@link #onTime} must next be called. */
+  long wakeAtMs() {
+    TimerEntry first = timers.peek();
+    return first == null ? Long.MAX_VALUE : first.timeMs;
+  }
+
+  void onTime(long nowMs, CoordinatorEffects out) {
+    TimerEntry due;
+    while ((due = timers.peek()) != null && due.timeMs <= nowMs) {
+      timers.poll();
+      GroupEntry entry = due.entry;
+      if (entry.timerDeadlineMs == due.timeMs) {
+        // otherwise an earlier timer entry superseded this one
+        entry.timerDeadlineMs = Long.MAX_VALUE;
+        entry.group.onTime(nowMs, out);
+        // Wait at least 1 ms, so that tiny client timeouts cannot make a group monopolize the lane.
+        schedule(entry, Math.max(entry.group.wakeAtMs(), nowMs + 1));
+      }
+    }
+  }
+}

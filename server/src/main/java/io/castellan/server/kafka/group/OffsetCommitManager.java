@@ -1,0 +1,152 @@
+package io.castellan.server.kafka.group;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.RequestLimits;
+import io.castellan.server.kafka.group.base.CommitPartitionValidator;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
+import io.castellan.server.kafka.group.base.GroupAppendErrors;
+import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.shard.CoordinatorRecord;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles offset commits. A commit takes effect, and can be fetched, once its records are committed
+ * to the log. Owned by its shard's lane.
+ */
+final class OffsetCommitManager {
+  /**
+   * Limit on the total key size of one commit. Each key repeats the group id and topic, so the keys
+   * can be far larger than the request.
+   */
+  private final int maxKeyBytes = RequestLimits.get().client().maxCopiedBytes();
+
+  private final GroupRegistry groups;
+  private final GroupCoordinatorOptions settings;
+  private final GroupMetricsListener metrics;
+
+  OffsetCommitManager(
+      GroupRegistry groups, GroupCoordinatorOptions settings, GroupMetricsListener metrics) {
+    this.groups = groups;
+    this.settings = settings;
+    this.metrics = metrics;
+  }
+
+  /**
+   * Commits offsets.
+   *
+   * @param callback receives an error code for each offset, in request order
+   */
+  void commit(
+      String groupId,
+      CommitOffsetsRequest request,
+      Consumer<List<ErrorCode>> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    CommitPartitionValidator validator = validateCommit(groups.get(groupId), request, nowMs);
+    List<CoordinatorRecord> records = new ArrayList<>();
+    long[] keyBytes = {0};
+    List<ErrorCode> errors =
+        mapOffsets(
+            request,
+            offset -> {
+              ErrorCode rejection = validator.validate(offset.partition());
+              if (rejection != ErrorCode.NONE) {
+                return rejection;
+              }
+              if (tooLarge(offset.committed().metadata())) {
+                return ErrorCode.OFFSET_METADATA_TOO_LARGE;
+              }
+              if (keyBytes[0] <= maxKeyBytes) {
+                CoordinatorRecord record =
+                    OffsetRecords.offset(groupId, offset.partition(), offset.committed());
+                keyBytes[0] += record.key().length;
+                records.add(record);
+              }
+              return ErrorCode.NONE;
+            });
+    if (keyBytes[0] > maxKeyBytes) {
+      errors.replaceAll(
+          error -> error == ErrorCode.NONE ? ErrorCode.INVALID_COMMIT_OFFSET_SIZE : error);
+      records.clear();
+    }
+    if (records.isEmpty()) {
+      out.respond(callback, errors);
+      return;
+    }
+    GroupEntry entry = groups.getOrCreate(groupId, nowMs);
+    entry.inFlightCommits.add(request);
+    CoordinatorEffects.Producer producer = request.producer();
+    CoordinatorEffects.CommitCallback whenCommitted =
+        (error, laterMs, next) -> {
+          entry.inFlightCommits.remove(request);
+          ErrorCode appendError = GroupAppendErrors.forOffsetCommit(error);
+          for (int i = 0; i < errors.size(); i++) {
+            if (errors.get(i) != ErrorCode.NONE) {
+              continue;
+            }
+            errors.set(i, appendError);
+            // Transactional offsets are applied by replay when the transaction commits.
+            if (appendError == ErrorCode.NONE && producer == null) {
+              CommitOffsetsRequest.Offset offset = request.offsets().get(i);
+              // Recreate the group if it was deleted during the append, because the log has the
+              // offsets.
+              groups
+                  .getOrCreate(groupId, laterMs)
+                  .offsets
+                  .put(offset.partition(), offset.committed());
+            }
+          }
+          if (appendError == ErrorCode.NONE) {
+            metrics.onOffsetsCommitted(records.size());
+          }
+          next.respond(callback, errors);
+        };
+    out.append(records, producer, whenCommitted);
+  }
+
+  private static CommitPartitionValidator validateCommit(
+      @Nullable GroupEntry entry, CommitOffsetsRequest request, long nowMs) {
+    CommitterIdentity committer = request.committer();
+    if (committer.inTransaction()
+        && committer.generation() < 0
+        && committer.memberId().isEmpty()
+        && committer.instanceId() == null) {
+      // Producers older than KIP-447 send no member information, so they cannot be validated.
+      return CommitPartitionValidator.all(ErrorCode.NONE);
+    }
+    if (entry != null) {
+      return entry.group.validateOffsetCommit(committer, nowMs);
+    }
+    if (committer.generation() < 0) {
+      return CommitPartitionValidator.all(ErrorCode.NONE);
+    }
+    if (!committer.inTransaction()) {
+      return CommitPartitionValidator.all(ErrorCode.ILLEGAL_GENERATION);
+    }
+    return CommitPartitionValidator.all(
+        committer.supportsEpochErrors()
+            ? ErrorCode.GROUP_ID_NOT_FOUND
+            : ErrorCode.UNKNOWN_MEMBER_ID);
+  }
+
+  private boolean tooLarge(String metadata) {
+    return metadata.length() > settings.maxOffsetMetadataBytes()
+        || metadata.getBytes(StandardCharsets.UTF_8).length > settings.maxOffsetMetadataBytes();
+  }
+
+  private static List<ErrorCode> mapOffsets(
+      CommitOffsetsRequest request, Function<CommitOffsetsRequest.Offset, ErrorCode> code) {
+    ErrorCode[] codes = new ErrorCode[request.offsets().size()];
+    for (int i = 0; i < codes.length; i++) {
+      codes[i] = code.apply(request.offsets().get(i));
+    }
+    return Arrays.asList(codes);
+  }
+}

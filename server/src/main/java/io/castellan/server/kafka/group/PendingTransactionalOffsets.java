@@ -1,0 +1,48 @@
+package io.castellan.server.kafka.group;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.message.OffsetCommitRecord;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.shard.PendingTransactionalKeys;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiPredicate;
+
+/**
+ * The offsets committed by open transactions, which take effect when the transaction commits. Owned
+ * by its shard's lane.
+ */
+final class PendingTransactionalOffsets {
+  private PendingTransactionalKeys records = PendingTransactionalKeys.NONE;
+
+  /** Starts tracking the log's open transactions, once the log is loaded. */
+  void track(PendingTransactionalKeys open) {
+    records = open;
+  }
+
+  /** Returns whether the group has a pending offset for the partition. */
+  boolean contains(String groupId, TopicPartition partition) {
+    return !records.keys().isEmpty()
+        && records.keys().contains(Bytes.wrap(OffsetRecords.key(groupId, partition)));
+  }
+
+  /**
+   * Returns the partitions with pending offsets that match the filter, by group id. Scans all
+   * pending offsets.
+   */
+  Map<String, List<TopicPartition>> find(BiPredicate<String, TopicPartition> filter) {
+    Map<String, List<TopicPartition>> found = new HashMap<>();
+    for (Bytes key : records.keys()) {
+      OffsetCommitRecord.Key parsedKey = OffsetRecords.readKey(key);
+      if (parsedKey != null) {
+        TopicPartition partition = new TopicPartition(parsedKey.topic(), parsedKey.partition());
+        if (filter.test(parsedKey.group(), partition)) {
+          found.computeIfAbsent(parsedKey.group(), id -> new ArrayList<>()).add(partition);
+        }
+      }
+    }
+    return found;
+  }
+}

@@ -1,0 +1,29 @@
+package io.castellan.server.kafka.group.classic;
+
+import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates classic groups.
+ *
+ * @param memberIdSuffixes supplies unique suffixes for new member ids
+ */
+public record ClassicGroupFactory(
+    GroupCoordinatorOptions settings, Supplier<String> memberIdSuffixes) {
+
+  /** Creates an empty group. */
+  public ClassicGroup create(String groupId, long nowMs) {
+    return new ClassicGroup(groupId, settings, memberIdSuffixes, nowMs);
+  }
+
+  /** Generates a member id; returns null if it would be too long to store. */
+  public @Nullable String newMemberId(ClassicJoinRequest request) {
+    return request.newMemberId(memberIdSuffixes.get());
+  }
+
+  /** Restores a group from its stored metadata. Each member starts a full session timeout. */
+  public ClassicGroup restore(ClassicGroupSnapshot stored, long nowMs) {
+    return ClassicGroup.restore(stored, settings, memberIdSuffixes, nowMs);
+  }
+}

@@ -1,0 +1,282 @@
+package io.castellan.server.kafka.group.classic;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The members of a classic group, in join order. Owned by the group.
+ *
+ * <p>Each join checks whether all members have joined and which protocols they all support. Both
+ * are kept as counts, so a join does not iterate over the members.
+ */
+final class ClassicGroupMembers {
+  private final LinkedHashMap<String, ClassicGroupMember> byId = new LinkedHashMap<>();
+  private final Map<String, String> idByInstance = new HashMap<>();
+
+  /** The number of members that support each protocol. */
+  private final Map<String, Integer> protocolCounts = new HashMap<>();
+
+  private int joinedCount;
+  private long metadataBytes;
+
+  @Nullable ClassicGroupMember get(String memberId) {
+    return byId.get(memberId);
+  }
+
+  @Nullable ClassicGroupMember getByInstanceId(String instanceId) {
+    String id = idByInstance.get(instanceId);
+    return id == null ? null : byId.get(id);
+  }
+
+  void add(ClassicGroupMember member) {
+    byId.put(member.id, member);
+    metadataBytes += JoinGroupProtocol.bytes(member.protocols);
+    joinedCount += member.awaitingJoin == null ? 0 : 1;
+    updateProtocolCounts(member, 1);
+    if (member.instanceId != null) {
+      idByInstance.put(member.instanceId, member.id);
+    }
+  }
+
+  void remove(ClassicGroupMember member) {
+    if (byId.remove(member.id, member)) {
+      metadataBytes -= JoinGroupProtocol.bytes(member.protocols);
+      joinedCount -= member.awaitingJoin == null ? 0 : 1;
+      updateProtocolCounts(member, -1);
+    }
+    if (member.instanceId != null) {
+      idByInstance.remove(member.instanceId, member.id);
+    }
+  }
+
+  private void updateProtocolCounts(ClassicGroupMember member, int delta) {
+    member.protocols.stream()
+        .map(JoinGroupProtocol::name)
+        .distinct()
+        .forEach(
+            name -> protocolCounts.merge(name, delta, (count, more) -> nullIfZero(count + more)));
+  }
+
+  private static @Nullable Integer nullIfZero(int count) {
+    return count == 0 ? null : count;
+  }
+
+  /** Updates a member's supported protocols. The names are usually unchanged on a rejoin. */
+  void updateProtocols(ClassicGroupMember member, List<JoinGroupProtocol> protocols) {
+    metadataBytes += JoinGroupProtocol.bytes(protocols) - JoinGroupProtocol.bytes(member.protocols);
+    if (haveSameNames(member.protocols, protocols)) {
+      member.protocols = protocols;
+      return;
+    }
+    updateProtocolCounts(member, -1);
+    member.protocols = protocols;
+    updateProtocolCounts(member, 1);
+  }
+
+  private static boolean haveSameNames(
+      List<JoinGroupProtocol> some, List<JoinGroupProtocol> others) {
+    if (some.size() != others.size()) {
+      return false;
+    }
+    for (int i = 0; i < some.size(); i++) {
+      if (!some.get(i).name().equals(others.get(i).name())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Sets or clears a member's waiting join.
+   *
+   * @param join the JoinGroup callback; null to clear it
+   */
+  void setAwaitingJoin(ClassicGroupMember member, @Nullable Consumer<ClassicJoinResult> join) {
+    joinedCount += (join == null ? 0 : 1) - (member.awaitingJoin == null ? 0 : 1);
+    member.awaitingJoin = join;
+  }
+
+  /** Fails the member's waiting JoinGroup and SyncGroup requests with the error. */
+  void failPendingRequests(ClassicGroupMember member, ErrorCode error, CoordinatorEffects out) {
+    if (member.awaitingJoin != null) {
+      out.respond(member.awaitingJoin, ClassicJoinResult.forError(error, member.id));
+      setAwaitingJoin(member, null);
+    }
+    if (member.awaitingSync != null) {
+      out.respond(member.awaitingSync, ClassicSyncResult.forError(error));
+      member.awaitingSync = null;
+    }
+  }
+
+  Collection<ClassicGroupMember> all() {
+    return byId.values();
+  }
+
+  /** Returns a copy of the members, so that the caller can remove them while iterating. */
+  List<ClassicGroupMember> copy() {
+    return new ArrayList<>(byId.values());
+  }
+
+  int count() {
+    return byId.size();
+  }
+
+  /** Returns the total size of all members' protocol metadata. */
+  long metadataBytes() {
+    return metadataBytes;
+  }
+
+  boolean isEmpty() {
+    return byId.isEmpty();
+  }
+
+  @Nullable ClassicGroupMember first() {
+    return byId.isEmpty() ? null : byId.values().iterator().next();
+  }
+
+  /** Returns the number of members with a waiting join. */
+  int joinedCount() {
+    return joinedCount;
+  }
+
+  boolean allJoined() {
+    return joinedCount == byId.size();
+  }
+
+  private @Nullable ClassicGroupMember firstJoined() {
+    for (ClassicGroupMember member : byId.values()) {
+      if (member.awaitingJoin != null) {
+        return member;
+      }
+    }
+    return null;
+  }
+
+  /** Validates that the member exists and, if it is static, has not been fenced (KIP-345). */
+  ErrorCode validate(String memberId, @Nullable String instanceId) {
+    if (instanceId == null) {
+      return byId.containsKey(memberId) ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID;
+    }
+    String currentMemberId = idByInstance.get(instanceId);
+    if (currentMemberId == null) {
+      return ErrorCode.UNKNOWN_MEMBER_ID;
+    }
+    return currentMemberId.equals(memberId) ? ErrorCode.NONE : ErrorCode.FENCED_INSTANCE_ID;
+  }
+
+  /**
+   * Returns the leader if it has rejoined, otherwise the first member that has; null if none has.
+   */
+  @Nullable ClassicGroupMember joinedLeader(@Nullable String leaderId) {
+    ClassicGroupMember leader = leaderId == null ? null : byId.get(leaderId);
+    return leader != null && leader.awaitingJoin != null ? leader : firstJoined();
+  }
+
+  /** Returns the members without a waiting SyncGroup request. */
+  List<ClassicGroupMember> unsynced() {
+    return byId.values().stream().filter(member -> member.awaitingSync == null).toList();
+  }
+
+  /**
+   * Returns the members that got a JoinGroup response for this generation but have not sent
+   * SyncGroup.
+   */
+  List<ClassicGroupMember> withPendingSync() {
+    return byId.values().stream().filter(member -> member.pendingSync).toList();
+  }
+
+  /** Returns the member list for the leader's JoinGroup response. */
+  List<ClassicJoinResult.JoinedMember> toJoinedMembers(@Nullable String protocolName) {
+    return byId.values().stream()
+        .map(
+            member ->
+                new ClassicJoinResult.JoinedMember(
+                    member.id, member.instanceId, member.metadata(protocolName)))
+        .toList();
+  }
+
+  /**
+   * Returns the member list for the group's log record.
+   *
+   * @param assignments the new assignments by member id; other members keep their current
+   *     assignment
+   */
+  List<ClassicGroupSnapshot.StoredMember> toStoredMembers(
+      @Nullable String protocolName, Map<String, Bytes> assignments) {
+    return byId.values().stream()
+        .map(
+            member ->
+                new ClassicGroupSnapshot.StoredMember(
+                    member.id,
+                    member.instanceId,
+                    member.clientId,
+                    member.clientHost,
+                    member.rebalanceTimeoutMs,
+                    member.sessionTimeoutMs,
+                    member.metadata(protocolName),
+                    assignments.getOrDefault(member.id, member.assignment)))
+        .toList();
+  }
+
+  /** Returns the maximum rebalance timeout of all members. */
+  int longestRebalanceTimeoutMs() {
+    int longest = 0;
+    for (ClassicGroupMember member : byId.values()) {
+      longest = Math.max(longest, member.rebalanceTimeoutMs);
+    }
+    return longest;
+  }
+
+  /** Returns whether at least one of the protocols is supported by every member. */
+  boolean supportAnyOf(List<JoinGroupProtocol> protocols) {
+    for (JoinGroupProtocol protocol : protocols) {
+      if (allSupport(protocol.name())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Selects the protocol with the most votes among those that all members support. The first
+   * member's preference breaks ties.
+   */
+  String selectProtocol() {
+    ClassicGroupMember first = first();
+    if (first == null) {
+      throw new IllegalStateException("Cannot select a protocol for an empty group");
+    }
+    Set<String> candidates = new LinkedHashSet<>();
+    for (JoinGroupProtocol protocol : first.protocols) {
+      if (allSupport(protocol.name())) {
+        candidates.add(protocol.name());
+      }
+    }
+    Map<String, Integer> votes = new HashMap<>();
+    for (ClassicGroupMember member : byId.values()) {
+      votes.merge(member.vote(candidates), 1, Integer::sum);
+    }
+    String selected = candidates.iterator().next();
+    for (String candidate : candidates) {
+      if (votes.getOrDefault(candidate, 0) > votes.getOrDefault(selected, 0)) {
+        selected = candidate;
+      }
+    }
+    return selected;
+  }
+
+  private boolean allSupport(String protocolName) {
+    return protocolCounts.getOrDefault(protocolName, 0) == byId.size();
+  }
+}

@@ -1,0 +1,145 @@
+package io.castellan.server.kafka.group.classic;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.group.base.GroupWriteQueue;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.shard.CoordinatorRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The mutable state of a classic group: its state, generation, members, protocol and leader. Shared
+ * by the join and sync phases, which make the decisions. Owned by its group.
+ */
+final class ClassicGroupMetadata {
+  final String id;
+  final ClassicGroupMembers members = new ClassicGroupMembers();
+  final PendingMemberIds pendingMemberIds = new PendingMemberIds();
+  final RebalanceTimer rebalanceTimer;
+  ClassicGroupState state = ClassicGroupState.EMPTY;
+  long stateSinceMs;
+  int generation;
+  String protocolType = "";
+  @Nullable String protocolName;
+  @Nullable String leaderId;
+
+  /**
+   * Tombstones for records that a group of another type may have left under this group id; empty
+   * once they are written.
+   */
+  List<CoordinatorRecord> pendingTombstones = List.of();
+
+  /** The next timer deadline, never later than the earliest pending timeout. */
+  long wakeAtMs = Long.MAX_VALUE;
+
+  ClassicGroupMetadata(String id, int initialRebalanceDelayMs, long nowMs) {
+    this.id = id;
+    this.rebalanceTimer = new RebalanceTimer(initialRebalanceDelayMs);
+    this.stateSinceMs = nowMs;
+  }
+
+  void transitionTo(ClassicGroupState next, long nowMs) {
+    state = next;
+    stateSinceMs = nowMs;
+  }
+
+  void scheduleTimer(long timeMs) {
+    wakeAtMs = Math.min(wakeAtMs, timeMs);
+  }
+
+  ErrorCode validateMember(String memberId, @Nullable String instanceId) {
+    return state == ClassicGroupState.DEAD
+        ? ErrorCode.COORDINATOR_NOT_AVAILABLE
+        : members.validate(memberId, instanceId);
+  }
+
+  /**
+   * Fails all waiting SyncGroup requests and resets the assignments. Renews the sessions of the
+   * waiting members, because they could not send heartbeats.
+   */
+  void failPendingSyncs(ErrorCode error, long nowMs, CoordinatorEffects out) {
+    for (ClassicGroupMember member : members.all()) {
+      member.assignment = Bytes.EMPTY;
+      if (member.awaitingSync != null) {
+        out.respond(member.awaitingSync, ClassicSyncResult.forError(error));
+        member.awaitingSync = null;
+        member.renewSession(nowMs);
+        scheduleTimer(member.deadlineMs);
+      }
+    }
+  }
+
+  /** Returns the successful JoinGroup result for a member. */
+  ClassicJoinResult joinResult(ClassicGroupMember member) {
+    List<ClassicJoinResult.JoinedMember> allMembers =
+        member.id.equals(leaderId) ? members.toJoinedMembers(protocolName) : List.of();
+    return new ClassicJoinResult(
+        ErrorCode.NONE,
+        generation,
+        protocolType,
+        protocolName,
+        leaderId == null ? "" : leaderId,
+        member.id,
+        false,
+        allMembers);
+  }
+
+  /**
+   * Writes the group's record, preceded by any pending tombstones.
+   *
+   * @param assignments the new assignments by member id
+   * @param whenCommitted also called if the write stops early because the generation changed or the
+   *     group died
+   */
+  void store(
+      Map<String, Bytes> assignments,
+      CoordinatorEffects.CommitCallback whenCommitted,
+      CoordinatorEffects out) {
+    List<CoordinatorRecord> records = new ArrayList<>(pendingTombstones);
+    records.add(ClassicGroupRecords.group(snapshot(assignments)));
+    write(GroupWriteQueue.splitIntoBatches(records), 0, generation, whenCommitted, out);
+  }
+
+  private void write(
+      List<List<CoordinatorRecord>> parts,
+      int part,
+      int storedGeneration,
+      CoordinatorEffects.CommitCallback whenCommitted,
+      CoordinatorEffects out) {
+    out.append(
+        parts.get(part),
+        (error, nowMs, next) -> {
+          boolean isLast = part + 1 == parts.size();
+          if (error == ErrorCode.NONE
+              && !isLast
+              && generation == storedGeneration
+              && state != ClassicGroupState.DEAD) {
+            write(parts, part + 1, storedGeneration, whenCommitted, next);
+            return;
+          }
+          if (error == ErrorCode.NONE && isLast) {
+            pendingTombstones = List.of();
+          }
+          whenCommitted.onCommitted(error, nowMs, next);
+        });
+  }
+
+  /**
+   * Returns the group in its stored form.
+   *
+   * @param assignments the new assignments by member id
+   */
+  ClassicGroupSnapshot snapshot(Map<String, Bytes> assignments) {
+    return new ClassicGroupSnapshot(
+        id,
+        protocolType,
+        generation,
+        protocolName,
+        leaderId,
+        stateSinceMs,
+        members.toStoredMembers(protocolName, assignments));
+  }
+}

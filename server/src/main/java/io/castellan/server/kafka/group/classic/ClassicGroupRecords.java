@@ -1,0 +1,83 @@
+package io.castellan.server.kafka.group.classic;
+
+import io.castellan.kafka.protocol.message.GroupMetadataRecord;
+import io.castellan.server.kafka.group.base.GroupRecordSerde;
+import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+
+/**
+ * Serializes classic groups as {@code __consumer_offsets} records. Writes the version that Apache
+ * Kafka 2.3 and later write, so that any such broker can take over the partition. Reads all
+ * versions.
+ */
+public final class ClassicGroupRecords {
+  /** The key version that denotes a group metadata record. */
+  public static final short KEY_VERSION = 2;
+
+  private static final short VALUE_VERSION = 3;
+
+  private ClassicGroupRecords() {}
+
+  static CoordinatorRecord group(ClassicGroupSnapshot group) {
+    List<GroupMetadataRecord.Value.Member> members =
+        group.members().stream()
+            .map(
+                member ->
+                    new GroupMetadataRecord.Value.Member(
+                        member.memberId(),
+                        member.instanceId(),
+                        member.clientId(),
+                        member.clientHost(),
+                        member.rebalanceTimeoutMs(),
+                        member.sessionTimeoutMs(),
+                        member.subscription(),
+                        member.assignment()))
+            .toList();
+    return GroupRecordSerde.record(
+        KEY_VERSION,
+        new GroupMetadataRecord.Key(group.groupId()),
+        VALUE_VERSION,
+        new GroupMetadataRecord.Value(
+            group.protocolType(),
+            group.generation(),
+            group.protocolName(),
+            group.leaderId(),
+            group.stateTimestampMs(),
+            members));
+  }
+
+  static CoordinatorRecord deletedGroup(String groupId) {
+    return GroupRecordSerde.record(
+        KEY_VERSION, new GroupMetadataRecord.Key(groupId), VALUE_VERSION, null);
+  }
+
+  /** Parses a group metadata value, starting at its version prefix. */
+  public static ClassicGroupSnapshot readGroup(String groupId, ByteBuf value) {
+    GroupMetadataRecord.Value group = GroupRecordSerde.read(GroupMetadataRecord.Value.class, value);
+    List<ClassicGroupSnapshot.StoredMember> members =
+        group.members().stream()
+            .map(
+                member ->
+                    new ClassicGroupSnapshot.StoredMember(
+                        member.memberId(),
+                        member.groupInstanceId(),
+                        member.clientId(),
+                        member.clientHost(),
+                        member.rebalanceTimeout() < 0
+                            ? member.sessionTimeout()
+                            : member.rebalanceTimeout(),
+                        member.sessionTimeout(),
+                        member.subscription(),
+                        member.assignment()))
+            .toList();
+    return new ClassicGroupSnapshot(
+        groupId,
+        group.protocolType(),
+        group.generation(),
+        group.protocol(),
+        group.leader(),
+        group.currentStateTimestamp(),
+        members);
+  }
+}

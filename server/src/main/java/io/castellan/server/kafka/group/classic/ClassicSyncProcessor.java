@@ -1,0 +1,113 @@
+package io.castellan.server.kafka.group.classic;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.group.base.GroupAppendErrors;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * The sync phase of a classic rebalance. SyncGroup requests wait until the leader's assignment has
+ * arrived and been stored. Owned by its group.
+ */
+final class ClassicSyncProcessor {
+  private final ClassicGroupMetadata group;
+  private final ClassicRebalance rebalance;
+
+  ClassicSyncProcessor(ClassicGroupMetadata group, ClassicRebalance rebalance) {
+    this.group = group;
+    this.rebalance = rebalance;
+  }
+
+  /** Handles a SyncGroup request. Responds once the leader's assignment is stored. */
+  void sync(
+      ClassicSyncRequest request,
+      Consumer<ClassicSyncResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    ErrorCode rejection = validateSync(request);
+    ClassicGroupMember member = group.members.get(request.memberId());
+    if (rejection != ErrorCode.NONE || member == null) {
+      out.respond(callback, ClassicSyncResult.forError(rejection));
+      return;
+    }
+    member.pendingSync = false;
+    switch (group.state) {
+      case PREPARING_REBALANCE ->
+          out.respond(callback, ClassicSyncResult.forError(ErrorCode.REBALANCE_IN_PROGRESS));
+      case STABLE -> {
+        member.renewSession(nowMs);
+        out.respond(callback, syncResult(member));
+      }
+      case COMPLETING_REBALANCE -> awaitAssignment(member, request, callback, nowMs, out);
+      case EMPTY, DEAD ->
+          out.respond(callback, ClassicSyncResult.forError(ErrorCode.UNKNOWN_MEMBER_ID));
+    }
+  }
+
+  private ErrorCode validateSync(ClassicSyncRequest request) {
+    ErrorCode validationError = group.validateMember(request.memberId(), request.instanceId());
+    if (validationError != ErrorCode.NONE) {
+      return validationError;
+    }
+    if (request.generation() != group.generation) {
+      return ErrorCode.ILLEGAL_GENERATION;
+    }
+    return request.matchesProtocol(group.protocolType, group.protocolName)
+        ? ErrorCode.NONE
+        : ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
+  }
+
+  private void awaitAssignment(
+      ClassicGroupMember member,
+      ClassicSyncRequest request,
+      Consumer<ClassicSyncResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    if (member.awaitingSync != null) {
+      out.respond(member.awaitingSync, ClassicSyncResult.forError(ErrorCode.REBALANCE_IN_PROGRESS));
+    }
+    member.awaitingSync = callback;
+    member.renewSession(nowMs);
+    if (!member.id.equals(group.leaderId)) {
+      return;
+    }
+    int storedGeneration = group.generation;
+    Map<String, Bytes> assignments = request.assignments();
+    group.store(
+        assignments,
+        (error, laterMs, next) -> {
+          if (group.state == ClassicGroupState.COMPLETING_REBALANCE
+              && group.generation == storedGeneration) {
+            onAssignmentStored(error, assignments, laterMs, next);
+          }
+        },
+        out);
+  }
+
+  private void onAssignmentStored(
+      ErrorCode error, Map<String, Bytes> assignments, long nowMs, CoordinatorEffects out) {
+    if (error != ErrorCode.NONE) {
+      group.failPendingSyncs(GroupAppendErrors.forClassicGroup(error), nowMs, out);
+      rebalance.start(nowMs, out);
+      return;
+    }
+    group.transitionTo(ClassicGroupState.STABLE, nowMs);
+    for (ClassicGroupMember member : group.members.all()) {
+      member.assignment = assignments.getOrDefault(member.id, Bytes.EMPTY);
+      Consumer<ClassicSyncResult> sync = member.awaitingSync;
+      if (sync != null) {
+        member.awaitingSync = null;
+        member.renewSession(nowMs);
+        group.scheduleTimer(member.deadlineMs);
+        out.respond(sync, syncResult(member));
+      }
+    }
+  }
+
+  private ClassicSyncResult syncResult(ClassicGroupMember member) {
+    return new ClassicSyncResult(
+        ErrorCode.NONE, group.protocolType, group.protocolName, member.assignment);
+  }
+}

@@ -1,0 +1,46 @@
+package io.castellan.server.kafka.group.classic;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+
+/** Validates the session timeout, group size limit and protocols of a JoinGroup request. */
+final class JoinGroupValidator {
+  private JoinGroupValidator() {}
+
+  static ErrorCode validate(
+      ClassicJoinRequest request, GroupCoordinatorOptions settings, ClassicGroupMetadata group) {
+    ClassicGroupMembers members = group.members;
+    if (request.sessionTimeoutMs() < settings.minSessionTimeoutMs()
+        || request.sessionTimeoutMs() > settings.maxSessionTimeoutMs()) {
+      return ErrorCode.INVALID_SESSION_TIMEOUT;
+    }
+    if (!acceptsMember(request, settings.maxMembers(), group)) {
+      return ErrorCode.GROUP_MAX_SIZE_REACHED;
+    }
+    if (request.protocolType().isEmpty() || request.protocols().isEmpty()) {
+      return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
+    }
+    boolean compatible =
+        members.isEmpty()
+            || (group.protocolType.equals(request.protocolType())
+                && members.supportAnyOf(request.protocols()));
+    return compatible ? ErrorCode.NONE : ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
+  }
+
+  /**
+   * Applies the group size limit (KIP-389). During a rebalance only members that have rejoined
+   * count. A new member can thus replace a dead one, and an oversized group rejects the last
+   * members to rejoin.
+   */
+  private static boolean acceptsMember(
+      ClassicJoinRequest request, int maxMembers, ClassicGroupMetadata group) {
+    ClassicGroupMember existing = group.members.get(request.memberId());
+    if (existing == null && request.instanceId() != null) {
+      existing = group.members.getByInstanceId(request.instanceId());
+    }
+    return group.state == ClassicGroupState.PREPARING_REBALANCE
+        ? (existing != null && existing.awaitingJoin != null)
+            || group.members.joinedCount() < maxMembers
+        : existing != null || group.members.count() < maxMembers;
+  }
+}

@@ -1,0 +1,204 @@
+package io.castellan.server.kafka.group.consumer;
+
+import io.castellan.kafka.protocol.message.ConsumerGroupCurrentMemberAssignmentRecord;
+import io.castellan.kafka.protocol.message.ConsumerGroupMemberMetadataRecord;
+import io.castellan.kafka.protocol.message.ConsumerGroupMetadataRecord;
+import io.castellan.kafka.protocol.message.ConsumerGroupRegularExpressionRecord;
+import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMemberRecord;
+import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMetadataRecord;
+import io.castellan.server.kafka.group.base.GroupEpoch;
+import io.castellan.server.kafka.group.base.GroupRecordCell;
+import io.castellan.server.kafka.group.base.GroupRecordSerde;
+import io.castellan.server.kafka.group.base.GroupRecordTable;
+import io.castellan.server.kafka.group.base.GroupWriteQueue;
+import io.castellan.server.kafka.group.base.TargetAssignmentEpoch;
+import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.netty.buffer.ByteBuf;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The persistent state of a consumer group. Owned by its group. */
+final class ConsumerGroupTables {
+  /** The epoch of a group that has no subscriptions yet, as in Apache Kafka. */
+  static final GroupEpoch INITIAL_GROUP_EPOCH = new GroupEpoch(1, 0);
+
+  static final TargetAssignmentEpoch INITIAL_TARGET_EPOCH = new TargetAssignmentEpoch(1, 0);
+
+  final ConsumerGroupIndex index = new ConsumerGroupIndex();
+  final GroupRecordCell<GroupEpoch> epoch;
+
+  /** Whether the log has a partition metadata record written by a broker before 4.1. */
+  final GroupRecordCell<Boolean> legacyPartitionMetadata;
+
+  final GroupRecordTable<String, ConsumerGroupMember> members;
+  final GroupRecordCell<TargetAssignmentEpoch> targetEpoch;
+  final GroupRecordTable<String, Set<TopicIdPartition>> targetAssignments;
+  final GroupRecordTable<String, ConsumerMemberAssignment> currentAssignments;
+  final GroupRecordTable<String, ResolvedRegularExpression> regexes;
+
+  ConsumerGroupTables(String groupId, GroupWriteQueue writeQueue) {
+    epoch =
+        new GroupRecordCell<>(
+            writeQueue, INITIAL_GROUP_EPOCH, row -> ConsumerGroupRecords.epoch(groupId, row));
+    legacyPartitionMetadata =
+        new GroupRecordCell<>(
+            writeQueue, false, row -> ConsumerGroupRecords.partitionMetadataTombstone(groupId));
+    members =
+        new GroupRecordTable<>(
+            writeQueue,
+            (memberId, row) -> ConsumerGroupRecords.member(groupId, memberId, row),
+            index::onMemberChanged);
+    targetEpoch =
+        new GroupRecordCell<>(
+            writeQueue,
+            INITIAL_TARGET_EPOCH,
+            row -> ConsumerGroupRecords.targetEpoch(groupId, row));
+    targetAssignments =
+        new GroupRecordTable<>(
+            writeQueue, (memberId, row) -> ConsumerGroupRecords.target(groupId, memberId, row));
+    currentAssignments =
+        new GroupRecordTable<>(
+            writeQueue,
+            (memberId, row) -> ConsumerGroupRecords.current(groupId, memberId, row),
+            index::onAssignmentChanged);
+    regexes =
+        new GroupRecordTable<>(
+            writeQueue, (regex, row) -> ConsumerGroupRecords.regex(groupId, regex, row));
+  }
+
+  ConsumerMemberAssignment current(String memberId) {
+    ConsumerMemberAssignment current = currentAssignments.get(memberId);
+    return current == null ? ConsumerMemberAssignment.NONE : current;
+  }
+
+  Set<TopicIdPartition> target(String memberId) {
+    Set<TopicIdPartition> target = targetAssignments.get(memberId);
+    return target == null ? Set.of() : target;
+  }
+
+  /**
+   * Removes a member's rows. The member metadata is removed last, because Apache Kafka cannot load
+   * any other order.
+   */
+  void removeMember(String memberId) {
+    currentAssignments.remove(memberId);
+    targetAssignments.remove(memberId);
+    members.remove(memberId);
+  }
+
+  /** Returns the names of all topics subscribed to by name or by resolved regular expression. */
+  Set<String> subscribedTopics() {
+    Set<String> topics = new TreeSet<>(index.topics());
+    for (String regex : index.regexes()) {
+      ResolvedRegularExpression found = regexes.get(regex);
+      if (found != null) {
+        topics.addAll(found.topics());
+      }
+    }
+    return topics;
+  }
+
+  // ---- persistence ----
+
+  void load(short keyVersion, String name, @Nullable ByteBuf value) {
+    switch (keyVersion) {
+      case ConsumerGroupRecords.EPOCH ->
+          epoch.load(
+              read(value, ConsumerGroupMetadataRecord.Value.class, ConsumerGroupRecords::epoch));
+      case ConsumerGroupRecords.LEGACY_PARTITION_METADATA ->
+          legacyPartitionMetadata.load(value == null ? null : true);
+      case ConsumerGroupRecords.MEMBER ->
+          members.load(
+              name,
+              read(
+                  value,
+                  ConsumerGroupMemberMetadataRecord.Value.class,
+                  ConsumerGroupRecords::member));
+      case ConsumerGroupRecords.TARGET_EPOCH ->
+          targetEpoch.load(
+              read(
+                  value,
+                  ConsumerGroupTargetAssignmentMetadataRecord.Value.class,
+                  ConsumerGroupRecords::targetEpoch));
+      case ConsumerGroupRecords.TARGET ->
+          targetAssignments.load(
+              name,
+              read(
+                  value,
+                  ConsumerGroupTargetAssignmentMemberRecord.Value.class,
+                  ConsumerGroupRecords::target));
+      case ConsumerGroupRecords.CURRENT ->
+          currentAssignments.load(
+              name,
+              read(
+                  value,
+                  ConsumerGroupCurrentMemberAssignmentRecord.Value.class,
+                  ConsumerGroupRecords::current));
+      case ConsumerGroupRecords.REGEX ->
+          regexes.load(
+              name,
+              read(
+                  value,
+                  ConsumerGroupRegularExpressionRecord.Value.class,
+                  ConsumerGroupRecords::regex));
+      default ->
+          throw new IllegalArgumentException("Unknown consumer group record type " + keyVersion);
+    }
+  }
+
+  private static <M extends Record, V> @Nullable V read(
+      @Nullable ByteBuf value, Class<M> type, Function<M, V> row) {
+    return value == null ? null : row.apply(GroupRecordSerde.read(type, value));
+  }
+
+  boolean isEmpty() {
+    return !epoch.isPresent()
+        && !legacyPartitionMetadata.isPresent()
+        && !targetEpoch.isPresent()
+        && members.isEmpty()
+        && targetAssignments.isEmpty()
+        && currentAssignments.isEmpty()
+        && regexes.isEmpty();
+  }
+
+  /** Returns the records of all rows, except the legacy partition metadata. */
+  List<CoordinatorRecord> records() {
+    List<CoordinatorRecord> records = new ArrayList<>(epoch.records());
+    records.addAll(members.records());
+    records.addAll(regexes.records());
+    records.addAll(targetAssignments.records());
+    records.addAll(targetEpoch.records());
+    records.addAll(currentAssignments.records());
+    return records;
+  }
+
+  /** Returns the tombstones that delete the group, in an order that Apache Kafka can load. */
+  List<CoordinatorRecord> tombstones() {
+    List<CoordinatorRecord> tombstones = new ArrayList<>();
+    currentAssignments
+        .rows()
+        .keySet()
+        .forEach(id -> tombstones.add(currentAssignments.tombstone(id)));
+    targetAssignments
+        .rows()
+        .keySet()
+        .forEach(id -> tombstones.add(targetAssignments.tombstone(id)));
+    members.rows().keySet().forEach(id -> tombstones.add(members.tombstone(id)));
+    regexes.rows().keySet().forEach(regex -> tombstones.add(regexes.tombstone(regex)));
+    if (targetEpoch.isPresent()) {
+      tombstones.add(targetEpoch.tombstone());
+    }
+    if (legacyPartitionMetadata.isPresent()) {
+      tombstones.add(legacyPartitionMetadata.tombstone());
+    }
+    if (epoch.isPresent()) {
+      tombstones.add(epoch.tombstone());
+    }
+    return tombstones;
+  }
+}

@@ -1,0 +1,63 @@
+package io.castellan.server.kafka.group.consumer;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.group.base.GroupOperation;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Handles a heartbeat that leaves a consumer group. A static member may leave temporarily. */
+final class ConsumerLeaveOperation implements GroupOperation {
+  private final ConsumerGroup group;
+  private final ConsumerHeartbeatRequest request;
+  private final Consumer<ConsumerHeartbeatResult> callback;
+  private @Nullable ConsumerHeartbeatResult rejection;
+
+  ConsumerLeaveOperation(
+      ConsumerGroup group,
+      ConsumerHeartbeatRequest request,
+      Consumer<ConsumerHeartbeatResult> callback) {
+    this.group = group;
+    this.request = request;
+    this.callback = callback;
+  }
+
+  @Override
+  public void apply(long nowMs) {
+    String memberId = request.memberId();
+    String instanceId = request.instanceId();
+    String currentMemberId =
+        instanceId == null ? memberId : group.tables.index.staticMemberId(instanceId);
+    if (currentMemberId == null || group.tables.members.get(currentMemberId) == null) {
+      rejection = ConsumerHeartbeatValidator.unknownMember(memberId);
+    } else if (instanceId != null && !currentMemberId.equals(memberId)) {
+      rejection = ConsumerHeartbeatValidator.fencedInstance(memberId, instanceId);
+    } else if (request.epoch() == ConsumerMemberAssignment.LEAVE_STATIC_MEMBER_EPOCH) {
+      // The session keeps running, and the assignment is reserved until it expires.
+      ConsumerMemberAssignment current = group.tables.current(memberId);
+      group.tables.currentAssignments.put(
+          memberId, current.withEpoch(ConsumerMemberAssignment.LEAVE_STATIC_MEMBER_EPOCH));
+    } else {
+      group.remove(memberId);
+    }
+  }
+
+  @Override
+  public void respond(long nowMs, CoordinatorEffects responses) {
+    if (rejection == null) {
+      group.timeouts.cancelRebalanceTimeout(
+          request.memberId()); // leaving completes any pending revocation
+    }
+    responses.respond(
+        callback,
+        rejection != null
+            ? rejection
+            : ConsumerHeartbeatResult.left(request.memberId(), request.epoch()));
+  }
+
+  @Override
+  public void reject(ErrorCode error, CoordinatorEffects out) {
+    group.onRollback();
+    out.respond(callback, ConsumerHeartbeatResult.forError(error, null));
+  }
+}

@@ -1,0 +1,72 @@
+package io.castellan.server.kafka.group.consumer;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.group.base.CommitPartitionValidator;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
+import io.castellan.server.kafka.group.base.Group;
+import io.castellan.server.kafka.group.base.TopicIdPartition;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Validates the member id and member epoch of offset commits and fetches in a consumer group. */
+record ConsumerOffsetValidator(ConsumerGroupTables tables, Supplier<ClusterImage> cluster) {
+
+  /** Validates an offset commit; see {@link Group#validateOffsetCommit}. */
+  CommitPartitionValidator validateOffsetCommit(CommitterIdentity committer) {
+    if (committer.generation() < 0 && tables.members.isEmpty()) {
+      return CommitPartitionValidator.all(ErrorCode.NONE);
+    }
+    ConsumerGroupMember member = tables.members.get(committer.memberId());
+    if (member == null) {
+      return CommitPartitionValidator.all(ErrorCode.UNKNOWN_MEMBER_ID);
+    }
+    boolean classic = member.classic() != null;
+    if (!classic && !committer.inTransaction() && !committer.supportsEpochErrors()) {
+      return CommitPartitionValidator.all(ErrorCode.UNSUPPORTED_VERSION);
+    }
+    ConsumerMemberAssignment current = tables.current(committer.memberId());
+    if (committer.generation() == current.epoch()) {
+      return CommitPartitionValidator.all(ErrorCode.NONE);
+    }
+    // An older producer treats STALE_MEMBER_EPOCH as fatal instead of aborting its transaction.
+    ErrorCode stale =
+        classic || !committer.supportsEpochErrors()
+            ? ErrorCode.ILLEGAL_GENERATION
+            : ErrorCode.STALE_MEMBER_EPOCH;
+    // The epoch may have been bumped while the commit was in flight. Accept partitions that the
+    // member owned at that epoch and still owns.
+    return partition ->
+        committer.generation() < current.epoch()
+                && wasAssignedAt(current, partition, committer.generation())
+            ? ErrorCode.NONE
+            : stale;
+  }
+
+  private boolean wasAssignedAt(
+      ConsumerMemberAssignment current, TopicPartition partition, int epoch) {
+    TopicImage topic = cluster.get().topic(partition.topic());
+    int assignmentEpoch =
+        topic == null
+            ? -1
+            : current.assignmentEpochOf(new TopicIdPartition(topic.id(), partition.partition()));
+    return assignmentEpoch >= 0 && assignmentEpoch <= epoch;
+  }
+
+  /** Validates an offset fetch; see {@link Group#validateOffsetFetch}. */
+  ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch) {
+    if (memberId == null && memberEpoch < 0) {
+      return ErrorCode.NONE;
+    }
+    ConsumerGroupMember member = memberId == null ? null : tables.members.get(memberId);
+    if (memberId == null || member == null) {
+      return ErrorCode.UNKNOWN_MEMBER_ID;
+    }
+    if (memberEpoch == tables.current(memberId).epoch()) {
+      return ErrorCode.NONE;
+    }
+    return member.classic() != null ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
+  }
+}

@@ -1,0 +1,95 @@
+package io.castellan.server.kafka.group.consumer;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.DecodeException;
+import io.castellan.kafka.protocol.message.ConsumerProtocol;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.group.base.GroupRecordSerde;
+import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.netty.buffer.ByteBuf;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes the embedded consumer protocol (subscriptions and assignments) of classic
+ * members, translating between topic names and topic ids.
+ */
+final class ConsumerProtocolSerde {
+  private static final int LAST_VERSION = 3;
+
+  private ConsumerProtocolSerde() {}
+
+  /** Parses a subscription; returns null if it is malformed. */
+  static ConsumerProtocol.@Nullable Subscription subscription(Bytes metadata) {
+    return read(ConsumerProtocol.Subscription.class, metadata);
+  }
+
+  /** Parses an assignment; returns null if it is malformed. */
+  static ConsumerProtocol.@Nullable Assignment assignment(Bytes assignment) {
+    return assignment.size() == 0
+        ? new ConsumerProtocol.Assignment(List.of(), null)
+        : read(ConsumerProtocol.Assignment.class, assignment);
+  }
+
+  /**
+   * Parses a message. An unknown version is read as the latest known one, which is a prefix of it.
+   */
+  private static <T extends Record> @Nullable T read(Class<T> type, Bytes bytes) {
+    ByteBuf in = bytes.asByteBuf();
+    if (in.readableBytes() < Short.BYTES) {
+      return null;
+    }
+    short version = in.readShort();
+    if (version < 0) {
+      return null;
+    }
+    try {
+      return GroupRecordSerde.read(type, (short) Math.min(version, LAST_VERSION), in);
+    } catch (DecodeException e) {
+      return null;
+    }
+  }
+
+  /** Serializes an assignment in the version of the member's subscription. */
+  static Bytes assignment(Set<TopicIdPartition> assigned, Bytes subscription, ClusterImage image) {
+    ByteBuf in = subscription.asByteBuf();
+    short version = in.readableBytes() < Short.BYTES ? 0 : in.readShort();
+    Map<String, List<Integer>> byName = new TreeMap<>();
+    TopicIdPartition.byTopic(assigned)
+        .forEach(
+            (id, partitions) -> {
+              TopicImage topic = image.topic(id);
+              if (topic != null) {
+                byName.put(topic.name(), partitions);
+              }
+            });
+    List<ConsumerProtocol.TopicPartitions> topics = new ArrayList<>();
+    byName.forEach(
+        (name, partitions) -> topics.add(new ConsumerProtocol.TopicPartitions(name, partitions)));
+    return Bytes.wrap(
+        GroupRecordSerde.serialize(
+            Math.max(0, Math.min(version, LAST_VERSION)),
+            new ConsumerProtocol.Assignment(topics, null)));
+  }
+
+  /** Converts topic names to topic ids, skipping topics that no longer exist. */
+  static Set<TopicIdPartition> toTopicIdPartitions(
+      List<ConsumerProtocol.TopicPartitions> topics, ClusterImage image) {
+    Set<TopicIdPartition> partitions = new HashSet<>();
+    for (ConsumerProtocol.TopicPartitions named : topics) {
+      TopicImage topic = image.topic(named.topic());
+      if (topic != null && !topic.id().isZero()) {
+        named
+            .partitions()
+            .forEach(number -> partitions.add(new TopicIdPartition(topic.id(), number)));
+      }
+    }
+    return partitions;
+  }
+}

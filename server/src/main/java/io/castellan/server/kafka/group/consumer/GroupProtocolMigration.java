@@ -1,0 +1,177 @@
+package io.castellan.server.kafka.group.consumer;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.group.base.Group;
+import io.castellan.server.kafka.group.base.GroupWriteQueue;
+import io.castellan.server.kafka.group.base.ModernGroup;
+import io.castellan.server.kafka.group.classic.ClassicGroup;
+import io.castellan.server.kafka.group.classic.ClassicGroupSnapshot;
+import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.shard.CoordinatorRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Migrates a group between protocols online. A classic group is upgraded when the first consumer
+ * protocol member joins, and downgraded when the last one leaves. Owned by the group.
+ */
+final class GroupProtocolMigration {
+  private final ConsumerGroup group;
+  private final ConsumerGroupTables tables;
+  private final ConsumerGroupContext context;
+  private final GroupWriteQueue writeQueue;
+  private final ModernGroup.ShardHandle shardHandle;
+
+  GroupProtocolMigration(
+      ConsumerGroup group,
+      ConsumerGroupContext context,
+      GroupWriteQueue writeQueue,
+      ModernGroup.ShardHandle shardHandle) {
+    this.group = group;
+    this.tables = group.tables;
+    this.context = context;
+    this.writeQueue = writeQueue;
+    this.shardHandle = shardHandle;
+  }
+
+  /** Starts an online upgrade; see {@link ModernGroup#upgradeFrom}. */
+  boolean upgradeFrom(Group before, long nowMs, CoordinatorEffects out) {
+    if (!(before instanceof ClassicGroup classic)
+        || !context.options().migration().allowsUpgrade()
+        || !classic.protocolType().equals(group.protocolType())) {
+      return false;
+    }
+    ClassicGroupSnapshot stored = classic.describe();
+    GroupUpgradeOperation upgrade =
+        stored.members().size() > context.options().maxMembers()
+            ? null
+            : GroupUpgradeOperation.of(
+                stored,
+                tables,
+                group.image(),
+                rejections -> revertUpgrade(stored, nowMs, rejections));
+    if (upgrade == null) {
+      return false;
+    }
+    writeQueue.prependToNextWrite(classic.allTombstones());
+    classic.close(ErrorCode.REBALANCE_IN_PROGRESS, nowMs, out);
+    writeQueue.submit(upgrade, nowMs, out);
+    group.startSessions(nowMs);
+    return true;
+  }
+
+  /**
+   * Restores the classic group after the upgrade write failed, and fails waiting requests so that
+   * clients retry. The upgrade records may have reached the log anyway, so they are tombstoned.
+   */
+  private void revertUpgrade(ClassicGroupSnapshot stored, long nowMs, CoordinatorEffects out) {
+    if (writeQueue.isClosed()) {
+      return; // the group has moved to another coordinator
+    }
+    ClassicGroup classic = context.classicFactory().restore(stored, nowMs);
+    shardHandle.replaceWith(classic);
+    classic.resumeAfterFailedUpgrade(group.tombstones(), out);
+    writeQueue.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, out);
+  }
+
+  /** Downgrades the group to the classic protocol if only classic members remain. */
+  void maybeDowngrade(CoordinatorEffects out) {
+    int count = tables.members.rows().size();
+    if (count == 0
+        || tables.index.classicCount() < count
+        || count > context.classicFactory().settings().maxMembers()
+        || !context.options().migration().allowsDowngrade()) {
+      return;
+    }
+    ClassicGroupSnapshot classic = snapshot();
+    if (classic == null) {
+      return;
+    }
+    List<CoordinatorRecord> records = new ArrayList<>(group.tombstones());
+    records.add(ClassicGroup.record(classic));
+    List<CoordinatorRecord> repairRecords = new ArrayList<>(tables.records());
+    repairRecords.add(0, ClassicGroup.tombstone(classic.groupId()));
+    writeQueue.writeFinal(
+        records,
+        (nowMs, next) -> {
+          ClassicGroup successor = context.classicFactory().restore(classic, nowMs);
+          successor.rebalance(nowMs, next);
+          shardHandle.replaceWith(successor);
+          writeQueue.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, next);
+        },
+        repairRecords,
+        out);
+  }
+
+  /**
+   * Converts the group to a classic group snapshot; returns null if its members share no protocol.
+   */
+  private @Nullable ClassicGroupSnapshot snapshot() {
+    Map<String, ConsumerGroupMember> members = new TreeMap<>(tables.members.rows());
+    String protocolName = commonProtocol(members);
+    if (protocolName == null) {
+      return null;
+    }
+    List<ClassicGroupSnapshot.StoredMember> stored = new ArrayList<>();
+    members.forEach(
+        (memberId, member) -> {
+          ConsumerGroupMember.ClassicMetadata classic = member.classic();
+          Bytes subscription = classic == null ? null : metadata(classic, protocolName);
+          if (classic != null && subscription != null) {
+            stored.add(
+                new ClassicGroupSnapshot.StoredMember(
+                    memberId,
+                    member.instanceId(),
+                    member.clientId(),
+                    member.clientHost(),
+                    member.rebalanceTimeoutMs(),
+                    classic.sessionTimeoutMs(),
+                    subscription,
+                    ConsumerProtocolSerde.assignment(
+                        tables.current(memberId).assigned().keySet(),
+                        subscription,
+                        group.image())));
+          }
+        });
+    return new ClassicGroupSnapshot(
+        group.id(),
+        group.protocolType(),
+        tables.epoch.get().epoch(),
+        protocolName,
+        stored.get(0).memberId(),
+        -1,
+        stored);
+  }
+
+  private static @Nullable String commonProtocol(Map<String, ConsumerGroupMember> members) {
+    ConsumerGroupMember.ClassicMetadata first = members.values().iterator().next().classic();
+    for (JoinGroupProtocol candidate :
+        first == null ? List.<JoinGroupProtocol>of() : first.protocols()) {
+      boolean common =
+          members.values().stream()
+              .allMatch(
+                  member ->
+                      member.classic() != null
+                          && metadata(member.classic(), candidate.name()) != null);
+      if (common) {
+        return candidate.name();
+      }
+    }
+    return null;
+  }
+
+  private static @Nullable Bytes metadata(
+      ConsumerGroupMember.ClassicMetadata member, String protocolName) {
+    for (JoinGroupProtocol protocol : member.protocols()) {
+      if (protocol.name().equals(protocolName)) {
+        return protocol.metadata();
+      }
+    }
+    return null;
+  }
+}

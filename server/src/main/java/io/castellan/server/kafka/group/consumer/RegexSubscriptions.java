@@ -1,0 +1,199 @@
+package io.castellan.server.kafka.group.consumer;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.group.base.GroupOperation;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a consumer group's subscribed regular expressions resolved. A new expression is resolved
+ * immediately. After a metadata change all expressions are refreshed together, at most every few
+ * seconds, so that new topics cause a single rebalance. Owned by its group.
+ */
+final class RegexSubscriptions {
+  /** The minimum time between refreshes caused by metadata changes. */
+  private static final int METADATA_CHANGE_DELAY_MS = 10_000;
+
+  /**
+   * The maximum number of distinct expressions per group. Members normally share one subscription,
+   * and each expression costs a scan of all topics and a record of the matches.
+   */
+  private static final int MAX_REGEXES = 200;
+
+  /**
+   * The backoff for an expression that timed out even though it was resolved first. Doubles on each
+   * timeout.
+   */
+  private static final int INITIAL_BACKOFF_MS = 60_000;
+
+  private final ConsumerGroupTables tables;
+  private final ConsumerTargetAssigner targetAssigner;
+  private final ConsumerGroupContext context;
+  private final String groupId;
+  private boolean resolving;
+
+  /** The expressions of the last resolution request that have no result yet, in request order. */
+  private final Set<String> unresolved = new LinkedHashSet<>();
+
+  /**
+   * The expressions that are too slow to resolve, with their backoff. Other expressions are
+   * resolved without them.
+   */
+  private final Map<String, Backoff> backoffs = new HashMap<>();
+
+  private @Nullable ClusterImage lastImage;
+  private long lastRefreshMs;
+
+  private record Backoff(long untilMs, long lengthMs) {}
+
+  RegexSubscriptions(
+      String groupId,
+      ConsumerGroupTables tables,
+      ConsumerTargetAssigner targetAssigner,
+      ConsumerGroupContext context) {
+    this.groupId = groupId;
+    this.tables = tables;
+    this.targetAssigner = targetAssigner;
+    this.context = context;
+  }
+
+  /** Returns the error response, or null if a member may subscribe with the expression. */
+  @Nullable ConsumerHeartbeatResult validate(String regex) {
+    Set<String> known = tables.index.regexes();
+    if (regex.isEmpty() || known.contains(regex)) {
+      return null;
+    }
+    if (known.size() >= MAX_REGEXES) {
+      return ConsumerHeartbeatResult.forError(
+          ErrorCode.INVALID_REGULAR_EXPRESSION,
+          "SubscribedTopicRegex is rejected because the group already has the maximum of "
+              + known.size()
+              + " distinct regular expressions.");
+    }
+    return context.regexResolver().isValid(regex)
+        ? null
+        : ConsumerHeartbeatResult.forError(
+            ErrorCode.INVALID_REGULAR_EXPRESSION,
+            "SubscribedTopicRegex `" + regex + "` is not a valid regular expression.");
+  }
+
+  /** Removes resolved expressions that no member subscribes to any more. */
+  void removeUnused() {
+    Set<String> dropped = new TreeSet<>(tables.regexes.rows().keySet());
+    dropped.removeAll(tables.index.regexes());
+    dropped.forEach(tables.regexes::remove);
+  }
+
+  /**
+   * Starts a resolution if one is due.
+   *
+   * @param isTopicAuthorized tests whether the requesting member may describe a topic
+   */
+  void maybeResolve(Predicate<String> isTopicAuthorized, long nowMs) {
+    Set<String> wanted = tables.index.regexes();
+    if (!backoffs.isEmpty()) {
+      wanted = withoutBackedOff(wanted, nowMs);
+    }
+    if (wanted.isEmpty() || resolving) {
+      return;
+    }
+    unresolved.retainAll(wanted);
+    ClusterImage image = context.cluster().get();
+    long sinceRefreshMs = nowMs - lastRefreshMs;
+    if (!unresolved.isEmpty()) {
+      // finish these before a full refresh, or they could starve
+      resolve(List.copyOf(unresolved), isTopicAuthorized);
+    } else if ((image != lastImage && sinceRefreshMs >= METADATA_CHANGE_DELAY_MS)
+        || sinceRefreshMs >= context.options().regexRefreshMs()) {
+      lastImage = image;
+      lastRefreshMs = nowMs;
+      resolve(wanted, isTopicAuthorized);
+    } else if (!tables.regexes.rows().keySet().containsAll(wanted)) {
+      Set<String> fresh = new HashSet<>(wanted);
+      fresh.removeAll(tables.regexes.rows().keySet());
+      resolve(fresh, isTopicAuthorized);
+    }
+  }
+
+  private Set<String> withoutBackedOff(Set<String> all, long nowMs) {
+    backoffs.keySet().retainAll(all);
+    Set<String> wanted = new LinkedHashSet<>(all);
+    backoffs.forEach(
+        (regex, backoff) -> {
+          if (nowMs < backoff.untilMs) {
+            wanted.remove(regex);
+          } else {
+            unresolved.add(regex);
+          }
+        });
+    return wanted;
+  }
+
+  private void resolve(Collection<String> regexes, Predicate<String> isTopicAuthorized) {
+    resolving = true;
+    unresolved.clear();
+    unresolved.addAll(regexes);
+    context.regexResolver().resolve(groupId, List.copyOf(unresolved), isTopicAuthorized);
+  }
+
+  /**
+   * Records which expressions were resolved. The first unresolved one is where the resolution timed
+   * out, so it moves to the back or is backed off.
+   */
+  private void onResolved(Set<String> resolved, long nowMs) {
+    unresolved.removeAll(resolved);
+    backoffs.keySet().removeAll(resolved);
+    if (!unresolved.isEmpty()) {
+      String first = unresolved.iterator().next();
+      unresolved.remove(first);
+      if (resolved.isEmpty()) {
+        Backoff before = backoffs.get(first);
+        long backoffMs = before == null ? INITIAL_BACKOFF_MS : 2 * before.lengthMs;
+        backoffs.put(first, new Backoff(nowMs + backoffMs, backoffMs));
+      } else {
+        unresolved.add(first);
+      }
+    }
+  }
+
+  /** Returns whether a resolution is in progress. */
+  boolean isResolving() {
+    return resolving;
+  }
+
+  /** Returns the operation that applies a result from {@link TopicRegexResolver}. */
+  GroupOperation resultOperation(Map<String, List<String>> topicsByRegex) {
+    return new GroupOperation() {
+      @Override
+      public void apply(long nowMs) {
+        resolving = false;
+        onResolved(topicsByRegex.keySet(), nowMs);
+        topicsByRegex.forEach(
+            (regex, topics) -> {
+              ResolvedRegularExpression before = tables.regexes.get(regex);
+              boolean changed = before == null || !before.topics().equals(topics);
+              if (changed && tables.index.regexes().contains(regex)) {
+                tables.regexes.put(regex, new ResolvedRegularExpression(topics, nowMs));
+                targetAssigner.onChange();
+              }
+            });
+      }
+
+      @Override
+      public void reject(ErrorCode error, CoordinatorEffects out) {
+        unresolved.addAll(topicsByRegex.keySet());
+        targetAssigner.onRollback();
+      }
+    };
+  }
+}

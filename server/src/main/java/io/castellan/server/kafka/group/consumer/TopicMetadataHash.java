@@ -1,0 +1,46 @@
+package io.castellan.server.kafka.group.consumer;
+
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.PartitionImage;
+import io.castellan.server.kafka.cluster.TopicImage;
+import java.util.Set;
+
+/**
+ * Hashes the topic metadata that an assignment depends on: topic ids, partition counts and, if any
+ * broker has a rack, replica placement. The racks themselves are not hashed, because an offline
+ * broker has no rack, and that must not move partitions.
+ */
+final class TopicMetadataHash {
+  private static final long FACTOR = 0x9E3779B97F4A7C15L;
+
+  private TopicMetadataHash() {}
+
+  /**
+   * Returns the hash of the named topics.
+   *
+   * @param names the topic names, in a deterministic order
+   */
+  static long of(Set<String> names, ClusterImage image) {
+    boolean racks = TopicRacks.areKnown(image);
+    long hash = 0;
+    for (String name : names) {
+      TopicImage topic = image.topic(name);
+      if (topic != null) {
+        hash = mix(hash, topic.id().mostSignificantBits());
+        hash = mix(hash, topic.id().leastSignificantBits());
+        hash = mix(hash, topic.partitions().size());
+        if (racks) {
+          for (PartitionImage partition : topic.partitions()) {
+            hash = mix(hash, partition.replicas().hashCode());
+          }
+        }
+      }
+    }
+    return hash;
+  }
+
+  private static long mix(long hash, long value) {
+    long mixed = (hash ^ value) * FACTOR;
+    return mixed ^ (mixed >>> 32);
+  }
+}

@@ -1,0 +1,148 @@
+package io.castellan.server.kafka.group.share;
+
+import io.castellan.kafka.protocol.message.ShareGroupRecord;
+import io.castellan.server.kafka.group.base.GroupEpoch;
+import io.castellan.server.kafka.group.base.GroupRecordCell;
+import io.castellan.server.kafka.group.base.GroupRecordSerde;
+import io.castellan.server.kafka.group.base.GroupRecordTable;
+import io.castellan.server.kafka.group.base.GroupWriteQueue;
+import io.castellan.server.kafka.group.base.TargetAssignmentEpoch;
+import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.netty.buffer.ByteBuf;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The persistent state of a share group. Owned by its group. */
+final class ShareGroupTables {
+  /** The epoch of a group that has no subscriptions yet, as in Apache Kafka. */
+  static final GroupEpoch INITIAL_GROUP_EPOCH = new GroupEpoch(0, 0);
+
+  static final TargetAssignmentEpoch INITIAL_TARGET_EPOCH = new TargetAssignmentEpoch(0, 0);
+
+  final GroupRecordCell<GroupEpoch> epoch;
+  final GroupRecordTable<String, ShareGroupMember> members;
+  final GroupRecordCell<TargetAssignmentEpoch> targetEpoch;
+  final GroupRecordTable<String, Set<TopicIdPartition>> targetAssignments;
+  final GroupRecordTable<String, ShareMemberAssignment> currentAssignments;
+  final GroupRecordCell<ShareStatePartitionMetadata> stateMetadata;
+
+  ShareGroupTables(String groupId, GroupWriteQueue writeQueue) {
+    epoch =
+        new GroupRecordCell<>(
+            writeQueue, INITIAL_GROUP_EPOCH, row -> ShareGroupRecords.epoch(groupId, row));
+    members =
+        new GroupRecordTable<>(
+            writeQueue, (memberId, row) -> ShareGroupRecords.member(groupId, memberId, row));
+    targetEpoch =
+        new GroupRecordCell<>(
+            writeQueue, INITIAL_TARGET_EPOCH, row -> ShareGroupRecords.targetEpoch(groupId, row));
+    targetAssignments =
+        new GroupRecordTable<>(
+            writeQueue, (memberId, row) -> ShareGroupRecords.target(groupId, memberId, row));
+    currentAssignments =
+        new GroupRecordTable<>(
+            writeQueue, (memberId, row) -> ShareGroupRecords.current(groupId, memberId, row));
+    stateMetadata =
+        new GroupRecordCell<>(
+            writeQueue,
+            ShareStatePartitionMetadata.NONE,
+            row -> ShareGroupRecords.statePartitionMetadata(groupId, row));
+  }
+
+  ShareMemberAssignment current(String memberId) {
+    ShareMemberAssignment current = currentAssignments.get(memberId);
+    return current == null ? ShareMemberAssignment.NONE : current;
+  }
+
+  Set<TopicIdPartition> target(String memberId) {
+    Set<TopicIdPartition> target = targetAssignments.get(memberId);
+    return target == null ? Set.of() : target;
+  }
+
+  /**
+   * Removes a member's rows. The member metadata is removed last, because Apache Kafka cannot load
+   * any other order.
+   */
+  void removeMember(String memberId) {
+    currentAssignments.remove(memberId);
+    targetAssignments.remove(memberId);
+    members.remove(memberId);
+  }
+
+  /** Returns the names of all subscribed topics. */
+  Set<String> subscribedTopics() {
+    Set<String> topics = new TreeSet<>();
+    members.rows().values().forEach(member -> topics.addAll(member.topics()));
+    return topics;
+  }
+
+  // ---- persistence ----
+
+  void load(short kind, String name, @Nullable ByteBuf value) {
+    switch (kind) {
+      case ShareGroupRecords.MEMBER ->
+          members.load(name, read(value, ShareGroupRecord.Member.class, ShareGroupRecords::member));
+      case ShareGroupRecords.EPOCH ->
+          epoch.load(read(value, ShareGroupRecord.Epoch.class, ShareGroupRecords::epoch));
+      case ShareGroupRecords.TARGET_EPOCH ->
+          targetEpoch.load(
+              read(value, ShareGroupRecord.TargetEpoch.class, ShareGroupRecords::targetEpoch));
+      case ShareGroupRecords.TARGET ->
+          targetAssignments.load(
+              name, read(value, ShareGroupRecord.Target.class, ShareGroupRecords::target));
+      case ShareGroupRecords.CURRENT ->
+          currentAssignments.load(
+              name, read(value, ShareGroupRecord.Current.class, ShareGroupRecords::current));
+      case ShareGroupRecords.STATE_PARTITION_METADATA ->
+          stateMetadata.load(
+              read(
+                  value, ShareGroupRecord.States.class, ShareGroupRecords::statePartitionMetadata));
+      default -> {
+        // Record type 9 predates the final version of the protocol and is obsolete.
+      }
+    }
+  }
+
+  private static <M extends Record, V> @Nullable V read(
+      @Nullable ByteBuf value, Class<M> type, Function<M, V> row) {
+    return value == null ? null : row.apply(GroupRecordSerde.read(type, value));
+  }
+
+  boolean isEmpty() {
+    return !epoch.isPresent()
+        && !targetEpoch.isPresent()
+        && !stateMetadata.isPresent()
+        && members.isEmpty()
+        && targetAssignments.isEmpty()
+        && currentAssignments.isEmpty();
+  }
+
+  /** Returns the tombstones that delete the group, in an order that Apache Kafka can load. */
+  List<CoordinatorRecord> tombstones() {
+    List<CoordinatorRecord> tombstones = new ArrayList<>();
+    currentAssignments
+        .rows()
+        .keySet()
+        .forEach(id -> tombstones.add(currentAssignments.tombstone(id)));
+    targetAssignments
+        .rows()
+        .keySet()
+        .forEach(id -> tombstones.add(targetAssignments.tombstone(id)));
+    members.rows().keySet().forEach(id -> tombstones.add(members.tombstone(id)));
+    if (stateMetadata.isPresent()) {
+      tombstones.add(stateMetadata.tombstone());
+    }
+    if (targetEpoch.isPresent()) {
+      tombstones.add(targetEpoch.tombstone());
+    }
+    if (epoch.isPresent()) {
+      tombstones.add(epoch.tombstone());
+    }
+    return tombstones;
+  }
+}

@@ -1,0 +1,231 @@
+package io.castellan.server.kafka.group.streams;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TaskOffset;
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
+import io.castellan.server.kafka.group.base.GroupOperation;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles a join or regular heartbeat of a streams group member. It first updates the member, which
+ * may bump the group epoch. After the assignment step it reconciles the member with its target
+ * assignment.
+ */
+final class StreamsHeartbeatOperation implements GroupOperation {
+  private final StreamsGroupCore group;
+  private final StreamsHeartbeatRequest request;
+  private final Consumer<StreamsHeartbeatResult> callback;
+  private final @Nullable Map<TaskId, TaskRole> owned;
+  private @Nullable StreamsGroupException rejection;
+  private boolean endpointChanged;
+
+  StreamsHeartbeatOperation(
+      StreamsGroupCore group,
+      StreamsHeartbeatRequest request,
+      Consumer<StreamsHeartbeatResult> callback) {
+    this.group = group;
+    this.request = request;
+    this.callback = callback;
+    this.owned = request.ownedTasks();
+  }
+
+  @Override
+  public void apply(long nowMs) {
+    try {
+      StreamsGroupOptions settings = group.settings();
+      StreamsMemberValidator.ValidatedMember identity =
+          group.memberValidator.validate(
+              request.memberId(),
+              request.body().instanceId(),
+              request.body().memberEpoch(),
+              owned,
+              settings.maxSize());
+      Topology topology = topology();
+      ConfiguredTopology configuredTopology = group.topologyCache.get(topology);
+      validateOwnedTasks(configuredTopology);
+      validateTaskOffsets(request.body().taskOffsets());
+      validateTaskOffsets(request.body().taskEndOffsets());
+      // Validation is complete; the state changes start here.
+      if (group.tables.members.isEmpty() && settings.initialRebalanceDelayMs() > 0) {
+        group.softState.initialDelayEndMs = nowMs + settings.initialRebalanceDelayMs();
+      }
+      boolean reassign = updateMember(identity);
+      group.tables.putTopology(topology);
+      group.maybeBumpGroupEpoch(configuredTopology, settings, reassign);
+      group.softState.setOffsets(
+          request.memberId(), request.body().taskOffsets(), request.body().taskEndOffsets());
+      if (request.body().shutdownApplication() && group.softState.shutdownRequester == null) {
+        group.softState.shutdownRequester = request.memberId();
+      }
+      group.softState.sessions.set(request.memberId(), nowMs + settings.sessionTimeoutMs());
+    } catch (StreamsGroupException e) {
+      rejection = e;
+    }
+  }
+
+  /** Returns the group's topology, or the request's topology if the group has none yet. */
+  private Topology topology() throws StreamsGroupException {
+    Topology existing = group.tables.topology();
+    Topology requested = request.topology();
+    if (requested == null) {
+      if (existing == null && !request.isJoin()) {
+        // the topology record was corrupt, but members can resend it
+        throw new StreamsGroupException(
+            ErrorCode.FENCED_MEMBER_EPOCH,
+            "The group coordinator has lost the topology. The member must rejoin with its"
+                + " topology.");
+      }
+      if (existing == null) {
+        throw TopologyPartitionCounts.invalidTopology(
+            "The group has no topology and the request does not provide one.");
+      }
+      return existing;
+    }
+    if (existing == null) {
+      return requested;
+    }
+    if (requested.epoch() >= existing.epoch() && !requested.equals(existing)) {
+      throw new StreamsGroupException(
+          ErrorCode.INVALID_REQUEST, "Topology updates are not supported yet.");
+    }
+    return existing;
+  }
+
+  private void validateOwnedTasks(ConfiguredTopology configuredTopology)
+      throws StreamsGroupException {
+    if (!configuredTopology.isReady() || owned == null) {
+      return;
+    }
+    for (TaskId task : owned.keySet()) {
+      ConfiguredTopology.ConfiguredSubtopology subtopology =
+          configuredTopology.subtopology(task.subtopology());
+      if (subtopology == null) {
+        throw new StreamsGroupException(
+            ErrorCode.INVALID_REQUEST,
+            "Subtopology " + task.subtopology() + " does not exist in the topology.");
+      }
+      if (task.partition() < 0 || task.partition() >= subtopology.taskCount()) {
+        throw new StreamsGroupException(
+            ErrorCode.INVALID_REQUEST,
+            String.format(
+                "Task %d for subtopology %s is invalid. Number of tasks for this subtopology: %d",
+                task.partition(), task.subtopology(), subtopology.taskCount()));
+      }
+    }
+  }
+
+  private static void validateTaskOffsets(@Nullable List<TaskOffset> offsets)
+      throws StreamsGroupException {
+    Set<TaskId> seen = new HashSet<>();
+    for (TaskOffset offset : offsets == null ? List.<TaskOffset>of() : offsets) {
+      if (!seen.add(new TaskId(offset.subtopologyId(), offset.partition()))) {
+        throw new StreamsGroupException(
+            ErrorCode.INVALID_REQUEST,
+            String.format(
+                "Task offsets contain a duplicate entry for subtopology %s and partition %d.",
+                offset.subtopologyId(), offset.partition()));
+      }
+    }
+  }
+
+  /** Stores the member's metadata and returns whether the change requires a new task assignment. */
+  private boolean updateMember(StreamsMemberValidator.ValidatedMember identity) {
+    String memberId = identity.memberId();
+    String oldMemberId = identity.replacedMemberId();
+    if (oldMemberId != null) {
+      group.replaceStaticMember(oldMemberId, memberId);
+    }
+    MemberMetadata before = group.tables.members.get(oldMemberId == null ? memberId : oldMemberId);
+    MemberMetadata updated = request.member(before);
+    if (oldMemberId != null) {
+      group.tables.members.remove(oldMemberId);
+    }
+    group.tables.members.put(memberId, updated);
+    endpointChanged =
+        before == null || !Objects.equals(before.userEndpoint(), updated.userEndpoint());
+    if (request.isJoin()
+        && group.tables.currentAssignmentOf(memberId).epoch()
+            == StreamsMemberValidator.LEAVE_STATIC_MEMBER_EPOCH) {
+      group.tables.currentAssignments.put(
+          memberId,
+          group
+              .tables
+              .currentAssignmentOf(memberId)
+              .withEpochs(0, StreamsMemberValidator.LEAVE_STATIC_MEMBER_EPOCH));
+    }
+    return requiresReassignment(before, updated);
+  }
+
+  private static boolean requiresReassignment(
+      @Nullable MemberMetadata before, MemberMetadata updated) {
+    if (before == null || updated.instanceId() == null) {
+      return !updated.equals(before);
+    }
+    // A static member that rejoins from another address needs no reassignment.
+    return before.topologyEpoch() != updated.topologyEpoch()
+        || !Objects.equals(before.rackId(), updated.rackId())
+        || !before.clientTags().equals(updated.clientTags())
+        || !before.processId().equals(updated.processId());
+  }
+
+  @Override
+  public void respond(long nowMs, CoordinatorEffects responses) {
+    if (rejection == null) {
+      try {
+        responses.respond(callback, reconcile(nowMs));
+        return;
+      } catch (StreamsGroupException e) {
+        rejection = e;
+      }
+    }
+    responses.respond(
+        callback, StreamsHeartbeatResult.forError(rejection.code(), rejection.errorMessage()));
+  }
+
+  private StreamsHeartbeatResult reconcile(long nowMs) throws StreamsGroupException {
+    String memberId = request.memberId();
+    MemberMetadata member = group.tables.members.get(memberId);
+    StreamsMemberAssignment before = group.tables.currentAssignmentOf(memberId);
+    if (member == null || before.epoch() == StreamsMemberValidator.LEAVE_STATIC_MEMBER_EPOCH) {
+      // removed by another operation in the batch
+      throw new StreamsGroupException(
+          ErrorCode.UNKNOWN_MEMBER_ID,
+          "Member " + memberId + " is not a member of group " + group.id + ".");
+    }
+    boolean inInitialDelay = group.isInInitialDelay(nowMs);
+    StreamsMemberAssignment after =
+        new StreamsAssignmentReconciler(
+                memberId,
+                member.processId(),
+                inInitialDelay ? Map.of() : group.tables.targetOf(memberId),
+                group.tables.targetEpoch.get().assignmentEpoch(),
+                group.tables.owners)
+            .reconcile(before, owned);
+    group.tables.currentAssignments.put(memberId, after);
+    group.updateRebalanceTimeout(memberId, member, before, after, nowMs);
+    // A member whose epoch differs from the stored one has just joined or missed the last response.
+    boolean sendTasks =
+        request.body().memberEpoch() != before.epoch()
+            || request.isJoin()
+            || !after.assigned().equals(before.assigned());
+    if (member.userEndpoint() != null && (endpointChanged || sendTasks)) {
+      group.softState.endpointEpoch++;
+    }
+    return new StreamsHeartbeatResponseBuilder(group, request, member, after)
+        .build(sendTasks, nowMs);
+  }
+
+  @Override
+  public void reject(ErrorCode error, CoordinatorEffects out) {
+    group.onRollback();
+    out.respond(callback, StreamsHeartbeatResult.forError(error, ""));
+  }
+}

@@ -1,0 +1,41 @@
+package io.castellan.server.kafka.group.streams;
+
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The current assignment and reconciliation state of a streams group member.
+ *
+ * @param epoch the member epoch
+ * @param previousEpoch the previous member epoch, accepted if the last response was lost
+ * @param assigned the assigned tasks
+ * @param pendingRevocation the tasks pending revocation, which the member may still run
+ */
+public record StreamsMemberAssignment(
+    int epoch,
+    int previousEpoch,
+    StreamsMemberState state,
+    SortedMap<TaskId, AssignedTaskRole> assigned,
+    SortedMap<TaskId, AssignedTaskRole> pendingRevocation) {
+
+  /** The assignment of a new member. */
+  static final StreamsMemberAssignment NONE =
+      new StreamsMemberAssignment(0, -1, StreamsMemberState.STABLE, none(), none());
+
+  /** Makes immutable copies of the maps. */
+  public StreamsMemberAssignment {
+    assigned = Collections.unmodifiableSortedMap(new TreeMap<>(assigned));
+    pendingRevocation = Collections.unmodifiableSortedMap(new TreeMap<>(pendingRevocation));
+  }
+
+  private static SortedMap<TaskId, AssignedTaskRole> none() {
+    return Collections.emptySortedMap();
+  }
+
+  /** Returns a copy with other epochs. */
+  StreamsMemberAssignment withEpochs(int newEpoch, int newPreviousEpoch) {
+    return new StreamsMemberAssignment(
+        newEpoch, newPreviousEpoch, state, assigned, pendingRevocation);
+  }
+}

@@ -1,0 +1,32 @@
+package io.castellan.server.kafka.group.streams;
+
+/** The reconciliation state of a streams group member, with the codes stored in its record. */
+public enum StreamsMemberState {
+  /** The member is fully reconciled with the target assignment of its epoch. */
+  STABLE(0),
+  /** The member must revoke tasks before it can advance. */
+  UNREVOKED_TASKS(1),
+  /** The member is waiting for tasks that their previous owners have not yet revoked. */
+  UNRELEASED_TASKS(2),
+  /** A state written by a later release. The member must rejoin without tasks. */
+  UNKNOWN(127);
+
+  private final byte code;
+
+  StreamsMemberState(int code) {
+    this.code = (byte) code;
+  }
+
+  byte code() {
+    return code;
+  }
+
+  static StreamsMemberState of(byte code) {
+    for (StreamsMemberState state : values()) {
+      if (state.code == code) {
+        return state;
+      }
+    }
+    return UNKNOWN;
+  }
+}

@@ -1,0 +1,39 @@
+package io.castellan.server.kafka.handler;
+
+import io.castellan.server.kafka.KafkaResponder;
+import io.castellan.server.kafka.RequestContext;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs requests that read files on threads that may block on disk I/O, because a blocked event loop
+ * would stall all of its connections. Thread-safe.
+ */
+final class DiskReadExecutor {
+  private static final Logger log = LoggerFactory.getLogger(DiskReadExecutor.class);
+
+  private final Executor executor;
+
+  DiskReadExecutor(Executor executor) {
+    this.executor = executor;
+  }
+
+  /** Computes the response on a disk thread and sends it. */
+  <R extends Record> void respondAsync(
+      RequestContext context, KafkaResponder<R> responder, Supplier<R> work) {
+    executor.execute(
+        () -> {
+          R response;
+          try {
+            response = work.get();
+          } catch (RuntimeException e) {
+            log.error("Unexpected error while handling request=[{}]", context, e);
+            responder.close("unexpected error in the request handler");
+            return;
+          }
+          responder.send(response);
+        });
+  }
+}

@@ -1,0 +1,48 @@
+package io.castellan.server.kafka.handler;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.TopicImage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A topic as a request identifies it: by name or, in newer versions, by ID.
+ *
+ * @param name the topic name, or null if the ID is unknown
+ * @param id the ID from the request, or zero if the version uses names
+ */
+record RequestTopicRef(@Nullable String name, Uuid id) implements Comparable<RequestTopicRef> {
+  /** Keeps a hash table fast when a client chooses names whose hash codes collide. */
+  @Override
+  public int compareTo(RequestTopicRef other) {
+    int order = id.compareTo(other.id);
+    return order != 0 ? order : nameOrEmpty().compareTo(other.nameOrEmpty());
+  }
+
+  static RequestTopicRef of(ClusterImage image, boolean byId, String name, Uuid id) {
+    if (!byId) {
+      return new RequestTopicRef(name, Uuid.ZERO);
+    }
+    TopicImage topic = image.topic(id);
+    return new RequestTopicRef(topic == null ? null : topic.name(), id);
+  }
+
+  /**
+   * Returns NONE if the partition exists, otherwise the error for an unknown ID or an unknown topic
+   * or partition.
+   */
+  ErrorCode check(ClusterImage image, int partition) {
+    if (name == null) {
+      return ErrorCode.UNKNOWN_TOPIC_ID;
+    }
+    return image.partition(name, partition) == null
+        ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+        : ErrorCode.NONE;
+  }
+
+  /** Returns the name, or the empty string if the ID is unknown. */
+  String nameOrEmpty() {
+    return name == null ? "" : name;
+  }
+}

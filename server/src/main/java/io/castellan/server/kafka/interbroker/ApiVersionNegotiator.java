@@ -1,0 +1,52 @@
+package io.castellan.server.kafka.interbroker;
+
+import io.castellan.kafka.protocol.ApiKey;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+
+/**
+ * Negotiates the highest version of one API that both brokers support. It negotiates again after
+ * each disconnect, because the other broker may have restarted with a different release. Owned by
+ * the client's event loop.
+ */
+public final class ApiVersionNegotiator {
+  private static final int UNKNOWN = -1;
+
+  private final InterBrokerClient client;
+  private final ApiKey api;
+  private final int maxVersion;
+  private int version = UNKNOWN;
+
+  /**
+   * Creates the negotiator.
+   *
+   * @param client a client whose disconnect listener this object takes over
+   * @param maxVersion the highest version that this broker wants to use
+   */
+  public ApiVersionNegotiator(InterBrokerClient client, ApiKey api, int maxVersion) {
+    this.client = client;
+    this.api = api;
+    this.maxVersion = maxVersion;
+    client.setDisconnectListener(() -> version = UNKNOWN);
+  }
+
+  /**
+   * Gets the negotiated version.
+   *
+   * @param onVersion receives the version, immediately if it is known
+   * @param onFailure receives the reason if ApiVersions fails
+   */
+  public void negotiate(IntConsumer onVersion, Consumer<String> onFailure) {
+    if (version != UNKNOWN) {
+      onVersion.accept(version);
+      return;
+    }
+    BrokerApiVersions.fetch(
+        client,
+        supported -> {
+          version = supported.usableVersion(api, maxVersion);
+          onVersion.accept(version);
+        },
+        onFailure);
+  }
+}

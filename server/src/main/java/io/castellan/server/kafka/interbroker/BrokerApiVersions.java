@@ -1,0 +1,50 @@
+package io.castellan.server.kafka.interbroker;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.ApiVersions;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * The highest version of each API that another broker supports. Apache Kafka relies only on {@code
+ * inter.broker.protocol.version}. Castellan also sends ApiVersions, so it works with older brokers
+ * even if that config is not set.
+ *
+ * @param maxVersions the highest version by API; an absent API is not supported
+ */
+public record BrokerApiVersions(Map<ApiKey, Integer> maxVersions) {
+
+  /** Sends ApiVersions to a broker. Both callbacks run on the client's event loop. */
+  public static void fetch(
+      InterBrokerClient client, Consumer<BrokerApiVersions> onSuccess, Consumer<String> onError) {
+    client.send(
+        ApiKey.API_VERSIONS,
+        0,
+        new ApiVersions.Request("", "", null, -1),
+        ApiVersions.Response.class,
+        new InterBrokerCallback<ApiVersions.Response>() {
+          @Override
+          public void onResponse(ApiVersions.Response response) {
+            Map<ApiKey, Integer> maxVersions = new EnumMap<>(ApiKey.class);
+            for (ApiVersions.Response.ApiVersion api : response.apiKeys()) {
+              ApiKey key = ApiKey.forId(api.apiKey());
+              if (key != null) {
+                maxVersions.put(key, (int) api.maxVersion());
+              }
+            }
+            onSuccess.accept(new BrokerApiVersions(maxVersions));
+          }
+
+          @Override
+          public void onFailure(String reason) {
+            onError.accept(reason);
+          }
+        });
+  }
+
+  /** Returns the given version, lowered to the other broker's maximum if it has one. */
+  public int usableVersion(ApiKey api, int version) {
+    return Math.min(version, maxVersions.getOrDefault(api, version));
+  }
+}

@@ -1,0 +1,212 @@
+package io.castellan.server.kafka.interbroker;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
+import io.castellan.kafka.protocol.net.KafkaFrameEncoder;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.OffloadingDnsResolver;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ConnectTimeoutException;
+import io.netty.channel.EventLoop;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client for one other broker. It connects when there is a request to send and reconnects for
+ * later requests after a disconnect. Responses arrive in request order. Any thread may send;
+ * everything else runs on the client's event loop.
+ */
+public final class InterBrokerClient implements AutoCloseable {
+  private final EventLoop loop;
+  private final NetworkTransport transport;
+  private final Codecs codecs;
+  private final String host;
+  private final int port;
+  private final InterBrokerClientConfig config;
+  private final ArrayDeque<InterBrokerRequest<?, ?>> unsent = new ArrayDeque<>();
+  private @Nullable InterBrokerConnection connection;
+  private Runnable disconnectListener = () -> {};
+  private boolean connecting;
+  private boolean closed;
+
+  /**
+   * Creates an unconnected client.
+   *
+   * @param transport the transport that owns the event loop
+   * @param host resolved at every connection attempt, so that a broker's address may change
+   */
+  public InterBrokerClient(
+      EventLoop loop,
+      NetworkTransport transport,
+      Codecs codecs,
+      String host,
+      int port,
+      InterBrokerClientConfig config) {
+    this.loop = loop;
+    this.transport = transport;
+    this.codecs = codecs;
+    this.host = host;
+    this.port = port;
+    this.config = config;
+  }
+
+  /**
+   * Sends a request.
+   *
+   * @param version the API version, which the other broker must support
+   * @param callback receives the response or the failure
+   */
+  public <Q extends Record, R extends Record> void send(
+      ApiKey api, int version, Q request, Class<R> responseType, InterBrokerCallback<R> callback) {
+    @SuppressWarnings("unchecked") // A record's class is final.
+    Class<Q> requestType = (Class<Q>) request.getClass();
+    InterBrokerRequest<Q, R> pending =
+        new InterBrokerRequest<>(
+            api, version, request, requestType, responseType, callback, System.nanoTime());
+    loop.execute(() -> onSend(pending));
+  }
+
+  /**
+   * Sets a listener that runs on the event loop whenever a connection ends while the client is
+   * open. This includes the planned close before SASL session expiry, because the other broker
+   * could restart unnoticed before the next connection.
+   */
+  public void setDisconnectListener(Runnable listener) {
+    loop.execute(() -> disconnectListener = listener);
+  }
+
+  /** Returns the other broker's address for log lines. */
+  public String peer() {
+    return host + ":" + port;
+  }
+
+  /** Closes the connection and fails all outstanding requests. */
+  @Override
+  public void close() {
+    loop.execute(
+        () -> {
+          closed = true;
+          InterBrokerConnection current = connection;
+          if (current != null) {
+            current.close("client was closed");
+          }
+          failUnsent("client was closed");
+        });
+  }
+
+  private void onSend(InterBrokerRequest<?, ?> pending) {
+    InterBrokerConnection current = connection;
+    if (closed) {
+      pending.callback().onFailure(withBrokerAddress("client was closed"));
+    } else if (current != null && !current.isDraining()) {
+      current.send(pending);
+    } else {
+      unsent.add(pending);
+      connect();
+    }
+  }
+
+  private void connect() {
+    if (connecting || connection != null) {
+      return; // A draining connection must close first, to keep requests in order.
+    }
+    connecting = true;
+    InetSocketAddress address = InetSocketAddress.createUnresolved(host, port);
+    new Bootstrap()
+        .group(loop)
+        .channel(transport.clientChannel())
+        .resolver(OffloadingDnsResolver.INSTANCE)
+        .option(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
+        .option(ChannelOption.TCP_NODELAY, true)
+        .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, config.connectTimeoutMs())
+        .handler(
+            new ChannelInitializer<Channel>() {
+              @Override
+              protected void initChannel(Channel channel) {
+                transport.security().onConnecting(channel, address);
+                channel
+                    .pipeline()
+                    .addLast(new KafkaFrameDecoder(config.maxResponseBytes()))
+                    .addLast(new KafkaFrameEncoder())
+                    .addLast(new InterBrokerConnection(InterBrokerClient.this, codecs, config));
+              }
+            })
+        .connect(address)
+        .addListener((ChannelFuture connected) -> onConnectCompleted(connected));
+  }
+
+  private void onConnectCompleted(ChannelFuture connected) {
+    connecting = false;
+    if (!connected.isSuccess()) {
+      String reason = "cannot be reached: " + connected.cause().getMessage();
+      if (isConnectionRefused(connected.cause())) {
+        failUnsent(pending -> pending.callback().onConnectionRefused(withBrokerAddress(reason)));
+      } else {
+        failUnsent(reason);
+      }
+      return;
+    }
+    if (closed) {
+      connected.channel().close();
+      return;
+    }
+    InterBrokerConnection opened = connected.channel().pipeline().get(InterBrokerConnection.class);
+    if (opened == null) {
+      failUnsent("closed the connection immediately");
+      return;
+    }
+    connection = opened;
+    InterBrokerRequest<?, ?> pending;
+    while ((pending = unsent.poll()) != null) {
+      opened.send(pending);
+    }
+  }
+
+  /** Handles the end of a connection, which fails its own in-flight requests. */
+  void onClosed(InterBrokerConnection closedConnection) {
+    if (connection == closedConnection) {
+      connection = null;
+      if (!closed) {
+        disconnectListener.run();
+      }
+      if (!closed && closedConnection.isDraining()) {
+        connect(); // Reconnect now, so that the next request does not wait for authentication.
+      }
+    }
+  }
+
+  /**
+   * Returns whether the connection was refused. A timeout does not count, because the host or
+   * network may be at fault.
+   */
+  private static boolean isConnectionRefused(Throwable cause) {
+    return cause instanceof ConnectException
+        && !(cause instanceof ConnectTimeoutException)
+        && String.valueOf(cause.getMessage()).contains("refused");
+  }
+
+  private void failUnsent(String reason) {
+    failUnsent(pending -> pending.callback().onFailure(withBrokerAddress(reason)));
+  }
+
+  private void failUnsent(Consumer<InterBrokerRequest<?, ?>> failure) {
+    InterBrokerRequest<?, ?> pending;
+    while ((pending = unsent.poll()) != null) {
+      failure.accept(pending);
+    }
+  }
+
+  /** Prefixes a failure reason with the other broker's address. */
+  String withBrokerAddress(String reason) {
+    return "broker at " + peer() + ": " + reason;
+  }
+}

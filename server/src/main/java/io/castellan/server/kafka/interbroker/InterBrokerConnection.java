@@ -1,0 +1,182 @@
+package io.castellan.server.kafka.interbroker;
+
+import io.castellan.kafka.protocol.DecodeException;
+import io.castellan.kafka.protocol.ResponseHeader;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import java.util.ArrayDeque;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One connection of an inter-broker client, which matches responses to requests. Owned by its event
+ * loop.
+ */
+final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
+  private static final int MIN_TICK_MS = 10;
+
+  /**
+   * The fraction of the SASL session lifetime after which the connection is replaced, as in Apache
+   * Kafka's clients.
+   */
+  private static final double SESSION_LIFETIME_FRACTION = 0.85;
+
+  private final InterBrokerClient client;
+  private final Codecs codecs;
+  private final InterBrokerClientConfig config;
+  private final ArrayDeque<InterBrokerRequest<?, ?>> inFlight = new ArrayDeque<>();
+  private @Nullable ChannelHandlerContext context;
+  private @Nullable ScheduledFuture<?> timeoutCheck;
+  private @Nullable ScheduledFuture<?> drainTimer;
+  private boolean draining;
+  private String closeReason = "closed the connection";
+  private int oldestCorrelationId;
+
+  InterBrokerConnection(InterBrokerClient client, Codecs codecs, InterBrokerClientConfig config) {
+    this.client = client;
+    this.codecs = codecs;
+    this.config = config;
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext added) {
+    context = added;
+  }
+
+  @Override
+  public void channelActive(ChannelHandlerContext active) {
+    int tickMs = Math.max(MIN_TICK_MS, config.requestTimeoutMs() / 4);
+    timeoutCheck =
+        active
+            .executor()
+            .scheduleAtFixedRate(this::checkTimeout, tickMs, tickMs, TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Schedules the replacement of this connection before its SASL session expires, when the other
+   * broker would close it on the next request (KIP-368). The connection closes once all responses
+   * have arrived.
+   */
+  void onAuthenticated(long sessionMs) {
+    ChannelHandlerContext open = context;
+    if (open != null) {
+      drainTimer =
+          open.executor()
+              .schedule(
+                  this::startDraining,
+                  (long) (sessionMs * SESSION_LIFETIME_FRACTION),
+                  TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void startDraining() {
+    draining = true;
+    closeIfDone();
+  }
+
+  private void closeIfDone() {
+    if (draining && inFlight.isEmpty()) {
+      close("SASL session is about to expire");
+    }
+  }
+
+  /** Returns whether the connection accepts no new requests and closes after the last response. */
+  boolean isDraining() {
+    return draining;
+  }
+
+  /** Writes a request. Its callback receives the response or the failure. */
+  void send(InterBrokerRequest<?, ?> pending) {
+    ChannelHandlerContext open = context;
+    if (open == null || !open.channel().isActive()) {
+      pending.callback().onFailure(client.withBrokerAddress(closeReason));
+      return;
+    }
+    OutboundFrame frame;
+    try {
+      frame =
+          pending.encode(
+              open.alloc(), codecs, oldestCorrelationId + inFlight.size(), config.clientId());
+    } catch (IllegalArgumentException encodeFailure) {
+      pending.callback().onFailure(pending.api() + " v" + pending.version() + ": " + encodeFailure);
+      return;
+    }
+    inFlight.add(pending);
+    open.writeAndFlush(frame, open.voidPromise());
+  }
+
+  void close(String reason) {
+    closeReason = reason;
+    if (context != null) {
+      context.close();
+    }
+  }
+
+  @Override
+  protected void channelRead0(ChannelHandlerContext active, ByteBuf frame) {
+    InterBrokerRequest<?, ?> pending = inFlight.peek();
+    if (pending == null) {
+      close("sent a response without a request");
+      return;
+    }
+    short headerVersion = pending.api().responseHeaderVersion(pending.version());
+    ResponseHeader header = ResponseHeader.read(frame, headerVersion);
+    if (header.correlationId() != oldestCorrelationId) {
+      close(
+          "correlation id " + header.correlationId() + " (expected: " + oldestCorrelationId + ")");
+      return;
+    }
+    inFlight.poll();
+    oldestCorrelationId++;
+    completeRequest(pending, frame);
+    closeIfDone();
+  }
+
+  private <R extends Record> void completeRequest(InterBrokerRequest<?, R> pending, ByteBuf frame) {
+    R response;
+    try {
+      response = codecs.of(pending.responseType(), pending.version()).read(frame);
+    } catch (DecodeException malformed) {
+      pending
+          .callback()
+          .onFailure(client.withBrokerAddress(pending.api() + ": " + malformed.getMessage()));
+      close("sent a malformed response");
+      return;
+    }
+    pending.callback().onResponse(response);
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext active, Throwable cause) {
+    close(cause.getMessage() == null ? cause.toString() : cause.getMessage());
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext inactive) {
+    if (timeoutCheck != null) {
+      timeoutCheck.cancel(false);
+    }
+    if (drainTimer != null) {
+      drainTimer.cancel(false);
+    }
+    client.onClosed(this);
+    InterBrokerRequest<?, ?> pending;
+    while ((pending = inFlight.poll()) != null) {
+      pending.callback().onFailure(client.withBrokerAddress(closeReason));
+    }
+  }
+
+  private void checkTimeout() {
+    InterBrokerRequest<?, ?> oldest = inFlight.peek();
+    if (oldest != null) {
+      long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - oldest.createdNanos());
+      if (waitedMs > config.requestTimeoutMs()) {
+        close("no response to " + oldest.api() + " for " + waitedMs + " ms");
+      }
+    }
+  }
+}

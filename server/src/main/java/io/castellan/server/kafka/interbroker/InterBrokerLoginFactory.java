@@ -1,0 +1,67 @@
+package io.castellan.server.kafka.interbroker;
+
+import io.castellan.server.auth.JaasSection;
+import io.castellan.server.auth.JdkPasswordLogin;
+import io.castellan.server.auth.KerberosLogin;
+import io.castellan.server.auth.KerberosName;
+import io.castellan.server.auth.SaslLogin;
+import io.castellan.server.auth.ScramHash;
+import io.castellan.server.auth.ScramLogin;
+import io.castellan.server.config.ConfigException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the SASL logins with which this broker authenticates to other brokers. */
+public final class InterBrokerLoginFactory {
+  private static final String GSSAPI = "GSSAPI";
+
+  private InterBrokerLoginFactory() {}
+
+  /**
+   * Creates a login for a mechanism.
+   *
+   * @param section the JAAS section with a username and password, or a keytab
+   * @param kerberosService the Kerberos service name of the brokers, unless the section sets one
+   * @return null if the section lacks a username or password
+   * @throws ConfigException if the Kerberos service name is not set
+   * @throws IOException if the keytab login fails
+   */
+  public static @Nullable SaslLogin create(
+      String mechanism, JaasSection section, String kerberosService) throws IOException {
+    if (mechanism.equals(GSSAPI)) {
+      return kerberos(section, kerberosService);
+    }
+    String user = section.option("username");
+    String password = section.option("password");
+    if (user == null || password == null) {
+      return null;
+    }
+    ScramHash hash = ScramHash.forMechanismName(mechanism);
+    return hash == null
+        ? new JdkPasswordLogin(mechanism, "kafka", "", user, password)
+        : new ScramLogin(hash, user, password);
+  }
+
+  private static SaslLogin kerberos(JaasSection section, String kerberosService)
+      throws IOException {
+    String configured = section.option("serviceName");
+    String service = configured == null ? kerberosService : configured;
+    if (service.isEmpty()) {
+      throw new ConfigException(
+          "sasl.kerberos.service.name is not set. Set it to the first component of the brokers'"
+              + " Kerberos principals, such as kafka");
+    }
+    return new KerberosLogin(section, host -> new KerberosName(service, resolveHostName(host), ""));
+  }
+
+  /** Returns the host name for an address, because Kerberos principals use DNS names. */
+  private static String resolveHostName(String host) {
+    try {
+      return InetAddress.getByName(host).getHostName();
+    } catch (UnknownHostException e) {
+      return host;
+    }
+  }
+}

@@ -1,0 +1,213 @@
+package io.castellan.server.kafka.interbroker;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.RequestHeader;
+import io.castellan.kafka.protocol.ResponseHeader;
+import io.castellan.kafka.protocol.message.SaslAuthenticate;
+import io.castellan.kafka.protocol.message.SaslHandshake;
+import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.castellan.server.auth.SaslLogin;
+import io.castellan.server.net.BlockingTaskPools;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import javax.security.sasl.SaslException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authenticates a new connection to another broker with SASL and then removes itself from the
+ * pipeline. Writes are queued until then. Owned by the connection's event loop.
+ */
+final class InterBrokerSaslHandler extends ChannelDuplexHandler {
+  /** Supported by every broker since 1.0, and not a flexible version. */
+  private static final short HANDSHAKE_VERSION = 1;
+
+  private static final short AUTHENTICATE_VERSION = 0;
+
+  private record PendingWrite(Object message, ChannelPromise promise) {}
+
+  private final SaslLogin login;
+  private final String host;
+  private final long maxSessionMs;
+  private final Codecs codecs;
+  private final KafkaFrameDecoder frameDecoder;
+  private final ArrayDeque<PendingWrite> pendingWrites = new ArrayDeque<>();
+  private SaslLogin.@Nullable ClientExchange attempt;
+  private boolean started;
+  private int correlationId;
+
+  /**
+   * Creates the handler.
+   *
+   * @param maxSessionMs the SASL session lifetime, or 0 if it does not expire
+   * @param frameDecoder decodes the SASL responses and is removed together with this handler
+   */
+  InterBrokerSaslHandler(
+      SaslLogin login,
+      String host,
+      long maxSessionMs,
+      Codecs codecs,
+      KafkaFrameDecoder frameDecoder) {
+    this.login = login;
+    this.host = host;
+    this.maxSessionMs = maxSessionMs;
+    this.codecs = codecs;
+    this.frameDecoder = frameDecoder;
+  }
+
+  @Override
+  public void channelActive(ChannelHandlerContext context) {
+    sendRequest(
+        context,
+        ApiKey.SASL_HANDSHAKE,
+        HANDSHAKE_VERSION,
+        SaslHandshake.Request.class,
+        new SaslHandshake.Request(login.mechanism()));
+    context.fireChannelActive();
+  }
+
+  private <Q extends Record> void sendRequest(
+      ChannelHandlerContext context, ApiKey api, short version, Class<Q> type, Q request) {
+    RequestHeader header = new RequestHeader(api, version, ++correlationId, "login");
+    List<Object> parts = new ArrayList<>(1);
+    OutboundFrame.request(context.alloc(), header, codecs.of(type, version), request)
+        .transferTo(parts);
+    parts.forEach(part -> context.write(part, context.voidPromise()));
+    context.flush();
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) throws IOException {
+    ByteBuf frame = (ByteBuf) message;
+    try {
+      if (attempt == null) {
+        onHandshakeResponse(context, frame);
+      } else {
+        onAuthenticateResponse(context, frame, attempt);
+      }
+    } finally {
+      frame.release();
+    }
+  }
+
+  private void onHandshakeResponse(ChannelHandlerContext context, ByteBuf frame)
+      throws IOException {
+    ResponseHeader.read(frame, ApiKey.SASL_HANDSHAKE.responseHeaderVersion(HANDSHAKE_VERSION));
+    SaslHandshake.Response response =
+        codecs.of(SaslHandshake.Response.class, HANDSHAKE_VERSION).read(frame);
+    if (response.errorCode() != ErrorCode.NONE.code()) {
+      throw new SaslException(
+          "SASL mechanism "
+              + login.mechanism()
+              + " is not enabled on the other broker (enabled: "
+              + response.mechanisms()
+              + ")");
+    }
+    if (started) {
+      throw new SaslException(
+          "SASL mechanism " + login.mechanism() + " got a second handshake response");
+    }
+    started = true;
+    BlockingTaskPools.logins().execute(() -> createInitialToken(context));
+  }
+
+  /**
+   * Creates the first token. Runs off the event loop, because Kerberos may block for minutes if the
+   * KDC is down.
+   */
+  private void createInitialToken(ChannelHandlerContext context) {
+    if (!context.channel().isActive()) {
+      return; // The connection closed while this task was queued.
+    }
+    try {
+      SaslLogin.ClientExchange newAttempt = login.newExchange(host);
+      byte[] token = newAttempt.evaluateChallenge(new byte[0]);
+      context.executor().execute(() -> onInitialToken(context, newAttempt, token));
+    } catch (SaslException | RuntimeException e) {
+      if (context.channel().isActive()) {
+        context.fireExceptionCaught(e);
+      }
+    }
+  }
+
+  private void onInitialToken(
+      ChannelHandlerContext context, SaslLogin.ClientExchange newAttempt, byte[] token) {
+    if (context.channel().isActive()) {
+      attempt = newAttempt;
+      sendToken(context, token);
+    }
+  }
+
+  private void sendToken(ChannelHandlerContext context, byte[] token) {
+    sendRequest(
+        context,
+        ApiKey.SASL_AUTHENTICATE,
+        AUTHENTICATE_VERSION,
+        SaslAuthenticate.Request.class,
+        new SaslAuthenticate.Request(Bytes.wrap(token)));
+  }
+
+  private void onAuthenticateResponse(
+      ChannelHandlerContext context, ByteBuf frame, SaslLogin.ClientExchange current)
+      throws IOException {
+    ResponseHeader.read(
+        frame, ApiKey.SASL_AUTHENTICATE.responseHeaderVersion(AUTHENTICATE_VERSION));
+    SaslAuthenticate.Response response =
+        codecs.of(SaslAuthenticate.Response.class, AUTHENTICATE_VERSION).read(frame);
+    if (response.errorCode() != ErrorCode.NONE.code()) {
+      throw new SaslException(login + " failed to authenticate: " + response.errorMessage());
+    }
+    byte[] next =
+        current.isComplete()
+            ? new byte[0]
+            : current.evaluateChallenge(response.authBytes().toByteArray());
+    if (current.isComplete() && next.length == 0) {
+      finish(context);
+    } else {
+      sendToken(context, next);
+    }
+  }
+
+  private void finish(ChannelHandlerContext context) {
+    PendingWrite next;
+    while ((next = pendingWrites.poll()) != null) {
+      context.write(next.message(), next.promise());
+    }
+    context.flush();
+    InterBrokerConnection connection = context.pipeline().get(InterBrokerConnection.class);
+    if (maxSessionMs > 0 && connection != null) {
+      connection.onAuthenticated(maxSessionMs);
+    }
+    context.pipeline().remove(frameDecoder);
+    context.pipeline().remove(this);
+  }
+
+  @Override
+  public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+    pendingWrites.add(new PendingWrite(message, promise));
+  }
+
+  @Override
+  public void flush(ChannelHandlerContext context) {
+    // Writes are flushed when authentication completes.
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    PendingWrite next;
+    while ((next = pendingWrites.poll()) != null) {
+      ReferenceCountUtil.release(next.message());
+    }
+    context.fireChannelInactive();
+  }
+}

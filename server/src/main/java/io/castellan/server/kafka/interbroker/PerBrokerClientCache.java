@@ -1,0 +1,106 @@
+package io.castellan.server.kafka.interbroker;
+
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.kafka.cluster.BrokerImage;
+import io.castellan.server.kafka.znodes.BrokerEndpoint;
+import io.castellan.server.net.NetworkTransport;
+import io.netty.channel.EventLoop;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps one object per other broker, each with its own client, created on first use. Thread-safe.
+ *
+ * @param <T> the object kept for each broker
+ */
+public final class PerBrokerClientCache<T> implements AutoCloseable {
+  private final NetworkTransport transport;
+  private final Codecs codecs;
+  private final InterBrokerClientConfig config;
+  private final String listener;
+  private final BiFunction<InterBrokerClient, Executor, T> factory;
+  private final Map<Integer, CacheEntry<T>> entries = new ConcurrentHashMap<>();
+
+  private record CacheEntry<T>(BrokerEndpoint endpoint, InterBrokerClient client, T value) {}
+
+  /**
+   * Creates an empty cache.
+   *
+   * @param listener the inter-broker listener name
+   * @param factory creates the object from a client and its event loop
+   */
+  public PerBrokerClientCache(
+      NetworkTransport transport,
+      Codecs codecs,
+      InterBrokerClientConfig config,
+      String listener,
+      BiFunction<InterBrokerClient, Executor, T> factory) {
+    this.transport = transport;
+    this.codecs = codecs;
+    this.config = config;
+    this.listener = listener;
+    this.factory = factory;
+  }
+
+  /**
+   * Returns the object for a broker, or null if the broker is null or lacks the inter-broker
+   * listener.
+   */
+  public @Nullable T forBroker(@Nullable BrokerImage broker) {
+    BrokerEndpoint endpoint = broker == null ? null : broker.endpoint(listener);
+    if (broker == null || endpoint == null) {
+      return null;
+    }
+    CacheEntry<T> known = entries.get(broker.id());
+    if (known == null || !known.endpoint.equals(endpoint)) {
+      known = entries.compute(broker.id(), (id, before) -> replaceIfMoved(before, endpoint));
+    }
+    return known.value;
+  }
+
+  /**
+   * Returns an entry for the endpoint, closing the previous client if the broker's address changed.
+   */
+  private CacheEntry<T> replaceIfMoved(@Nullable CacheEntry<T> before, BrokerEndpoint endpoint) {
+    if (before != null) {
+      if (before.endpoint.equals(endpoint)) {
+        return before;
+      }
+      before.client.close();
+    }
+    return open(endpoint);
+  }
+
+  /**
+   * Closes the clients of brokers that are no longer live. Their outstanding requests fail, so that
+   * callers can retry with the new leaders.
+   */
+  public void retain(Set<Integer> liveBrokers) {
+    entries
+        .entrySet()
+        .removeIf(
+            entry -> {
+              boolean gone = !liveBrokers.contains(entry.getKey());
+              if (gone) {
+                entry.getValue().client.close();
+              }
+              return gone;
+            });
+  }
+
+  private CacheEntry<T> open(BrokerEndpoint endpoint) {
+    EventLoop loop = transport.eventLoops().next();
+    InterBrokerClient client =
+        new InterBrokerClient(loop, transport, codecs, endpoint.host(), endpoint.port(), config);
+    return new CacheEntry<>(endpoint, client, factory.apply(client, loop));
+  }
+
+  @Override
+  public void close() {
+    entries.values().forEach(entry -> entry.client.close());
+  }
+}

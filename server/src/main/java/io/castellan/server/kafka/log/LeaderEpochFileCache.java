@@ -1,0 +1,238 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.server.storage.CheckpointFile;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The start offset of each leader epoch in a log (KIP-101, KIP-279), stored in {@code
+ * leader-epoch-checkpoint}. Owned by the partition's lane.
+ */
+public final class LeaderEpochFileCache {
+  private static final Logger log = LoggerFactory.getLogger(LeaderEpochFileCache.class);
+
+  /** The name of the checkpoint file. */
+  public static final String FILE = "leader-epoch-checkpoint";
+
+  /** Denotes an unknown leader epoch. */
+  public static final int UNDEFINED_EPOCH = -1;
+
+  /** Denotes an unknown offset. */
+  public static final long UNDEFINED_OFFSET = -1;
+
+  /** A leader epoch and the offset of the first record written in it. */
+  public record Entry(int epoch, long startOffset) {}
+
+  private final CheckpointFile checkpoint;
+  private List<Entry> entries;
+  private boolean dirty;
+
+  private LeaderEpochFileCache(CheckpointFile checkpoint, List<Entry> entries) {
+    this.checkpoint = checkpoint;
+    this.entries = List.copyOf(entries);
+  }
+
+  /**
+   * Loads the checkpoint from a partition directory. A missing or corrupt file yields an empty
+   * cache.
+   */
+  static LeaderEpochFileCache open(Path directory) {
+    CheckpointFile checkpoint = new CheckpointFile(directory.resolve(FILE));
+    try {
+      return new LeaderEpochFileCache(checkpoint, read(checkpoint));
+    } catch (StorageException e) {
+      if (e.getCause() != null) {
+        throw e;
+      }
+      log.warn(
+          "Leader epoch checkpoint is damaged; rebuilding it from the log reason={}",
+          e.getMessage());
+      SegmentFiles.delete(checkpoint.path());
+      return new LeaderEpochFileCache(checkpoint, List.of());
+    }
+  }
+
+  /**
+   * Rebuilds the entries from the batch headers. A segment is not scanned beyond the first batch
+   * that has the next segment's first epoch.
+   */
+  void rebuild(List<LogSegment> segments) {
+    clear();
+    for (int i = 0; i < segments.size(); i++) {
+      LogSegment segment = segments.get(i);
+      int nextEpoch = i + 1 < segments.size() ? firstEpoch(segments.get(i + 1)) : UNDEFINED_EPOCH;
+      BatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
+      try {
+        while ((nextEpoch < 0 || latestEpoch() < nextEpoch) && cursor.next()) {
+          assign(cursor.leaderEpoch(), cursor.baseOffset());
+        }
+      } catch (InvalidRecordException e) {
+        log.warn(
+            "Skipped the rest of a damaged segment while rebuilding leader epochs reason={}",
+            e.getMessage());
+      }
+      segment.closeFiles();
+    }
+  }
+
+  private static int firstEpoch(LogSegment segment) {
+    BatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
+    try {
+      return cursor.next() ? cursor.leaderEpoch() : UNDEFINED_EPOCH;
+    } catch (InvalidRecordException e) {
+      return UNDEFINED_EPOCH;
+    }
+  }
+
+  /** Schedules the checkpoint to be rewritten if its file has been deleted externally. */
+  void markDirtyIfFileMissing() {
+    dirty |= !entries.isEmpty() && Files.notExists(checkpoint.path());
+  }
+
+  /** Returns an empty cache for a new log, without reading the directory. */
+  static LeaderEpochFileCache empty(Path directory) {
+    return new LeaderEpochFileCache(new CheckpointFile(directory.resolve(FILE)), List.of());
+  }
+
+  private static List<Entry> read(CheckpointFile checkpoint) {
+    Path path = checkpoint.path();
+    List<String[]> lines = CheckpointFileFormat.read(checkpoint, 2);
+    List<Entry> entries = new ArrayList<>(lines.size());
+    for (String[] line : lines) {
+      int epoch = (int) CheckpointFileFormat.parseLong(line[0], path);
+      long startOffset = CheckpointFileFormat.parseLong(line[1], path);
+      if (!entries.isEmpty() && entries.get(entries.size() - 1).epoch >= epoch) {
+        throw StorageException.corrupt(path, "epoch: " + epoch + " (expected: ascending)");
+      }
+      entries.add(new Entry(epoch, startOffset));
+    }
+    return entries;
+  }
+
+  /** Returns an immutable list of the entries in ascending order. */
+  public List<Entry> entries() {
+    return entries;
+  }
+
+  /** Returns the latest epoch, or {@link #UNDEFINED_EPOCH}. */
+  public int latestEpoch() {
+    return entries.isEmpty() ? UNDEFINED_EPOCH : entries.get(entries.size() - 1).epoch;
+  }
+
+  /**
+   * Adds an epoch if it is newer than the latest, removing entries that start at or after its start
+   * offset and so have no records. The file is not written yet. This is safe because recovery can
+   * rebuild epochs from the batches, and {@link #writeIfDirty} runs before the recovery point
+   * passes them.
+   */
+  void assign(int epoch, long startOffset) {
+    if (epoch < 0 || epoch <= latestEpoch()) {
+      return;
+    }
+    List<Entry> changed = new ArrayList<>(entriesBefore(startOffset));
+    changed.add(new Entry(epoch, startOffset));
+    entries = List.copyOf(changed);
+    dirty = true;
+  }
+
+  /**
+   * Returns the result of an OffsetForLeaderEpoch lookup (KIP-101): the largest known epoch at or
+   * below the requested one, and the start offset of the next larger epoch.
+   *
+   * @param logEndOffset the end offset of the latest epoch
+   * @return epoch -1 and offset -1 if the requested epoch is undefined or newer than the latest
+   */
+  static Entry endOffsetFor(List<Entry> entries, int epoch, long logEndOffset) {
+    int latest = entries.isEmpty() ? UNDEFINED_EPOCH : entries.get(entries.size() - 1).epoch;
+    if (epoch == UNDEFINED_EPOCH || epoch > latest) {
+      return new Entry(UNDEFINED_EPOCH, UNDEFINED_OFFSET);
+    }
+    if (epoch == latest) {
+      return new Entry(epoch, logEndOffset);
+    }
+    int floor = -1;
+    for (int i = 0; i < entries.size() && entries.get(i).epoch <= epoch; i++) {
+      floor = i;
+    }
+    // An epoch older than all known epochs ends at the start offset of the oldest known one.
+    return floor < 0
+        ? new Entry(epoch, entries.get(0).startOffset)
+        : new Entry(entries.get(floor).epoch, entries.get(floor + 1).startOffset);
+  }
+
+  /** Returns the leader epoch that contains an offset, or {@link #UNDEFINED_EPOCH}. */
+  static int epochForOffset(List<Entry> entries, long offset) {
+    int epoch = UNDEFINED_EPOCH;
+    for (Entry entry : entries) {
+      if (entry.startOffset > offset) {
+        break;
+      }
+      epoch = entry.epoch;
+    }
+    return epoch;
+  }
+
+  /** Removes the epochs that start at or after the new log end offset. */
+  void truncateFromEnd(long endOffset) {
+    List<Entry> kept = entriesBefore(endOffset);
+    dirty |= kept.size() < entries.size();
+    entries = kept;
+  }
+
+  /**
+   * Removes the epochs that end before the new log start offset, and moves the start of the epoch
+   * that contains it.
+   */
+  void truncateFromStart(long startOffset) {
+    int kept = -1;
+    for (int i = 0; i < entries.size() && entries.get(i).startOffset <= startOffset; i++) {
+      kept = i;
+    }
+    if (kept < 0 || (kept == 0 && entries.get(0).startOffset == startOffset)) {
+      return;
+    }
+    List<Entry> changed = new ArrayList<>(entries.subList(kept, entries.size()));
+    changed.set(0, new Entry(entries.get(kept).epoch, startOffset));
+    entries = List.copyOf(changed);
+    dirty = true;
+  }
+
+  /** Returns the entries that start before an offset. */
+  List<Entry> entriesBefore(long offset) {
+    return entries.stream().filter(entry -> entry.startOffset < offset).toList();
+  }
+
+  /** Replaces the entries with those saved in a recovery mark. */
+  void restore(List<Entry> saved) {
+    entries = List.copyOf(saved);
+    dirty = true;
+  }
+
+  /** Removes all entries. */
+  void clear() {
+    dirty |= !entries.isEmpty();
+    entries = List.of();
+  }
+
+  /** Writes the checkpoint file if the entries have changed since the last write. */
+  void writeIfDirty() {
+    if (dirty) {
+      write();
+    }
+  }
+
+  private void write() {
+    List<String> lines = new ArrayList<>(entries.size());
+    for (Entry entry : entries) {
+      lines.add(entry.epoch + " " + entry.startOffset);
+    }
+    checkpoint.write(CheckpointFileFormat.format(lines));
+    dirty = false;
+  }
+}

@@ -1,0 +1,102 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.LegacyMessages;
+import io.castellan.kafka.protocol.record.LegacyReader;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.kafka.protocol.record.Records;
+import io.castellan.kafka.protocol.record.TimestampType;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates a message set of magic 0 or 1, as sent by producers before Kafka 0.11. The whole set is
+ * then up-converted to one batch of magic 2, as in Apache Kafka since 3.0.
+ *
+ * <p>A set is either any number of uncompressed messages or one compressed wrapper message. Its
+ * offsets are ignored and reassigned, because librdkafka and other clients sent incorrect ones.
+ */
+final class LegacyMessageValidator {
+  private LegacyMessageValidator() {}
+
+  /**
+   * Validates all entries of an iterator that is positioned before its first entry.
+   *
+   * @param maxRecordBytes the largest decompressed message allowed inside a wrapper
+   * @throws InvalidRecordException if the bytes are not a valid entry
+   */
+  static BatchValidator.Result validate(
+      Records entries, int maxRecordBytes, LogConfig config, long nowMs)
+      throws InvalidRecordException {
+    RecordValidator recordValidator =
+        new RecordValidator(config, !config.isLogAppendTime(), config.cleanupCompact(), nowMs);
+    Compression sourceCodec = Compression.NONE;
+    int count = 0;
+    int index = 0;
+    try (LegacyReader reader = new LegacyReader(maxRecordBytes)) {
+      while (entries.next()) {
+        count++;
+        BatchValidator.Result rejection = validateEntry(entries, config);
+        if (rejection != null) {
+          return rejection;
+        }
+        LegacyMessages entry = entries.legacy();
+        if (entry.isCompressed()) {
+          Compression codec = entry.compression();
+          sourceCodec = codec == null ? sourceCodec : codec;
+        }
+        if (count > 1 && sourceCodec != Compression.NONE) {
+          return BatchValidator.Result.reject(
+              ErrorCode.INVALID_RECORD,
+              "extra messages alongside a compressed message set: "
+                  + (count - 1)
+                  + " (expected: none)");
+        }
+        TimestampType timestampType = entry.timestampType();
+        for (reader.open(entry); reader.next(); index++) {
+          recordValidator.validate(index, reader.record(), timestampType);
+        }
+      }
+    }
+    if (count == 0) {
+      return BatchValidator.Result.reject(
+          ErrorCode.INVALID_RECORD,
+          "The message set is empty; it must contain at least one message");
+    }
+    BatchValidator.Result rejection = recordValidator.rejection();
+    return rejection != null
+        ? rejection
+        : new BatchValidator.Result(
+            ErrorCode.NONE,
+            null,
+            List.of(),
+            entries.position(),
+            1,
+            recordValidator.maxTimestamp(),
+            config.targetCodec(sourceCodec));
+  }
+
+  private static BatchValidator.@Nullable Result validateEntry(Records entries, LogConfig config)
+      throws InvalidRecordException {
+    if (entries.magic() >= RecordBatch.MAGIC) {
+      return BatchValidator.Result.reject(
+          ErrorCode.INVALID_RECORD,
+          "magic: "
+              + entries.magic()
+              + " in a message set that starts with an older format (expected: 0 or 1)");
+    }
+    if (entries.sizeInBytes() > config.maxMessageBytes()) {
+      return BatchValidator.Result.reject(
+          ErrorCode.MESSAGE_TOO_LARGE,
+          "message size: "
+              + entries.sizeInBytes()
+              + " (expected: <= "
+              + config.maxMessageBytes()
+              + ")");
+    }
+    entries.ensureValid();
+    return null;
+  }
+}

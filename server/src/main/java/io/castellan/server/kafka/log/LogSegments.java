@@ -1,0 +1,180 @@
+package io.castellan.server.kafka.log;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The segments of a log in offset order. There is always at least one, and the last is the active
+ * segment. Owned by the partition's lane. The {@link #array} is copy-on-write and may be shared
+ * with readers.
+ */
+final class LogSegments {
+  private final Path directory;
+  private final FileDeletionQueue deletions;
+  private LogSegment[] segments;
+  private OpenSegmentCache openFiles = OpenSegmentCache.UNBOUNDED;
+
+  /** Creates the list, which must have at least one segment. */
+  LogSegments(Path directory, List<LogSegment> segments, FileDeletionQueue deletions) {
+    this.directory = directory;
+    this.segments = segments.toArray(new LogSegment[0]);
+    this.deletions = deletions;
+  }
+
+  /** Registers current and future segments with a cache of open files. */
+  void setOpenSegmentCache(OpenSegmentCache cache) {
+    openFiles = cache;
+    for (LogSegment segment : segments) {
+      segment.setOpenSegmentCache(cache);
+    }
+  }
+
+  LogSegment[] array() {
+    return segments;
+  }
+
+  LogSegment first() {
+    return segments[0];
+  }
+
+  LogSegment active() {
+    return segments[segments.length - 1];
+  }
+
+  /** Returns the active segment, creating its files if necessary. */
+  LogSegment writable(LogConfig config) {
+    LogSegment active = active();
+    active.createFilesIfAbsent(config.preallocatedBytes());
+    return active;
+  }
+
+  int count() {
+    return segments.length;
+  }
+
+  /** Adds a new, empty active segment. */
+  void add(long baseOffset, LogConfig config, long nowMs) {
+    LogSegment next = LogSegment.create(directory, baseOffset, config.preallocatedBytes(), nowMs);
+    next.setOpenSegmentCache(openFiles);
+    segments = Arrays.copyOf(segments, segments.length + 1);
+    segments[segments.length - 1] = next;
+  }
+
+  /** Returns the segment that contains an offset, which must not be below the first base offset. */
+  LogSegment floor(long offset) {
+    int index = segments.length - 1;
+    while (segments[index].baseOffset() > offset) {
+      index--;
+    }
+    return segments[index];
+  }
+
+  /** Returns the next segment's base offset, or the log end offset for the active segment. */
+  long endOffsetOf(LogSegment segment, long logEndOffset) {
+    int next = Arrays.asList(segments).indexOf(segment) + 1;
+    return next < segments.length ? segments[next].baseOffset() : logEndOffset;
+  }
+
+  /** Removes and returns the oldest segments. */
+  List<LogSegment> removeOldest(int count) {
+    List<LogSegment> removed = List.of(Arrays.copyOf(segments, count));
+    segments = Arrays.copyOfRange(segments, count, segments.length);
+    return removed;
+  }
+
+  /** Removes the segments that start after an offset and returns them, newest first. */
+  List<LogSegment> removeAfter(long offset) {
+    int kept = segments.length;
+    while (segments[kept - 1].baseOffset() > offset) {
+      kept--;
+    }
+    List<LogSegment> removed = Arrays.asList(Arrays.copyOfRange(segments, kept, segments.length));
+    Collections.reverse(removed);
+    segments = Arrays.copyOf(segments, kept);
+    return removed;
+  }
+
+  /**
+   * Marks all segments for deletion and replaces them with one empty segment. Returns the old
+   * segments.
+   */
+  List<LogSegment> replaceAll(long baseOffset, LogConfig config, long nowMs) {
+    List<LogSegment> removed = List.of(segments);
+    // Rename first, because the new segment may have the same name as an old one.
+    removed.forEach(segment -> segment.renameTo(SegmentFiles.DELETED));
+    segments =
+        new LogSegment[] {
+          LogSegment.create(directory, baseOffset, config.preallocatedBytes(), nowMs)
+        };
+    segments[0].setOpenSegmentCache(openFiles);
+    return removed;
+  }
+
+  /**
+   * Swaps a compacted segment in for its sources with three renames: {@code .cleaned} to {@code
+   * .swap}, the sources to {@code .deleted}, and {@code .swap} to the final name. A crash before
+   * the first rename keeps the sources; after it, {@link SegmentFileCleanup} completes the swap.
+   *
+   * @return false, with nothing changed, unless the sources are still consecutive closed segments
+   *     of this list
+   */
+  boolean replace(LogSegment cleaned, List<LogSegment> sources) {
+    int from = Arrays.asList(segments).indexOf(sources.get(0));
+    int until = from + sources.size();
+    if (from < 0
+        || until >= segments.length
+        || !Arrays.asList(segments).subList(from, until).equals(sources)) {
+      return false;
+    }
+    cleaned.renameTo(SegmentFiles.SWAP);
+    markDeleted(sources);
+    cleaned.renameTo("");
+    LogSegment[] replaced = new LogSegment[segments.length - sources.size() + 1];
+    System.arraycopy(segments, 0, replaced, 0, from);
+    replaced[from] = cleaned;
+    cleaned.setOpenSegmentCache(openFiles);
+    System.arraycopy(segments, until, replaced, from + 1, segments.length - until);
+    segments = replaced;
+    return true;
+  }
+
+  /** Replaces a segment in the list, or removes it if {@code next} is null. No file is touched. */
+  void substitute(LogSegment old, @Nullable LogSegment next) {
+    List<LogSegment> changed = new ArrayList<>(Arrays.asList(segments));
+    if (next == null) {
+      changed.remove(old);
+    } else {
+      changed.set(changed.indexOf(old), next);
+      next.setOpenSegmentCache(openFiles);
+    }
+    segments = changed.toArray(new LogSegment[0]);
+  }
+
+  /** Adds the {@code .deleted} suffix to the files of removed segments. */
+  static void markDeleted(List<LogSegment> removed) {
+    removed.forEach(segment -> segment.renameTo(SegmentFiles.DELETED));
+  }
+
+  /** Schedules the deletion of segments that have been removed and renamed. */
+  void scheduleDeletion(List<LogSegment> removed, long dueMs) {
+    for (LogSegment segment : removed) {
+      deletions.add(
+          dueMs,
+          () -> {
+            segment.deleteFiles();
+            segment.releaseByOwner();
+          });
+    }
+  }
+
+  /** Releases the log's reference to every segment. */
+  void release() {
+    for (LogSegment segment : segments) {
+      segment.releaseByOwner();
+    }
+  }
+}

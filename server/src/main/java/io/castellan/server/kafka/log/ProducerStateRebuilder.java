@@ -1,0 +1,100 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.kafka.protocol.record.ControlRecord;
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.NavigableMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Rebuilds a log's producer state from the newest valid snapshot and the batches after it. */
+final class ProducerStateRebuilder {
+  private static final Logger LOG = LoggerFactory.getLogger(ProducerStateRebuilder.class);
+
+  private final Path directory;
+  private final LogSegment[] segments;
+
+  ProducerStateRebuilder(Path directory, LogSegment[] segments) {
+    this.directory = directory;
+    this.segments = segments;
+  }
+
+  /**
+   * Rebuilds the producer state as of an offset.
+   *
+   * @param producers the state to fill, which is cleared first
+   * @param logStartOffset batches below this offset are not replayed
+   * @param endOffset the offset at which to stop, exclusive
+   */
+  void rebuild(ProducerStateManager producers, long logStartOffset, long endOffset) {
+    long from = Math.max(logStartOffset, loadSnapshot(producers, endOffset));
+    for (int i = 0; i < segments.length; i++) {
+      boolean isBeforeSnapshot = i + 1 < segments.length && segments[i + 1].baseOffset() <= from;
+      if (!isBeforeSnapshot && segments[i].baseOffset() < endOffset) {
+        replay(segments[i], producers, from, endOffset);
+      }
+    }
+  }
+
+  /**
+   * Loads the newest valid snapshot at or below an offset and returns its offset, or 0 if there is
+   * none. Deletes corrupt snapshots.
+   */
+  private long loadSnapshot(ProducerStateManager producers, long endOffset) {
+    NavigableMap<Long, Path> candidates = ProducerSnapshot.list(directory).headMap(endOffset, true);
+    for (Map.Entry<Long, Path> snapshot : candidates.descendingMap().entrySet()) {
+      producers.clear();
+      String problem = ProducerSnapshot.read(snapshot.getValue(), producers);
+      if (problem == null) {
+        return snapshot.getKey();
+      }
+      LOG.warn(
+          "Deleting a corrupt producer snapshot; the state will be rebuilt from the log file={}"
+              + " problem=\"{}\"",
+          snapshot.getValue(),
+          problem);
+      ProducerSnapshot.delete(snapshot.getValue());
+    }
+    producers.clear();
+    return 0;
+  }
+
+  private static void replay(
+      LogSegment segment, ProducerStateManager producers, long from, long endOffset) {
+    BatchHeaderCursor cursor = segment.find(from, segment.sizeInBytes());
+    if (cursor == null) {
+      return;
+    }
+    try {
+      do {
+        if (cursor.baseOffset() >= endOffset) {
+          return;
+        }
+        apply(cursor, producers);
+      } while (cursor.next());
+    } catch (InvalidRecordException e) {
+      throw StorageException.corrupt(segment.path(), e.position(), String.valueOf(e.getMessage()));
+    }
+  }
+
+  /**
+   * Applies the cursor's current batch to the producer state. Returns the transaction that it
+   * aborts, if any.
+   */
+  static @Nullable AbortedTxn apply(BatchHeaderCursor cursor, ProducerStateManager producers)
+      throws InvalidRecordException {
+    if (cursor.magic() < RecordBatch.MAGIC || !cursor.batch().hasProducerId()) {
+      return null;
+    }
+    RecordBatch batch = cursor.batch();
+    if (!batch.isControl()) {
+      return producers.apply(batch, null);
+    }
+    RecordBatch fullBatch = new RecordBatch().wrap(cursor.readBatch(), 0);
+    return producers.apply(fullBatch, ControlRecord.of(fullBatch));
+  }
+}

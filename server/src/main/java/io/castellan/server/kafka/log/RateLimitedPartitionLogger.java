@@ -1,0 +1,80 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.server.kafka.TopicPartition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.event.Level;
+
+/**
+ * Logs per-partition messages without flooding the log when thousands of partitions report the same
+ * event. After {@value #MAX_LINES} lines with one message in a window, further lines go to DEBUG
+ * and are counted in a summary. Owned by one lane.
+ */
+public final class RateLimitedPartitionLogger {
+  /** The length of a rate-limiting window. */
+  public static final long WINDOW_MS = 10_000;
+
+  static final int MAX_LINES = 100;
+  private static final int MAX_EXAMPLES = 10;
+
+  private static final class Window {
+    int lines;
+    final List<TopicPartition> examples = new ArrayList<>();
+  }
+
+  private final Executor afterWindow;
+  private final Map<String, Window> windows = new HashMap<>();
+
+  /**
+   * Creates a logger.
+   *
+   * @param afterWindow runs a task on the owning lane after {@link #WINDOW_MS}
+   */
+  public RateLimitedPartitionLogger(Executor afterWindow) {
+    this.afterWindow = afterWindow;
+  }
+
+  /**
+   * Logs the message, followed by {@code partition=…} and the formatted values.
+   *
+   * @param message a constant, used as the rate-limiting key
+   * @param format further {@code key={}} pairs for the values
+   */
+  public void log(
+      Logger logger,
+      Level level,
+      String message,
+      TopicPartition partition,
+      String format,
+      @Nullable Object... values) {
+    Window window = windows.computeIfAbsent(message, any -> new Window());
+    boolean suppressed = ++window.lines > MAX_LINES;
+    if (suppressed && window.examples.size() < MAX_EXAMPLES) {
+      window.examples.add(partition);
+    }
+    logger
+        .atLevel(suppressed ? Level.DEBUG : level)
+        .log(message + " partition=" + partition + (format.isEmpty() ? "" : " " + format), values);
+    if (window.lines == 1) {
+      afterWindow.execute(() -> summarize(logger, level, message, window));
+    }
+  }
+
+  private void summarize(Logger logger, Level level, String message, Window window) {
+    windows.remove(message);
+    if (window.lines > MAX_LINES) {
+      logger
+          .atLevel(level)
+          .log(
+              "{} (summary; DEBUG names every partition) more={} examples={}",
+              message,
+              window.lines - MAX_LINES,
+              window.examples);
+    }
+  }
+}

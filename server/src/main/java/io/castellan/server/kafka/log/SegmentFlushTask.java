@@ -1,0 +1,61 @@
+package io.castellan.server.kafka.log;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fsyncs closed segments, which can take seconds. Call {@link #run} on a thread that may block,
+ * then pass the task to {@link PartitionLog#onFlushed} on the log's lane, whether or not it
+ * succeeded.
+ */
+public final class SegmentFlushTask implements Runnable {
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentFlushTask.class);
+
+  private final Path directory;
+  private final List<LogSegment> segments;
+  private final List<Path> snapshots;
+  private volatile boolean done;
+
+  /** Creates a task that takes over one reference to each segment. */
+  SegmentFlushTask(Path directory, List<LogSegment> segments, List<Path> snapshots) {
+    this.directory = directory;
+    this.segments = segments;
+    this.snapshots = snapshots;
+  }
+
+  /**
+   * Fsyncs the segments, snapshots and directory. Stops early if a segment has been deleted.
+   *
+   * @throws io.castellan.server.storage.StorageException if a file cannot be fsynced
+   */
+  @Override
+  public void run() {
+    try {
+      for (LogSegment segment : segments) {
+        segment.fsyncWithIndexes();
+      }
+      for (Path snapshot : snapshots) {
+        ProducerSnapshot.fsync(snapshot);
+      }
+      LogFlusher.fsyncDirectory(directory);
+      done = true;
+    } catch (SegmentFileMissingException deleted) {
+      // The next flush task covers the segments that remain.
+      LOG.debug("Segment was deleted before it could be flushed directory={}", directory, deleted);
+    } finally {
+      segments.forEach(LogSegment::release);
+    }
+  }
+
+  /** Returns true if everything was fsynced. */
+  public boolean isDone() {
+    return done;
+  }
+
+  /** Returns the producer snapshots that this task fsyncs. */
+  List<Path> snapshots() {
+    return snapshots;
+  }
+}

@@ -1,0 +1,29 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.server.kafka.TopicPartition;
+import java.util.SplittableRandom;
+
+/**
+ * The age at which the active segment rolls: the configured age minus random jitter, so that logs
+ * do not all roll at once. Owned by the partition's lane.
+ */
+final class SegmentRollAge {
+  private final SplittableRandom random;
+  private long maxAgeMs;
+
+  SegmentRollAge(TopicPartition topicPartition, LogConfig config) {
+    // The jitter only spreads partitions apart, so a fixed seed per partition is enough.
+    this.random = new SplittableRandom(topicPartition.hashCode());
+    recompute(config);
+  }
+
+  /** Picks a new jitter, after a roll or a config change. */
+  void recompute(LogConfig config) {
+    long jitter = Math.min(config.segmentJitterMs(), config.segmentMs());
+    maxAgeMs = config.rollMs() - (jitter == 0 ? 0 : random.nextLong(jitter));
+  }
+
+  long maxAgeMs() {
+    return maxAgeMs;
+  }
+}

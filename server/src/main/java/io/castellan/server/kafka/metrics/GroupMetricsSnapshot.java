@@ -1,0 +1,33 @@
+package io.castellan.server.kafka.metrics;
+
+import io.castellan.server.kafka.GroupLag;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * A snapshot of the groups that one broker coordinates.
+ *
+ * @param states the number of groups in each state, such as {@code Stable}
+ * @param offsetCount the number of committed offsets; share groups have none
+ * @param lags the lag of each group on each partition
+ */
+public record GroupMetricsSnapshot(
+    Map<String, Integer> states, int offsetCount, List<GroupLag> lags) {
+
+  /** Produces snapshots. */
+  public interface Source {
+    /**
+     * Collects a snapshot from the coordinator and the leaders of the consumed partitions. May be
+     * called from any thread.
+     *
+     * @param callback called once, on a thread that may do slow work
+     */
+    void collect(Consumer<GroupMetricsSnapshot> callback);
+  }
+
+  /** Returns the total number of groups. */
+  public int groupCount() {
+    return states.values().stream().mapToInt(Integer::intValue).sum();
+  }
+}

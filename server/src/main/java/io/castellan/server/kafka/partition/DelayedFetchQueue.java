@@ -1,0 +1,65 @@
+package io.castellan.server.kafka.partition;
+
+import java.util.ArrayList;
+
+/**
+ * The delayed fetches that wait for new data on one partition. Owned by the partition's lane.
+ *
+ * <p>A multi-partition fetch that one partition wakes stays, completed, in the queues of the
+ * others, because removing it would cost one task per partition. Instead, a queue purges completed
+ * fetches whenever it has doubled in size since the last purge.
+ */
+final class DelayedFetchQueue {
+  private static final int MIN_PURGE_THRESHOLD = 16;
+
+  private record Entry(DelayedFetchTrigger fetch, DelayedFetchTrigger.Watch watch) {}
+
+  private final ArrayList<Entry> entries = new ArrayList<>();
+  private final ParkedFollowers parkedFollowers = new ParkedFollowers();
+  private int purgeThreshold = MIN_PURGE_THRESHOLD;
+
+  /** Returns the caught-up followers that are parked on this partition. */
+  ParkedFollowers parkedFollowers() {
+    return parkedFollowers;
+  }
+
+  /** Adds a delayed fetch with its entry for this partition. */
+  void add(DelayedFetchTrigger fetch, DelayedFetchTrigger.Watch watch) {
+    if (entries.size() >= purgeThreshold) {
+      purgeCompleted();
+    }
+    entries.add(new Entry(fetch, watch));
+  }
+
+  /** Wakes the delayed fetches that now have enough data. */
+  void onProgress() {
+    if (entries.isEmpty()) {
+      return;
+    }
+    for (int i = 0; i < entries.size(); i++) {
+      Entry entry = entries.get(i);
+      if (!entry.fetch.isDone()) {
+        entry.fetch.onProgress(entry.watch);
+      }
+    }
+    purgeCompleted();
+  }
+
+  /** Wakes all delayed fetches and parked followers, after a leadership change or an error. */
+  void wakeAll() {
+    entries.forEach(entry -> entry.fetch.wake());
+    entries.clear();
+    purgeThreshold = MIN_PURGE_THRESHOLD;
+    parkedFollowers.wakeAll();
+  }
+
+  /** Returns the number of queued fetches, including completed ones. */
+  int size() {
+    return entries.size();
+  }
+
+  private void purgeCompleted() {
+    entries.removeIf(entry -> entry.fetch.isDone());
+    purgeThreshold = Math.max(MIN_PURGE_THRESHOLD, 2 * entries.size());
+  }
+}

@@ -1,0 +1,150 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.lane.Lane;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Wakes a delayed fetch, which found fewer than its minimum bytes, when its partitions have enough
+ * new data. Thread-safe.
+ *
+ * <p>It is registered on the lane of each partition. After an append, that lane sums the published
+ * byte counters of the fetch's partitions and wakes the fetch if the minimum is reached. Only the
+ * first wake-up counts, including the timeout. The byte count is an estimate, so the woken fetch
+ * reads again and may wait again.
+ *
+ * <p>Registration must not miss an append that happens between the event loop's read and the
+ * registration. Each watch therefore carries the counter from <em>before</em> the read, and the
+ * lane compares it again when it registers the fetch.
+ */
+public final class DelayedFetchTrigger {
+
+  /**
+   * The state of one partition before the fetch read it.
+   *
+   * @param partition the partition to watch
+   * @param readableBytes {@link DelayedFetchSource#readableBytes} before the read, or {@link
+   *     DelayedFetchSource#appendedBytes} for a follower
+   * @param follower whether the reader may read up to the log end offset
+   * @param lastStableOffset the last stable offset before the read for a read_committed consumer,
+   *     otherwise -1
+   * @param hadUnstableRecords whether there were records between the last stable offset and the
+   *     high watermark, which a small marker can make readable
+   */
+  public record Watch(
+      DelayedFetchSource partition,
+      long readableBytes,
+      boolean follower,
+      long lastStableOffset,
+      boolean hadUnstableRecords) {
+
+    long newBytes() {
+      long currentBytes = follower ? partition.appendedBytes() : partition.readableBytes();
+      long grownBytes = currentBytes - readableBytes;
+      if (lastStableOffset < 0) {
+        return grownBytes;
+      }
+      if (partition.lastStableOffset() == lastStableOffset) {
+        return 0;
+      }
+      // Completing a transaction exposes records that were appended and counted before the read.
+      return hadUnstableRecords ? Integer.MAX_VALUE : grownBytes;
+    }
+  }
+
+  /** The wake-up callback; null once the fetch is done. */
+  private final AtomicReference<@Nullable Runnable> onReady;
+
+  private final long missingBytes;
+  private volatile List<Watch> watches;
+
+  /**
+   * Creates a trigger.
+   *
+   * @param missingBytes the number of further bytes needed, at least 1
+   * @param watches one entry per partition
+   * @param onReady run once, on the thread that wakes the fetch; it must only hand off to the
+   *     fetch's event loop
+   */
+  public DelayedFetchTrigger(long missingBytes, List<Watch> watches, Runnable onReady) {
+    this.missingBytes = missingBytes;
+    this.watches = List.copyOf(watches);
+    this.onReady = new AtomicReference<>(onReady);
+  }
+
+  /** Registers the fetch with its partitions, using one task per lane. */
+  public void start() {
+    List<Watch> all = watches;
+    Set<Lane> lanes = new HashSet<>(4);
+    for (Watch watch : all) {
+      Lane lane = watch.partition().lane();
+      if (lanes.add(lane)) {
+        Runnable registration = () -> register(lane, all);
+        if (watch.partition().canRunInline()) {
+          lane.executeInline(registration);
+        } else {
+          lane.execute(registration);
+        }
+      }
+    }
+  }
+
+  private void register(Lane lane, List<Watch> all) {
+    for (Watch watch : all) {
+      if (watch.partition().lane() == lane && !isDone()) {
+        watch.partition().addDelayedFetch(this, watch);
+      }
+    }
+    wakeIfSatisfied(); // covers appends between the read and this registration
+  }
+
+  /** Returns true if the fetch was woken, timed out or cancelled. */
+  public boolean isDone() {
+    return onReady.get() == null;
+  }
+
+  /** Wakes the fetch unless it is already done. */
+  public void wake() {
+    Runnable ready = onReady.getAndSet(null);
+    if (ready != null) {
+      watches =
+          // partitions may still reference this object, so release what it references
+          List.of();
+      ready.run();
+    }
+  }
+
+  /** Cancels the fetch without waking it, because its connection has closed. */
+  public void cancel() {
+    onReady.set(null);
+    watches = List.of();
+  }
+
+  /**
+   * Wakes the fetch if new data on this partition, alone or with the others, reaches the minimum.
+   * Most fetches need only one byte and never check the other partitions.
+   */
+  void onProgress(Watch watch) {
+    long progress = watch.newBytes();
+    if (progress >= missingBytes) {
+      wake();
+    } else if (progress > 0) {
+      wakeIfSatisfied();
+    }
+  }
+
+  /** Wakes the fetch if its partitions together have enough new bytes. */
+  public void wakeIfSatisfied() {
+    long progress = 0;
+    for (Watch watch : watches) {
+      progress += watch.newBytes();
+      if (progress >= missingBytes) {
+        wake();
+        return;
+      }
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.Timer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A partition's acks=all appends that wait for the high watermark to pass them. Owned by the
+ * partition's lane.
+ *
+ * <p>Appends arrive in offset order and the high watermark only grows, so they complete from the
+ * head of the queue without a search.
+ */
+final class DelayedProduceQueue {
+
+  /** A delayed append. */
+  private record Entry(long requiredHighWatermark, long deadlineMs, Consumer<ErrorCode> callback) {}
+
+  private final Lane lane;
+  private final ArrayDeque<Entry> waiting = new ArrayDeque<>();
+  private @Nullable Timer timeoutTimer;
+  private long timerDeadlineMs = Long.MAX_VALUE;
+
+  DelayedProduceQueue(Lane lane) {
+    this.lane = lane;
+  }
+
+  /**
+   * Waits for the high watermark to reach an offset.
+   *
+   * @param requiredHighWatermark the offset after the append's last record
+   * @param timeoutMs the time after which it fails with {@code REQUEST_TIMED_OUT}; the records stay
+   *     in the log
+   * @param callback called once, on the lane, with {@code NONE} or an error
+   */
+  void await(long requiredHighWatermark, int timeoutMs, Consumer<ErrorCode> callback) {
+    lane.assertOwner();
+    long deadlineMs = lane.clock().monotonicMs() + Math.max(0, timeoutMs);
+    waiting.addLast(new Entry(requiredHighWatermark, deadlineMs, callback));
+    scheduleTimeout(deadlineMs);
+  }
+
+  /**
+   * Waits for the high watermark to reach an offset, and succeeds even if the ISR is below {@code
+   * min.insync.replicas}.
+   */
+  void awaitIgnoringMinIsr(
+      long requiredHighWatermark, int timeoutMs, Consumer<ErrorCode> callback) {
+    await(
+        requiredHighWatermark,
+        timeoutMs,
+        error ->
+            callback.accept(
+                error == ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND ? ErrorCode.NONE : error));
+  }
+
+  /**
+   * Keeps one timer for the earliest deadline. Most appends complete long before it, so the timer
+   * is not cancelled and may fire with nothing to expire.
+   */
+  private void scheduleTimeout(long deadlineMs) {
+    if (deadlineMs >= timerDeadlineMs) {
+      return;
+    }
+    if (timeoutTimer != null) {
+      timeoutTimer.cancel();
+    }
+    timerDeadlineMs = deadlineMs;
+    timeoutTimer = lane.schedule(deadlineMs - lane.clock().monotonicMs(), this::expire);
+  }
+
+  /**
+   * Completes the appends that the high watermark has passed.
+   *
+   * @param error {@code NONE}, or {@code NOT_ENOUGH_REPLICAS_AFTER_APPEND} if the ISR has shrunk
+   *     below the minimum
+   */
+  void onHighWatermark(long highWatermark, ErrorCode error) {
+    Entry head;
+    while ((head = waiting.peekFirst()) != null && head.requiredHighWatermark <= highWatermark) {
+      waiting.pollFirst();
+      head.callback.accept(error);
+    }
+  }
+
+  /** Fails all delayed appends, after a loss of leadership or a disk failure. */
+  void failAll(ErrorCode error) {
+    Entry head;
+    while ((head = waiting.pollFirst()) != null) {
+      head.callback.accept(error);
+    }
+  }
+
+  /** Returns the number of delayed appends. */
+  int size() {
+    return waiting.size();
+  }
+
+  private void expire() {
+    timeoutTimer = null;
+    timerDeadlineMs = Long.MAX_VALUE;
+    long nowMs = lane.clock().monotonicMs();
+    List<Entry> expired = new ArrayList<>();
+    long nextMs = Long.MAX_VALUE;
+    for (Iterator<Entry> iterator = waiting.iterator(); iterator.hasNext(); ) {
+      Entry entry = iterator.next();
+      if (entry.deadlineMs <= nowMs) {
+        iterator.remove();
+        expired.add(entry);
+      } else {
+        nextMs = Math.min(nextMs, entry.deadlineMs);
+      }
+    }
+    if (nextMs < Long.MAX_VALUE) {
+      scheduleTimeout(nextMs);
+    }
+    expired.forEach(entry -> entry.callback.accept(ErrorCode.REQUEST_TIMED_OUT));
+  }
+}

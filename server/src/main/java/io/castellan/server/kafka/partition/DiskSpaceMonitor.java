@@ -1,0 +1,106 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.lane.Clock;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks whether a log directory's disk is full. A full disk is not a failed disk: the logs stay
+ * readable and consistent, and retention keeps freeing space. While it is full, appends are
+ * rejected at once; every second, if there is free space, they are let through again to test the
+ * disk. Apache Kafka instead takes the directory offline, and exits if it was the last one.
+ *
+ * <p>Thread-safe.
+ */
+final class DiskSpaceMonitor {
+  private static final Logger log = LoggerFactory.getLogger(DiskSpaceMonitor.class);
+
+  /** The interval between checks for free space. */
+  private static final long RETRY_MS = 1000;
+
+  /** Appends are not retried with less free space than this. */
+  private static final long MIN_FREE_BYTES = 1 << 20;
+
+  private static final long DESCRIPTOR_LOG_INTERVAL_MS = 30_000;
+
+  private final Path directory;
+  private final AtomicLong nextDescriptorLogMs = new AtomicLong(Long.MIN_VALUE);
+  private final AtomicBoolean full = new AtomicBoolean();
+  private final AtomicLong nextRetryMs = new AtomicLong();
+
+  DiskSpaceMonitor(Path directory) {
+    this.directory = directory;
+  }
+
+  /** Records a write that failed for lack of disk space or file descriptors. */
+  void onDiskFull(StorageException cause, long monotonicMs) {
+    if (cause.isOutOfDescriptors()) {
+      onOutOfDescriptors(cause, monotonicMs);
+      return;
+    }
+    nextRetryMs.set(monotonicMs + RETRY_MS);
+    if (full.compareAndSet(false, true)) {
+      log.error(
+          "Log directory is full; produce requests are rejected until disk space is freed, and"
+              + " fetches still work directory={} reason={}",
+          directory,
+          cause.getMessage());
+    }
+  }
+
+  /**
+   * Logs a rate-limited error. Appends to open files still work, so none is rejected in advance.
+   */
+  private void onOutOfDescriptors(StorageException cause, long monotonicMs) {
+    long due = nextDescriptorLogMs.get();
+    if (monotonicMs >= due
+        && nextDescriptorLogMs.compareAndSet(due, monotonicMs + DESCRIPTOR_LOG_INTERVAL_MS)) {
+      log.error(
+          "Out of file descriptors; operations that open a file fail and are retried. Raise the"
+              + " limit (ulimit -n, LimitNOFILE) or lower max.connections directory={} reason={}",
+          directory,
+          cause.getMessage());
+    }
+  }
+
+  /** Records a successful write, which ends the disk-full state. */
+  void onWritten() {
+    if (full.get() && full.compareAndSet(true, false)) {
+      log.info("Log directory has free space again and accepts appends directory={}", directory);
+    }
+  }
+
+  /**
+   * Returns true if an append should be rejected without trying it. Once a retry is due, every
+   * caller may try: a follower checks both before it fetches and when records arrive, and a
+   * caught-up follower writes nothing.
+   */
+  boolean isFull(Clock clock) {
+    if (!full.get()) {
+      return false;
+    }
+    long monotonicMs = clock.monotonicMs();
+    if (monotonicMs < nextRetryMs.get()) {
+      return true;
+    }
+    if (hasMinFreeSpace()) {
+      return false;
+    }
+    nextRetryMs.set(monotonicMs + RETRY_MS);
+    return true;
+  }
+
+  private boolean hasMinFreeSpace() {
+    try {
+      return Files.getFileStore(directory).getUsableSpace() >= MIN_FREE_BYTES;
+    } catch (IOException e) {
+      return true; // let the append report the error
+    }
+  }
+}

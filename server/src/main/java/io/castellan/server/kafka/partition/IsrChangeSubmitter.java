@@ -1,0 +1,28 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.replica.IsrChange;
+import java.util.function.Consumer;
+
+/**
+ * Persists a leader's ISR changes in the partition state from which the controller elects leaders.
+ * Thread-safe; one thread's requests for a partition are sent in order.
+ */
+@FunctionalInterface
+public interface IsrChangeSubmitter {
+  /**
+   * Submits an ISR change.
+   *
+   * @param topicId the topic id, or {@link Uuid#ZERO} if the topic has none
+   * @param change the change, which is committed only if its leader epoch and partition epoch are
+   *     still current
+   * @param callback called once, on any thread, within the request timeout; the leader has one
+   *     change in flight at a time and retries one whose outcome is unknown
+   */
+  void submit(
+      TopicPartition topicPartition,
+      Uuid topicId,
+      IsrChange change,
+      Consumer<AlterPartitionResult> callback);
+}

@@ -1,0 +1,200 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.replica.IsrChange;
+import io.castellan.server.kafka.replica.LeaderEpochState;
+import io.castellan.server.kafka.replica.ReplicaTracker;
+import io.castellan.server.lane.Lane;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages the ISR of a replicated partition on its leader. {@link ReplicaTracker} decides which
+ * changes to propose; this class submits them and retries until they are committed or the
+ * controller sends new state. Owned by the partition's lane.
+ */
+final class IsrManager {
+  private static final Logger log = LoggerFactory.getLogger(IsrManager.class);
+
+  /** The backoff before retrying an ISR change that failed or was rejected. */
+  private static final long RETRY_MS = 500;
+
+  private final TopicPartition topicPartition;
+  private final int brokerId;
+  private final Lane lane;
+  private final ReplicationContext context;
+  private final ReplicaTracker tracker;
+  private final Runnable onIsrUpdate;
+  private Uuid topicId = Uuid.ZERO;
+  private long expandBackoffUntilMs = Long.MIN_VALUE;
+
+  /**
+   * Creates a manager.
+   *
+   * @param onIsrUpdate called on the lane when an ISR change is committed or rejected
+   */
+  IsrManager(
+      TopicPartition topicPartition,
+      int brokerId,
+      Lane lane,
+      ReplicationContext context,
+      Runnable onIsrUpdate) {
+    this.topicPartition = topicPartition;
+    this.brokerId = brokerId;
+    this.lane = lane;
+    this.context = context;
+    this.tracker = new ReplicaTracker(brokerId, context.maxLagMs(), context.isrEligibility());
+    this.onIsrUpdate = onIsrUpdate;
+  }
+
+  void becomeLeader(LeaderAndIsrState partitionState, long epochStartOffset, long logEndOffset) {
+    topicId = partitionState.topicId();
+    expandBackoffUntilMs = Long.MIN_VALUE;
+    tracker.becomeLeader(
+        new LeaderEpochState(
+            partitionState.leaderEpoch(),
+            partitionState.partitionEpoch(),
+            partitionState.isr(),
+            partitionState.replicas(),
+            epochStartOffset),
+        logEndOffset,
+        nowMs());
+  }
+
+  /** Gives up leadership. An in-flight ISR change is not retried. */
+  void resign() {
+    tracker.resign();
+  }
+
+  List<Integer> isr() {
+    return tracker.isr();
+  }
+
+  int partitionEpoch() {
+    return tracker.partitionEpoch();
+  }
+
+  /** Returns the new high watermark; see {@link ReplicaTracker#highWatermark}. */
+  long highWatermark(long current, long logEndOffset, int minInsyncReplicas) {
+    return tracker.highWatermark(current, logEndOffset, minInsyncReplicas, nowMs());
+  }
+
+  /** Returns the low watermark; see {@link ReplicaTracker#lowWatermark}. */
+  long lowWatermark(long logStartOffset) {
+    return tracker.lowWatermark(logStartOffset);
+  }
+
+  /**
+   * Returns the highest log start offset in the ISR; see {@link
+   * ReplicaTracker#maxIsrLogStartOffset}.
+   */
+  long maxIsrLogStartOffset(long logStartOffset) {
+    return tracker.maxIsrLogStartOffset(logStartOffset);
+  }
+
+  /** Records a follower's fetch offset and expands the ISR if it has caught up. */
+  void onFetch(FollowerFetchInfo fetch, long logEndOffset, long highWatermark) {
+    long nowMs = nowMs();
+    if (tracker.onFetch(
+            fetch.brokerId(),
+            fetch.fetchOffset(),
+            fetch.logStartOffset(),
+            fetch.brokerEpoch(),
+            logEndOffset,
+            nowMs)
+        && nowMs >= expandBackoffUntilMs) {
+      submit(tracker.maybeExpandIsr(fetch.brokerId(), highWatermark));
+    }
+  }
+
+  /** Records that a parked follower was caught up as of its last fetch. */
+  void onParkedFollowerCaughtUp(int follower, long lastFetchMs) {
+    tracker.onCaughtUpWhileParked(follower, lastFetchMs);
+  }
+
+  /**
+   * Removes followers from the ISR that have not caught up within {@code replica.lag.time.max.ms}.
+   */
+  void maybeShrinkIsr(long logEndOffset) {
+    submit(tracker.maybeShrinkIsr(logEndOffset, nowMs()));
+  }
+
+  private void submit(@Nullable IsrChange change) {
+    if (change != null) {
+      context
+          .isrChangeSubmitter()
+          .submit(
+              topicPartition,
+              topicId,
+              change,
+              result -> lane.execute(() -> onResult(change, result)));
+    }
+  }
+
+  private void onResult(IsrChange change, AlterPartitionResult result) {
+    if (result instanceof AlterPartitionResult.Committed committed) {
+      List<Integer> before = tracker.isr();
+      if (committed.leader() == brokerId
+          && tracker.onCommitted(
+              committed.leaderEpoch(), committed.isr(), committed.partitionEpoch())) {
+        log.info(
+            "ISR updated partition={} from={} to={} leaderEpoch={} partitionEpoch={}",
+            topicPartition,
+            before,
+            committed.isr(),
+            committed.leaderEpoch(),
+            committed.partitionEpoch());
+        context.stats().onIsrChange(before.size(), committed.isr().size());
+        onIsrUpdate.run();
+      }
+      return;
+    }
+    context.stats().onIsrFailure();
+    if (result instanceof AlterPartitionResult.Rejected rejected
+        && isDefiniteRejection(rejected.error())
+        && tracker.onRejected(change, nowMs())) {
+      log.info(
+          "ISR change was rejected partition={} proposedIsr={} error={}",
+          topicPartition,
+          change.isr(),
+          rejected.error());
+      expandBackoffUntilMs = nowMs() + RETRY_MS;
+      onIsrUpdate.run();
+      return;
+    }
+    if (result instanceof AlterPartitionResult.Unknown && tracker.isPending(change)) {
+      tracker.onOutcomeUnknown(nowMs());
+    }
+    log.debug(
+        "ISR change was not confirmed and will be retried partition={} result={}",
+        topicPartition,
+        result);
+    lane.schedule(RETRY_MS, () -> retry(change));
+  }
+
+  /**
+   * Returns true if the error means that the proposed ISR was definitely not committed. An epoch
+   * error means that the partition state changed unnoticed, so the proposed members may be in the
+   * ISR until the controller says otherwise.
+   */
+  private static boolean isDefiniteRejection(ErrorCode error) {
+    return error == ErrorCode.INELIGIBLE_REPLICA
+        || error == ErrorCode.OPERATION_NOT_ATTEMPTED
+        || error == ErrorCode.INVALID_REQUEST;
+  }
+
+  private void retry(IsrChange change) {
+    if (tracker.isPending(change)) {
+      submit(tracker.pendingChange());
+    }
+  }
+
+  private long nowMs() {
+    return TimeUnit.NANOSECONDS.toMillis(lane.clock().nanoTime());
+  }
+}

@@ -1,0 +1,68 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.lane.Lane;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * Retries LeaderAndIsr partition states that failed because the disk was too full to create or open
+ * the log. The controller does not resend them: it considers these replicas offline until notified
+ * otherwise. Owned by a storage lane.
+ */
+final class LeaderAndIsrRetryQueue {
+  private static final long RETRY_MS = 1000;
+
+  private final Lane lane;
+  private final Map<TopicPartition, LeaderAndIsrState> pending = new LinkedHashMap<>();
+  private boolean scheduled;
+  private boolean retrying;
+
+  LeaderAndIsrRetryQueue(Lane lane) {
+    this.lane = lane;
+  }
+
+  /**
+   * Queues a partition state for a retry.
+   *
+   * @param retry applies the state or queues it again, and returns true if the log is now available
+   * @param onRecovered runs after a retry round in which any state was applied
+   * @return false if this is a repeated failure of a queued state
+   */
+  boolean add(
+      LeaderAndIsrState partitionState, Predicate<LeaderAndIsrState> retry, Runnable onRecovered) {
+    lane.assertOwner();
+    pending.put(partitionState.topicPartition(), partitionState);
+    if (!scheduled) {
+      scheduled = true;
+      lane.schedule(RETRY_MS, () -> retryAll(retry, onRecovered));
+    }
+    return !retrying;
+  }
+
+  /** Drops a partition's queued state, because a newer request supersedes it. */
+  void remove(TopicPartition topicPartition) {
+    lane.assertOwner();
+    pending.remove(topicPartition);
+  }
+
+  private void retryAll(Predicate<LeaderAndIsrState> retry, Runnable onRecovered) {
+    scheduled = false;
+    List<LeaderAndIsrState> all = List.copyOf(pending.values());
+    pending.clear();
+    retrying = true;
+    boolean anySucceeded = false;
+    try {
+      for (LeaderAndIsrState partitionState : all) {
+        anySucceeded |= retry.test(partitionState);
+      }
+    } finally {
+      retrying = false;
+    }
+    if (anySucceeded) {
+      onRecovered.run();
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.log.FileDeletionQueue;
+import io.castellan.server.kafka.log.LogDirectory;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.lane.Lane;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of one log's move to another log directory (KIP-113). The future log is owned by the
+ * mover's lane while it catches up, and by the partition's lane during the final swap. Ownership
+ * changes through {@link #transferTo}.
+ */
+public final class LogDirMove {
+  private final Partition partition;
+  private final LogDirectory target;
+  private final @Nullable Path existingDirectory;
+  private final FileDeletionQueue deletions = new FileDeletionQueue();
+  private volatile Lane owner;
+  private volatile boolean cancelled;
+  private volatile @Nullable PartitionLog future;
+
+  /** The source log's truncation count when the future log was last known to match it. */
+  private int sourceTruncationCount;
+
+  /**
+   * Creates a move.
+   *
+   * @param existingDirectory the future log's directory from a previous process, or null to create
+   *     one
+   */
+  LogDirMove(
+      Partition partition, LogDirectory target, @Nullable Path existingDirectory, Lane owner) {
+    this.partition = partition;
+    this.target = target;
+    this.existingDirectory = existingDirectory;
+    this.owner = owner;
+  }
+
+  Partition partition() {
+    return partition;
+  }
+
+  public TopicPartition topicPartition() {
+    return partition.topicPartition();
+  }
+
+  LogDirectory target() {
+    return target;
+  }
+
+  /** Returns the destination log directory. Thread-safe. */
+  public Path targetDirectory() {
+    return target.path();
+  }
+
+  /**
+   * Returns the future log's deletion queue. The log has no readers, so deletions need no delay.
+   */
+  FileDeletionQueue deletions() {
+    return deletions;
+  }
+
+  @Nullable Path existingDirectory() {
+    return existingDirectory;
+  }
+
+  /** Returns the current view of the future log, or null until it is open. Thread-safe. */
+  public @Nullable LogView view() {
+    PartitionLog opened = future;
+    return opened == null ? null : opened.view();
+  }
+
+  @Nullable PartitionLog future() {
+    return future;
+  }
+
+  void setFutureLog(PartitionLog log) {
+    future = log;
+  }
+
+  /** Transfers the future log to another lane. Called by the current owner. */
+  void transferTo(Lane next) {
+    owner = next;
+  }
+
+  boolean isOwnedBy(Lane lane) {
+    return owner == lane;
+  }
+
+  void assertOwner() {
+    owner.assertOwner();
+  }
+
+  /** Cancels the move. Thread-safe. */
+  void cancel() {
+    cancelled = true;
+  }
+
+  boolean isCancelled() {
+    return cancelled;
+  }
+
+  int sourceTruncationCount() {
+    return sourceTruncationCount;
+  }
+
+  void setSourceTruncationCount(int count) {
+    sourceTruncationCount = count;
+  }
+}

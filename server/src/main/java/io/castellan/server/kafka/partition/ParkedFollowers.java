@@ -1,0 +1,92 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.kafka.log.LogView;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The caught-up followers that are parked on one partition, each with the log view that it last
+ * saw. There is at most one entry per broker. Owned by the partition's lane.
+ */
+final class ParkedFollowers {
+  private record Entry(ParkedFollower follower, LogView seenView) {}
+
+  /** Starts as a shared empty list, so that partitions without followers allocate nothing. */
+  private List<Entry> entries = List.of();
+
+  /**
+   * Parks a follower, replacing any earlier entry of the same broker.
+   *
+   * @param seenView the log view that the follower has caught up with
+   */
+  void add(ParkedFollower follower, LogView seenView) {
+    if (entries.isEmpty()) {
+      entries = new ArrayList<>(2);
+    }
+    Entry added = new Entry(follower, seenView);
+    for (int i = 0; i < entries.size(); i++) {
+      ParkedFollower previous = entries.get(i).follower;
+      if (previous.brokerId() == follower.brokerId()) {
+        entries.set(i, added);
+        if (!previous.equals(follower)) {
+          // belongs to another fetch session, which may still be the broker's current one
+          previous.wake(true);
+        }
+        return;
+      }
+    }
+    entries.add(added);
+  }
+
+  /**
+   * Wakes the followers that have not seen this log view.
+   *
+   * @param isrManager receives the last caught-up time of each follower that is unparked; may be
+   *     null
+   */
+  void onLogChanged(LogView currentView, @Nullable IsrManager isrManager) {
+    for (int i = entries.size() - 1; i >= 0; i--) {
+      Entry entry = entries.get(i);
+      if (entry.seenView == currentView) {
+        continue;
+      }
+      if (entry.seenView.logEndOffset() == currentView.logEndOffset()) {
+        // The follower still has all records, so it stays parked and its delayed fetch keeps
+        // waiting.
+        entries.set(i, new Entry(entry.follower, currentView));
+        entry.follower.wake(false);
+        continue;
+      }
+      entries.remove(i);
+      if (isrManager != null) {
+        reportCaughtUp(isrManager, entry.follower);
+      }
+      entry.follower.wake(true);
+    }
+  }
+
+  /**
+   * Wakes all followers after an ISR change, because one outside the ISR must report its offset
+   * even if the log is unchanged.
+   *
+   * @param isrManager receives each follower's last caught-up time; may be null
+   */
+  void onIsrChanged(@Nullable IsrManager isrManager) {
+    if (isrManager != null) {
+      entries.forEach(entry -> reportCaughtUp(isrManager, entry.follower));
+    }
+    wakeAll();
+  }
+
+  private static void reportCaughtUp(IsrManager isrManager, ParkedFollower follower) {
+    isrManager.onParkedFollowerCaughtUp(follower.brokerId(), follower.lastFetchMs());
+  }
+
+  /** Wakes all followers, after a leadership change or an error. */
+  void wakeAll() {
+    List<Entry> previous = entries;
+    entries = List.of();
+    previous.forEach(entry -> entry.follower.wake(true));
+  }
+}

@@ -1,0 +1,24 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.kafka.TopicPartition;
+
+/** Fetches records from leaders for this broker's follower partitions. Thread-safe. */
+public interface ReplicaFetcherService {
+  /**
+   * Returns true if leaders report diverging epochs in Fetch responses (Fetch v12 and later).
+   * Otherwise followers send OffsetForLeaderEpoch before fetching.
+   */
+  boolean truncateOnFetch();
+
+  /**
+   * Starts fetching for a partition, until {@link FollowerPartitionProxy#isCurrent} turns false
+   * because its leader or leader epoch changed or it was stopped.
+   */
+  void addPartition(FollowerPartitionProxy follower);
+
+  /**
+   * Reports that {@link FollowerPartitionProxy#isCurrent} has turned false for a partition that
+   * followed this leader.
+   */
+  void onPartitionRemoved(TopicPartition partition, int leader);
+}

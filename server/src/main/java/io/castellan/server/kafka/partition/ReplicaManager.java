@@ -1,0 +1,530 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.log.LogConfig;
+import io.castellan.server.kafka.log.LogDirectory;
+import io.castellan.server.kafka.log.LogRecovery;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Manages the replicas of this broker: recovers them at startup and applies the controller's
+ * LeaderAndIsr and StopReplica requests. The logs and their directories belong to the {@link
+ * LogManager}.
+ *
+ * <p>All work on a partition runs on its storage lane, which is chosen by the partition's name.
+ * This class holds only tables that any thread may read.
+ */
+public final class ReplicaManager implements ReplicaLifecycle {
+  private static final Logger log = LoggerFactory.getLogger(ReplicaManager.class);
+
+  /** The leader epoch of a StopReplica request for a topic that is being deleted. */
+  private static final int TOPIC_DELETED_EPOCH = -2;
+
+  private static final long REPORT_DELAY_MS = 200;
+  private static final long DELETION_RETRY_MS = 5_000;
+
+  /**
+   * The replica manager config.
+   *
+   * @param brokerId this broker's id
+   * @param recoveryThreadsPerDirectory {@code num.recovery.threads.per.data.dir}
+   * @param defaults the log config to use until a topic's config is known
+   * @param topicConfig builds a log config from a topic's name and overrides; must not throw
+   */
+  public record Config(
+      int brokerId,
+      int recoveryThreadsPerDirectory,
+      LogConfig defaults,
+      BiFunction<String, Map<String, String>, LogConfig> topicConfig) {}
+
+  /** Observes the replicas of this broker. Called on the storage lane of the partition. */
+  public interface Listener {
+    /** Called after a partition has become a leader or a follower. */
+    default void onRoleChanged(Partition partition) {}
+
+    /** Called before the log of a partition is deleted or set aside. */
+    default void onDeleted(TopicPartition topicPartition) {}
+  }
+
+  private final Config managerConfig;
+  private final LogDirectories directories;
+  private final Clock clock;
+  private final LostLogGuard lostLogGuard;
+  private final LogManager logManager;
+  private final PartitionTable table;
+  private final Listener listener;
+  private final Runnable requestRoles;
+  private final ReplicationContext replicationContext;
+  private final Map<TopicPartition, String> corruptLogs = new ConcurrentHashMap<>();
+  private final DeletedLogTracker deletedLogs;
+  private final AtomicBoolean reportScheduled = new AtomicBoolean();
+  private final AtomicInteger stopsInFlight = new AtomicInteger();
+
+  private ReplicaManager(
+      Config managerConfig,
+      LogManager logManager,
+      PartitionTable table,
+      ReplicationContext replicationContext,
+      Listener listener,
+      Runnable requestRoles) {
+    this.managerConfig = managerConfig;
+    this.logManager = logManager;
+    this.table = table;
+    this.replicationContext = replicationContext;
+    this.listener = listener;
+    this.requestRoles = requestRoles;
+    this.directories = logManager.directories();
+    this.deletedLogs = logManager.deletedLogs();
+    this.clock = logManager.clock();
+    this.lostLogGuard = new LostLogGuard(directories);
+  }
+
+  /**
+   * Opens and recovers every log on disk, then starts the storage lanes. No partition is served
+   * until the controller assigns it a role. If this throws, nothing has started and {@code
+   * logManager} must not be closed, since that would mark the directories as cleanly shut down.
+   *
+   * @param table an empty table, which receives the partitions that are served
+   * @param requestRoles makes the controller send this broker's roles again, as is needed once logs
+   *     that failed on a full disk have been created; called on any lane
+   */
+  public static ReplicaManager open(
+      Config managerConfig,
+      LogManager logManager,
+      PartitionTable table,
+      ReplicationContext replicationContext,
+      Listener listener,
+      Runnable requestRoles) {
+    ReplicaManager replicaManager =
+        new ReplicaManager(
+            managerConfig, logManager, table, replicationContext, listener, requestRoles);
+    replicaManager.recoverLogs();
+    logManager.start(managerConfig.defaults().fileDeleteDelayMs());
+    return replicaManager;
+  }
+
+  private void recoverLogs() {
+    StartupLogLoader loader =
+        new StartupLogLoader(directories, logManager::owner, managerConfig.defaults(), clock);
+    loader.run(managerConfig.recoveryThreadsPerDirectory());
+    loader
+        .corruptLogs()
+        .forEach(
+            (partition, cause) -> corruptLogs.put(partition, String.valueOf(cause.getMessage())));
+    for (StartupLogLoader.LoadedLog entry : loader.loadedLogs()) {
+      Partition partition = newPartition(entry.owner(), entry.directory(), entry.partitionLog());
+      entry.owner().put(entry.directory(), partition);
+      partition.dataLossHandler().restore();
+      checkForLostRecords(partition, entry.directory());
+    }
+  }
+
+  /**
+   * Reports a log that ends below its checkpointed high watermark. After a power loss, the whole
+   * directory is reported instead.
+   */
+  private static void checkForLostRecords(Partition partition, LogDirectory directory) {
+    PartitionLog opened = partition.log();
+    if (opened.logEndOffset() < opened.checkpointedHighWatermark()) {
+      partition
+          .logger()
+          .log(
+              log,
+              Level.WARN,
+              "Log ends before its last high watermark: committed records were deleted or never"
+                  + " reached the disk. They are fetched again if another replica is in sync",
+              partition.topicPartition(),
+              "logEndOffset={} highWatermark={}",
+              opened.logEndOffset(),
+              opened.checkpointedHighWatermark());
+      if (!directory.mayHaveLostRecords()) {
+        partition.dataLossHandler().onRecordsLost(opened.logEndOffset());
+      }
+    }
+  }
+
+  /**
+   * Asks the controller to resend this broker's partition states, coalescing requests within a
+   * short delay. Thread-safe.
+   */
+  private void reportToController() {
+    if (reportScheduled.compareAndSet(false, true)) {
+      Lane lane = logManager.anyLane();
+      lane.execute(
+          () ->
+              lane.schedule(
+                  REPORT_DELAY_MS,
+                  () -> {
+                    reportScheduled.set(false);
+                    requestRoles.run();
+                  }));
+    }
+  }
+
+  public LogManager logManager() {
+    return logManager;
+  }
+
+  /** Returns the table of served partitions. */
+  public PartitionTable table() {
+    return table;
+  }
+
+  private Partition newPartition(
+      StorageLane owner, LogDirectory directory, PartitionLog partitionLog) {
+    return new Partition(
+        managerConfig.brokerId(),
+        owner,
+        partitionLog,
+        directory.path(),
+        logManager.diskSpace(directory),
+        replicationContext,
+        logManager::onLogFailure,
+        this::reportToController);
+  }
+
+  @Override
+  public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState partitionState) {
+    if (isAlreadyApplied(partitionState)) {
+      return CompletableFuture.completedFuture(ErrorCode.STALE_CONTROLLER_EPOCH);
+    }
+    CompletableFuture<ErrorCode> result = new CompletableFuture<>();
+    StorageLane owner = logManager.owner(partitionState.topicPartition());
+    owner.lane().executeOnLaneThread(() -> applyAndRespond(owner, partitionState, result));
+    return result;
+  }
+
+  /**
+   * Applies a partition state and completes the result. If an earlier topic's log was renamed to
+   * stray, the result waits until the checkpoints have dropped its offsets; otherwise, after a
+   * crash, its log start offset would truncate the new log.
+   */
+  private void applyAndRespond(
+      StorageLane owner, LeaderAndIsrState partitionState, CompletableFuture<ErrorCode> result) {
+    StorageLane.HostedPartition previous = owner.get(partitionState.topicPartition());
+    ErrorCode error = applyLeaderAndIsr(owner, partitionState);
+    if (previous == null || previous.equals(owner.get(partitionState.topicPartition()))) {
+      result.complete(error);
+    } else {
+      Runnable respond = () -> result.complete(error);
+      logManager.refreshCheckpoints(previous.directory(), respond, respond);
+    }
+  }
+
+  /**
+   * Returns true if the partition already has this state. A new controller resends the state of
+   * every partition, and the unchanged ones need not go to a lane.
+   */
+  private boolean isAlreadyApplied(LeaderAndIsrState partitionState) {
+    if (stopsInFlight.get() > 0) {
+      return false; // a queued StopReplica may remove the role before this state is applied
+    }
+    PartitionProxy served = table.find(partitionState.topicPartition());
+    LogDirectory currentDirectory = directories.directoryOf(partitionState.topicPartition());
+    return served != null
+        && currentDirectory != null
+        && !directories.isOffline(currentDirectory)
+        && served.role().error() != ErrorCode.KAFKA_STORAGE_ERROR
+        && served.role().leaderEpoch() >= partitionState.leaderEpoch()
+        && (partitionState.topicId().isZero() || partitionState.topicId().equals(served.topicId()))
+        && partitionState.replicas().contains(managerConfig.brokerId());
+  }
+
+  private ErrorCode applyLeaderAndIsr(StorageLane owner, LeaderAndIsrState partitionState) {
+    TopicPartition topicPartition = partitionState.topicPartition();
+    owner.retryQueue().remove(topicPartition);
+    if (!partitionState.replicas().contains(managerConfig.brokerId())) {
+      return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    }
+    LogConfig config =
+        managerConfig.topicConfig().apply(topicPartition.topic(), partitionState.topicConfig());
+    LogDirectory currentDirectory = directories.directoryOf(topicPartition);
+    if (currentDirectory != null && directories.isOffline(currentDirectory)) {
+      return ErrorCode.KAFKA_STORAGE_ERROR;
+    }
+    try {
+      StorageLane.HostedPartition hosted = owner.get(topicPartition);
+      if (hosted != null && !logManager.checkOrAssignTopicId(hosted, partitionState.topicId())) {
+        if (!renameToStray(owner, hosted, partitionState)) {
+          return ErrorCode.INCONSISTENT_TOPIC_ID;
+        }
+        hosted = null;
+      }
+      if (hosted == null) {
+        hosted = createPartition(owner, partitionState, config);
+      }
+      if (hosted == null) {
+        return ErrorCode.KAFKA_STORAGE_ERROR;
+      }
+      Partition partition = hosted.partition();
+      if (!logManager.checkOrAssignTopicId(hosted, partitionState.topicId())) {
+        return ErrorCode.INCONSISTENT_TOPIC_ID;
+      }
+      if (!partition.dataLossHandler().prepareForRole(partitionState) || partition.isOffline()) {
+        return ErrorCode.KAFKA_STORAGE_ERROR;
+      }
+      if (partitionState.leaderEpoch() <= partition.role().leaderEpoch()) {
+        table.put(partition.proxy(), partitionState.topicId());
+        return ErrorCode.STALE_CONTROLLER_EPOCH;
+      }
+      partition.applyLeaderAndIsr(partitionState, config);
+      table.put(partition.proxy(), partitionState.topicId());
+      listener.onRoleChanged(partition);
+      owner.stateChangeLogger().logRoleChange(partition);
+      return ErrorCode.NONE;
+    } catch (StorageException e) {
+      LogDirectory failedDirectory = directories.directoryOf(topicPartition);
+      if (failedDirectory != null && e.isFull()) {
+        logManager.diskSpace(failedDirectory).onDiskFull(e, clock.monotonicMs());
+        if (owner
+            .retryQueue()
+            .add(
+                partitionState,
+                again -> applyLeaderAndIsr(owner, again) != ErrorCode.KAFKA_STORAGE_ERROR,
+                requestRoles)) {
+          owner
+              .logger()
+              .log(
+                  log,
+                  Level.ERROR,
+                  "Partition is offline until disk space or file descriptors are available",
+                  topicPartition,
+                  "reason={}",
+                  e.getMessage());
+        }
+      } else if (failedDirectory == null || e.getCause() == null) {
+        log.error(
+            "Failed to become leader or follower; the partition is offline partition={}",
+            topicPartition,
+            e);
+      } else {
+        logManager.onDiskFailure(failedDirectory, e);
+      }
+      return ErrorCode.KAFKA_STORAGE_ERROR;
+    }
+  }
+
+  private StorageLane.@Nullable HostedPartition createPartition(
+      StorageLane owner, LeaderAndIsrState partitionState, LogConfig config) {
+    TopicPartition topicPartition = partitionState.topicPartition();
+    // set if the log exists but a full disk prevented opening it
+    LogDirectory currentDirectory = directories.directoryOf(topicPartition);
+    String cause = corruptLogs.getOrDefault(topicPartition, "");
+    if (cause.isEmpty() && currentDirectory == null) {
+      cause =
+          lostLogGuard.reasonNotToCreate(
+              partitionState, managerConfig.brokerId(), replicationContext.stats());
+    }
+    if (!cause.isEmpty()) {
+      owner
+          .logger()
+          .log(
+              log,
+              partitionState.isWaitingForOtherIsrMember(managerConfig.brokerId())
+                  ? Level.WARN
+                  : Level.ERROR,
+              "Cannot serve the partition",
+              topicPartition,
+              "reason={}",
+              cause);
+      return null;
+    }
+    LogDirectory directory =
+        currentDirectory == null ? directories.chooseDirectory(topicPartition) : currentDirectory;
+    if (directory == null) {
+      return null;
+    }
+    deletedLogs.checkCanCreate(topicPartition, directory);
+    if (currentDirectory == null
+        && !partitionState.isNew()
+        && partitionState.replicas().size() == 1) {
+      owner
+          .logger()
+          .log(
+              log,
+              Level.WARN,
+              "The directory of a partition with a single replica is missing, so any records it had"
+                  + " are lost and offsets start at 0 again. To get them back, stop the broker and"
+                  + " restore the directory, or correct log.dirs",
+              topicPartition,
+              "directory={}",
+              directory.directoryOf(topicPartition));
+    }
+    boolean hasStaleCheckpoint =
+        currentDirectory == null && directory.hasCheckpointEntry(topicPartition);
+    PartitionLog created =
+        directory.openLog(
+            topicPartition,
+            config,
+            owner.deletions(),
+            owner.lane()::assertOwner,
+            LogRecovery.ProgressListener.NONE,
+            clock.wallClockMs());
+    owner.put(directory, newPartition(owner, directory, created));
+    if (hasStaleCheckpoint) {
+      logManager.refreshCheckpoints(
+          directory); // the disk was too full at startup to remove the previous log's entries
+    }
+    return owner.get(topicPartition);
+  }
+
+  /**
+   * Renames the log of an earlier topic with the same name to stray, as is needed after ZooKeeper
+   * loses its data. Refuses if this broker would then lead an existing partition with an empty log,
+   * because the id in ZooKeeper may be the wrong one (KAFKA-14190).
+   *
+   * @return false if the log is kept and the partition cannot be served
+   */
+  private boolean renameToStray(
+      StorageLane owner, StorageLane.HostedPartition hosted, LeaderAndIsrState partitionState) {
+    Partition partition = hosted.partition();
+    TopicPartition topicPartition = partition.topicPartition();
+    boolean follows =
+        partitionState.leader() >= 0 && partitionState.leader() != managerConfig.brokerId();
+    if (table.find(topicPartition) != null || !(partitionState.isNew() || follows)) {
+      owner
+          .logger()
+          .log(
+              log,
+              Level.ERROR,
+              "Partition is not served because its log has another topic id than ZooKeeper has."
+                  + " Stop the broker; then delete partition.metadata in the directory to keep the"
+                  + " records, or move the directory away to start empty",
+              topicPartition,
+              "directory={} logTopicId={} topicId={}",
+              partition.log().directory(),
+              partition.topicId(),
+              partitionState.topicId());
+      return false;
+    }
+    partition.topicIdState().cancelPendingWrite();
+    Path strayDirectory = hosted.directory().renameToStray(partition.log());
+    listener.onDeleted(topicPartition);
+    owner.remove(topicPartition);
+    logManager.deleteFutureLog(owner, topicPartition);
+    logManager.refreshCheckpoints(hosted.directory());
+    owner
+        .logger()
+        .log(
+            log,
+            Level.WARN,
+            "Set aside the log of an earlier topic with the same name, as is left when ZooKeeper"
+                + " loses its data. The new topic starts empty; delete the directory when its"
+                + " records are not needed",
+            topicPartition,
+            "directory={} logTopicId={} topicId={}",
+            strayDirectory,
+            partition.topicId(),
+            partitionState.topicId());
+    return true;
+  }
+
+  @Override
+  public CompletionStage<ErrorCode> stopReplica(
+      TopicPartition topicPartition, int leaderEpoch, boolean delete) {
+    CompletableFuture<ErrorCode> result = new CompletableFuture<>();
+    StorageLane owner = logManager.owner(topicPartition);
+    stopsInFlight.incrementAndGet();
+    owner
+        .lane()
+        .execute(
+            () -> {
+              LogDirectory currentDirectory = directories.directoryOf(topicPartition);
+              ErrorCode error = onStop(owner, topicPartition, leaderEpoch, delete);
+              stopsInFlight.decrementAndGet();
+              if (delete && currentDirectory != null && error == ErrorCode.NONE) {
+                logManager.refreshCheckpoints(
+                    currentDirectory,
+                    deletedLogs.add(topicPartition, currentDirectory, result),
+                    null);
+              } else {
+                result.complete(error);
+              }
+            });
+    return result;
+  }
+
+  private ErrorCode onStop(
+      StorageLane owner, TopicPartition topicPartition, int leaderEpoch, boolean delete) {
+    LogDirectory currentDirectory = directories.directoryOf(topicPartition);
+    if (currentDirectory != null && directories.isOffline(currentDirectory)) {
+      return ErrorCode.KAFKA_STORAGE_ERROR;
+    }
+    owner.retryQueue().remove(topicPartition);
+    StorageLane.HostedPartition hosted = owner.get(topicPartition);
+    try {
+      if (hosted != null) {
+        Partition partition = hosted.partition();
+        if (leaderEpoch >= 0 && leaderEpoch < partition.role().leaderEpoch()) {
+          return ErrorCode.FENCED_LEADER_EPOCH;
+        }
+        table.remove(topicPartition);
+        partition.onStop(leaderEpoch);
+        if (delete) {
+          listener.onDeleted(topicPartition);
+          partition
+              .topicIdState()
+              .cancelPendingWrite(); // before a recreated topic can reuse the directory name
+          hosted.directory().deleteLog(partition.log(), owner.deletions(), clock.wallClockMs());
+          owner.remove(topicPartition);
+        }
+      } else if (delete && currentDirectory != null) {
+        directories.deleteUnopened(
+            topicPartition,
+            owner.deletions(),
+            clock.wallClockMs() + managerConfig.defaults().fileDeleteDelayMs());
+        corruptLogs.remove(topicPartition);
+      }
+      if (delete) {
+        logManager.deleteFutureLog(owner, topicPartition);
+        directories.unassign(topicPartition);
+        owner
+            .logger()
+            .log(
+                log,
+                Level.INFO,
+                "Deleted partition",
+                topicPartition,
+                "reason=[{}] bytes={}",
+                leaderEpoch == TOPIC_DELETED_EPOCH
+                    ? "topic deleted"
+                    : "replica reassigned to another broker",
+                hosted == null ? 0 : hosted.partition().view().sizeInBytes());
+      }
+      return ErrorCode.NONE;
+    } catch (StorageException e) {
+      if (currentDirectory != null) {
+        logManager.onCheckpointFailure(currentDirectory, e);
+      }
+      if (e.isRetriable()) {
+        // the controller then resends StopReplica
+        owner.lane().schedule(DELETION_RETRY_MS, this::reportToController);
+      }
+      return ErrorCode.KAFKA_STORAGE_ERROR;
+    }
+  }
+
+  @Override
+  public void updateTopicConfig(String topic, Map<String, String> topicConfig) {
+    LogConfig config = managerConfig.topicConfig().apply(topic, topicConfig);
+    for (PartitionProxy partition : table.ofTopic(topic)) {
+      partition.updateConfig(config);
+    }
+  }
+}

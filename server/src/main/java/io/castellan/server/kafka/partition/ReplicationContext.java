@@ -1,0 +1,42 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.replica.IsrEligibility;
+
+/**
+ * The replication config and services shared by all partitions of a broker. All components are
+ * thread-safe.
+ *
+ * @param maxLagMs {@code replica.lag.time.max.ms}
+ * @param isrEligibility decides which brokers may join an ISR
+ * @param isrChangeSubmitter persists ISR changes
+ * @param fetchers fetch from leaders for follower partitions
+ * @param stats the replication metrics
+ */
+public record ReplicationContext(
+    long maxLagMs,
+    IsrEligibility isrEligibility,
+    IsrChangeSubmitter isrChangeSubmitter,
+    ReplicaFetcherService fetchers,
+    ReplicationStats stats) {
+  /** The context of a broker that does not replicate. */
+  static final ReplicationContext STANDALONE =
+      new ReplicationContext(
+          30_000,
+          IsrEligibility.ALLOW_ALL,
+          (topicPartition, topicId, change, callback) ->
+              callback.accept(new AlterPartitionResult.Unknown()),
+          new ReplicaFetcherService() {
+            @Override
+            public boolean truncateOnFetch() {
+              return true;
+            }
+
+            @Override
+            public void addPartition(FollowerPartitionProxy follower) {}
+
+            @Override
+            public void onPartitionRemoved(TopicPartition partition, int leader) {}
+          },
+          new ReplicationStats());
+}

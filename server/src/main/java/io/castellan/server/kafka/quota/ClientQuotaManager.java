@@ -1,0 +1,285 @@
+package io.castellan.server.kafka.quota;
+
+import io.castellan.server.kafka.quota.ClientQuotaSnapshot.ResolvedQuota;
+import io.castellan.server.lane.Clock;
+import java.net.InetAddress;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enforces client quotas: records usage and computes throttle times. Thread-safe. Without quotas, a
+ * call costs only a field read.
+ */
+public final class ClientQuotaManager {
+  /**
+   * The windows over which usage is measured.
+   *
+   * @param windows {@code quota.window.num}
+   * @param windowMs {@code quota.window.size.seconds}
+   * @param mutationWindows {@code controller.quota.window.num}
+   * @param mutationWindowMs {@code controller.quota.window.size.seconds}
+   */
+  public record Config(int windows, long windowMs, int mutationWindows, long mutationWindowMs) {
+    /** Apache Kafka's defaults. */
+    public static final Config DEFAULT = new Config(11, 1000, 11, 1000);
+  }
+
+  /** Receives the usage of each quota entity. */
+  public interface UsageVisitor {
+    /**
+     * Accepts an entity's recent usage of one quota.
+     *
+     * @param perSecond the measured rate
+     * @param tokens the tokens available for a token bucket quota, otherwise 0
+     * @param throttleMs the most recent throttle time
+     */
+    void accept(
+        ClientQuotaType key, QuotaEntity entity, double perSecond, double tokens, long throttleMs);
+  }
+
+  private record SensorKey(ClientQuotaType key, QuotaEntity entity) {
+    int bytes() {
+      String client = entity.client();
+      return SENSOR_BYTES + (client == null ? 0 : 2 * client.length());
+    }
+  }
+
+  /** Above this number of sensors, creating one triggers the eviction of idle ones. */
+  private static final int EVICTION_THRESHOLD = 1024;
+
+  /** The shared client ID for clients that arrive after the sensor memory is exhausted. */
+  static final String OTHER_CLIENTS = "<others>";
+
+  /** Estimated heap size of a sensor, excluding its client ID. */
+  private static final int SENSOR_BYTES = 512;
+
+  private final long maxBytes;
+  private final AtomicLong bytes = new AtomicLong();
+  private final Config config;
+  private final Map<ClientQuotaType, Double> defaultQuotas;
+  private final Clock clock;
+  private final ConcurrentHashMap<SensorKey, QuotaSensor> sensors = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<ClientQuotaType, Integer> throttledConnections =
+      new ConcurrentHashMap<>();
+  private final WindowedRate exemptRate;
+  private volatile ClientQuotaSnapshot rules;
+  private volatile Map<InetAddress, String> hosts = Map.of();
+  private volatile long lastEvictionMs;
+
+  /**
+   * Creates the manager.
+   *
+   * @param defaultQuotas the quotas for each client ID that has none in the cluster config
+   */
+  public ClientQuotaManager(
+      Config config, Map<ClientQuotaType, Double> defaultQuotas, Clock clock) {
+    this(config, defaultQuotas, clock, Runtime.getRuntime().maxMemory() / 32);
+  }
+
+  /**
+   * Creates the manager with a memory limit.
+   *
+   * @param maxBytes the heap available for sensors, which must be bounded because clients choose
+   *     their IDs
+   */
+  ClientQuotaManager(
+      Config config, Map<ClientQuotaType, Double> defaultQuotas, Clock clock, long maxBytes) {
+    this.maxBytes = maxBytes;
+    this.defaultQuotas = Map.copyOf(defaultQuotas);
+    this.rules = ClientQuotaSnapshot.NONE.withDefaults(defaultQuotas);
+    this.config = config;
+    this.clock = clock;
+    this.exemptRate = new WindowedRate(config.windows, config.windowMs, clock.monotonicMs());
+  }
+
+  /** Returns a manager without quotas. */
+  public static ClientQuotaManager none() {
+    return new ClientQuotaManager(Config.DEFAULT, Map.of(), Clock.SYSTEM);
+  }
+
+  /** Replaces the quotas from the cluster config. */
+  public void update(ClientQuotaSnapshot clusterQuotas) {
+    ClientQuotaSnapshot changed = clusterQuotas.withDefaults(defaultQuotas);
+    rules = changed;
+    removeSensorsIf((sensorKey, sensor) -> !changed.hasQuota(sensorKey.key));
+  }
+
+  /**
+   * Sets the resolved addresses of the hosts that have quotas by name.
+   *
+   * @param known the host names by address
+   */
+  public void setResolvedHosts(Map<InetAddress, String> known) {
+    hosts = known;
+  }
+
+  /** Returns whether any entity has a quota of this type. */
+  public boolean hasQuota(ClientQuotaType key) {
+    return rules.hasQuota(key);
+  }
+
+  /**
+   * Records a client's usage.
+   *
+   * @param user the authenticated principal's name
+   * @param client the client ID
+   * @param amount the usage; 0 only checks the quota
+   * @return the throttle time in milliseconds
+   */
+  public int recordAndGetThrottleMs(
+      ClientQuotaType key, String user, String client, double amount) {
+    ClientQuotaSnapshot current = rules;
+    ResolvedQuota limit = current.hasQuota(key) ? current.find(key, user, client) : null;
+    if (limit == null) {
+      return 0;
+    }
+    long nowMs = clock.monotonicMs();
+    QuotaSensor sensor = sensorFor(key, limit, nowMs);
+    long waitMs =
+        amount == 0
+            ? sensor.throttleTimeMs(limit.limit(), nowMs)
+            : sensor.recordUsage(amount, limit.limit(), nowMs);
+    if (waitMs <= 0) {
+      return 0;
+    }
+    // As in Apache Kafka, request time throttling is capped at one window.
+    long boundMs = key == ClientQuotaType.REQUEST_PERCENTAGE ? config.windowMs : Integer.MAX_VALUE;
+    long throttleMs = Math.min(waitMs, boundMs);
+    sensor.onThrottled(throttleMs);
+    return (int) throttleMs;
+  }
+
+  /** Reverts usage that was recorded but did not happen. */
+  public void unrecord(ClientQuotaType key, String user, String client, double amount) {
+    ResolvedQuota limit = rules.find(key, user, client);
+    if (limit != null) {
+      long nowMs = clock.monotonicMs();
+      sensorFor(key, limit, nowMs).unrecord(amount, nowMs);
+    }
+  }
+
+  /**
+   * Returns the largest amount that a client can use at once without being throttled for certain.
+   */
+  public long maxBurst(ClientQuotaType key, String user, String client) {
+    ClientQuotaSnapshot current = rules;
+    ResolvedQuota limit = current.hasQuota(key) ? current.find(key, user, client) : null;
+    return limit == null
+        ? Long.MAX_VALUE
+        : (long) (limit.limit() * (config.windows - 1) * config.windowMs / 1000);
+  }
+
+  /**
+   * Records a new connection against the per-IP creation rate.
+   *
+   * @return 0 if the connection is allowed; otherwise the delay in milliseconds before it is
+   *     closed, in which case it is not counted
+   */
+  public long recordConnection(InetAddress address) {
+    ClientQuotaSnapshot current = rules;
+    ClientQuotaType key = ClientQuotaType.CONNECTION_CREATION_RATE;
+    ResolvedQuota limit =
+        current.hasQuota(key) ? current.findForAddress(address, hosts.get(address)) : null;
+    if (limit == null) {
+      return 0;
+    }
+    long nowMs = clock.monotonicMs();
+    QuotaSensor sensor = sensorFor(key, limit, nowMs);
+    long waitMs = sensor.recordUsage(1, limit.limit(), nowMs);
+    if (waitMs > 0) {
+      sensor.unrecord(1, nowMs);
+      sensor.onThrottled(waitMs);
+    }
+    return Math.min(waitMs, config.windowMs);
+  }
+
+  /** Passes the current usage of every tracked entity to the visitor. */
+  public void forEachUsage(UsageVisitor visitor) {
+    long nowMs = clock.monotonicMs();
+    sensors.forEach(
+        (sensorKey, sensor) ->
+            visitor.accept(
+                sensorKey.key,
+                sensorKey.entity,
+                sensor.perSecond(nowMs),
+                sensor.tokens(nowMs),
+                sensor.lastThrottleMs()));
+  }
+
+  /**
+   * Adjusts the number of throttled connections: {@code delta} is 1 when throttling starts and -1
+   * when it ends.
+   */
+  public void updateThrottledCount(ClientQuotaType key, int delta) {
+    throttledConnections.merge(key, delta, Integer::sum);
+  }
+
+  /** Returns the number of connections currently throttled by this quota type. */
+  public int throttledCount(ClientQuotaType key) {
+    return throttledConnections.getOrDefault(key, 0);
+  }
+
+  /** Records request time used by other brokers, which is exempt from quotas. */
+  public void recordExempt(double percent) {
+    exemptRate.add(percent, clock.monotonicMs());
+  }
+
+  /**
+   * Returns the exempt request time as a percentage of one thread. Measured only if a request quota
+   * is set.
+   */
+  public double exemptPercent() {
+    return exemptRate.perSecond(clock.monotonicMs());
+  }
+
+  private QuotaSensor sensorFor(ClientQuotaType key, ResolvedQuota limit, long nowMs) {
+    SensorKey sensorKey = new SensorKey(key, limit.entity());
+    @Nullable QuotaSensor known = sensors.get(sensorKey);
+    if (known != null) {
+      return known;
+    }
+    if ((sensors.size() >= EVICTION_THRESHOLD || bytes.get() >= maxBytes)
+        && nowMs - lastEvictionMs >= config.windowMs) {
+      lastEvictionMs = nowMs;
+      evictIdleSensors(nowMs);
+    }
+    boolean shared = bytes.get() >= maxBytes && limit.entity().client() != null;
+    return sensors.computeIfAbsent(
+        shared
+            ? new SensorKey(key, QuotaEntity.of(limit.entity().user(), OTHER_CLIENTS))
+            : sensorKey,
+        added -> {
+          bytes.addAndGet(added.bytes());
+          return newSensor(key, limit.limit(), nowMs);
+        });
+  }
+
+  private void removeSensorsIf(BiPredicate<SensorKey, QuotaSensor> obsolete) {
+    sensors.forEach(
+        (sensorKey, sensor) -> {
+          if (obsolete.test(sensorKey, sensor) && sensors.remove(sensorKey, sensor)) {
+            bytes.addAndGet(-sensorKey.bytes());
+          }
+        });
+  }
+
+  private QuotaSensor newSensor(ClientQuotaType key, double limit, long nowMs) {
+    double burstSeconds = config.mutationWindows * config.mutationWindowMs / 1000.0;
+    return new QuotaSensor(
+        new WindowedRate(config.windows, config.windowMs, nowMs),
+        new TokenBucket(burstSeconds, limit, nowMs),
+        key == ClientQuotaType.CONTROLLER_MUTATION_RATE,
+        nowMs);
+  }
+
+  /** Removes sensors that have been idle so long that a new one would behave the same. */
+  private void evictIdleSensors(long nowMs) {
+    long windowSpanMs =
+        Math.max(
+            config.windows * config.windowMs, config.mutationWindows * config.mutationWindowMs);
+    removeSensorsIf((sensorKey, sensor) -> nowMs - sensor.lastUsedMs() > 2 * windowSpanMs);
+  }
+}

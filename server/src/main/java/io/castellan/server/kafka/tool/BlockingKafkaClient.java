@@ -1,0 +1,134 @@
+package io.castellan.server.kafka.tool;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.auth.JaasSection;
+import io.castellan.server.auth.SaslLogin;
+import io.castellan.server.config.ClientSecurityConfig;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.kafka.interbroker.InterBrokerCallback;
+import io.castellan.server.kafka.interbroker.InterBrokerChannelSecurity;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
+import io.castellan.server.kafka.interbroker.InterBrokerLoginFactory;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.tls.TlsContext;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A blocking client that command-line tools use to send requests to brokers. A broken connection is
+ * reopened by the next request. Not thread-safe.
+ */
+final class BlockingKafkaClient implements AutoCloseable {
+  private static final int TIMEOUT_MS = 10_000;
+  private static final int MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
+  private static final InterBrokerClientConfig CLIENT_CONFIG =
+      new InterBrokerClientConfig("castellan", TIMEOUT_MS, TIMEOUT_MS, MAX_RESPONSE_BYTES);
+
+  /** The JAAS section that Apache Kafka's clients use. */
+  private static final String JAAS_SECTION = "KafkaClient";
+
+  private final Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
+  private final NetworkTransport loops = NetworkTransport.open("broker", 1);
+  private final NetworkTransport transport;
+  private final Map<HostPort, InterBrokerClient> clients = new HashMap<>();
+
+  /**
+   * Creates the client.
+   *
+   * @throws ConfigException if the security config is invalid; the message names the key
+   * @throws IOException if a file cannot be read or a login fails
+   */
+  BlockingKafkaClient(ClientSecurityConfig security) throws IOException {
+    SaslLogin login = login(security);
+    TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
+    this.transport = loops.withSecurity(new InterBrokerChannelSecurity(tls, login, 0, codecs));
+  }
+
+  private static @Nullable SaslLogin login(ClientSecurityConfig security) throws IOException {
+    String mechanism = security.mechanism();
+    if (mechanism == null) {
+      return null;
+    }
+    SaslLogin login =
+        InterBrokerLoginFactory.create(
+            mechanism, section(security.jaas()), security.kerberosService());
+    if (login == null) {
+      throw new ConfigException("sasl.jaas.config must contain a username and a password");
+    }
+    return login;
+  }
+
+  private static JaasSection section(@Nullable String inline) throws IOException {
+    if (inline != null) {
+      try {
+        return JaasSection.parse(JAAS_SECTION, inline);
+      } catch (IllegalArgumentException e) {
+        throw new ConfigException("sasl.jaas.config: " + e.getMessage());
+      }
+    }
+    String file = System.getProperty("java.security.auth.login.config");
+    JaasSection section = JaasSection.read(file, JAAS_SECTION);
+    if (section == null) {
+      throw new ConfigException(
+          "sasl.jaas.config is not set. Set it in the --command-config file, or provide a"
+              + " KafkaClient section with -Djava.security.auth.login.config");
+    }
+    return section;
+  }
+
+  /**
+   * Sends a request and waits for the response.
+   *
+   * @throws IOException if there is no response; the message names the broker
+   */
+  <Q extends Record, R extends Record> R send(
+      HostPort broker, ApiKey api, int version, Q request, Class<R> responseType)
+      throws IOException, InterruptedException {
+    CompletableFuture<R> future = new CompletableFuture<>();
+    clients
+        .computeIfAbsent(
+            broker,
+            address ->
+                new InterBrokerClient(
+                    transport.eventLoops().next(),
+                    transport,
+                    codecs,
+                    address.host(),
+                    address.port(),
+                    CLIENT_CONFIG))
+        .send(
+            api,
+            version,
+            request,
+            responseType,
+            new InterBrokerCallback<R>() {
+              @Override
+              public void onResponse(R response) {
+                future.complete(response);
+              }
+
+              @Override
+              public void onFailure(String reason) {
+                future.completeExceptionally(new IOException(reason));
+              }
+            });
+    try {
+      return future.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException ioFailure ? ioFailure : new IOException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    clients.values().forEach(InterBrokerClient::close);
+    loops.close();
+  }
+}

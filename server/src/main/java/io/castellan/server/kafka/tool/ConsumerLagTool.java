@@ -1,0 +1,84 @@
+package io.castellan.server.kafka.tool;
+
+import io.castellan.server.config.ConfigException;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The {@code castellan lag} command, which prints consumer group lag. With {@code --watch} it
+ * refreshes until it is stopped, and survives broker restarts.
+ */
+public final class ConsumerLagTool {
+  private static final int EXIT_FAILURE = 1;
+  private static final int EXIT_USAGE = 2;
+  private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J";
+
+  /** How long a single run retries transient errors, such as a coordinator that is loading. */
+  private static final long RETRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+  private static final int RETRY_MS = 200;
+
+  private ConsumerLagTool() {}
+
+  /**
+   * Runs the command.
+   *
+   * @return the exit code: 0 on success, 1 if some lag could not be determined, 2 for invalid
+   *     arguments
+   */
+  public static int run(List<String> args, PrintStream out, PrintStream err)
+      throws InterruptedException {
+    LagToolOptions options;
+    try {
+      options = LagToolOptions.parse(args, warning -> err.println("castellan: " + warning));
+    } catch (ConfigException e) {
+      err.println("castellan: " + e.getMessage());
+      return EXIT_USAGE;
+    }
+    try (BlockingKafkaClient client = new BlockingKafkaClient(options.security())) {
+      LagToolFetcher collector = new LagToolFetcher(client, options.servers());
+      return options.isWatchMode()
+          ? watch(collector, options, out)
+          : printOnce(collector, options, out, err);
+    } catch (IOException | ConfigException e) {
+      err.println("castellan: " + e.getMessage());
+      return EXIT_FAILURE;
+    }
+  }
+
+  private static int printOnce(
+      LagToolFetcher collector, LagToolOptions options, PrintStream out, PrintStream err)
+      throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + RETRY_TIMEOUT_NANOS;
+    LagToolFetcher.LagResult result = collector.collect(options.group());
+    while (result.retriable() && System.nanoTime() < deadline) {
+      TimeUnit.MILLISECONDS.sleep(RETRY_MS);
+      result = collector.collect(options.group());
+    }
+    new LagTablePrinter(options, out).print(result.lags(), System.nanoTime());
+    out.flush();
+    result.errors().forEach(error -> err.println("castellan: lag unavailable for " + error));
+    return result.errors().isEmpty() ? 0 : EXIT_FAILURE;
+  }
+
+  /** Refreshes the table until the thread is interrupted or the process exits. */
+  private static int watch(LagToolFetcher collector, LagToolOptions options, PrintStream out)
+      throws InterruptedException {
+    LagTablePrinter table = new LagTablePrinter(options, out);
+    while (!Thread.currentThread().isInterrupted()) {
+      try {
+        LagToolFetcher.LagResult result = collector.collect(options.group());
+        out.print(CLEAR_SCREEN);
+        table.print(result.lags(), System.nanoTime());
+        result.errors().forEach(error -> out.println("lag unavailable for " + error));
+      } catch (IOException failure) {
+        out.println("Cannot reach any broker: " + failure.getMessage());
+      }
+      out.flush();
+      TimeUnit.SECONDS.sleep(options.watchIntervalSeconds());
+    }
+    return 0;
+  }
+}

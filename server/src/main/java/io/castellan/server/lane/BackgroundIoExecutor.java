@@ -1,0 +1,68 @@
+package io.castellan.server.lane;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Runs low-priority, disk-heavy tasks one at a time. It starts after a quiet period without
+ * submissions, and pauses between time slices to leave the disk to other work. Thread-safe.
+ */
+public final class BackgroundIoExecutor implements Executor {
+  /** How long tasks run before a pause. */
+  private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  /** The length of a pause as a multiple of the preceding slice. */
+  private static final int PAUSE_FACTOR = 4;
+
+  private final Lane lane;
+  private final int quietMs;
+
+  // Owned by the lane.
+  private final Queue<Runnable> waiting = new ArrayDeque<>();
+  private long lastSubmitMs;
+
+  /**
+   * Creates the executor.
+   *
+   * @param lane the lane that runs the tasks
+   * @param quietMs how long after the last submission the tasks start to run
+   */
+  public BackgroundIoExecutor(Lane lane, int quietMs) {
+    this.lane = lane;
+    this.quietMs = quietMs;
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    lane.execute(
+        () -> {
+          if (waiting.isEmpty()) {
+            lane.schedule(quietMs, this::runSlice);
+          }
+          waiting.add(task);
+          lastSubmitMs = lane.clock().monotonicMs();
+        });
+  }
+
+  private void runSlice() {
+    long quietForMs = lane.clock().monotonicMs() - lastSubmitMs;
+    if (quietForMs < quietMs) {
+      lane.schedule(quietMs - quietForMs, this::runSlice);
+      return;
+    }
+    long startNanos = lane.clock().nanoTime();
+    long elapsedNanos = 0;
+    Runnable task;
+    while (elapsedNanos < SLICE_NANOS && (task = waiting.peek()) != null) {
+      task.run();
+      // only now, or a task submitted meanwhile would schedule a second slice
+      waiting.remove();
+      elapsedNanos = lane.clock().nanoTime() - startNanos;
+    }
+    if (!waiting.isEmpty()) {
+      lane.schedule(TimeUnit.NANOSECONDS.toMillis(elapsedNanos * PAUSE_FACTOR), this::runSlice);
+    }
+  }
+}

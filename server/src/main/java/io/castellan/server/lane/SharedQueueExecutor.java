@@ -1,0 +1,44 @@
+package io.castellan.server.lane;
+
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An executor with one queue shared by several stateless lanes. Each lane takes the next task when
+ * it is free, so a task that blocks on a disk delays no others while any lane is idle. Thread-safe.
+ */
+public final class SharedQueueExecutor implements Executor {
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private final Queue<Lane> idle;
+
+  /** Creates the executor over started lanes that have no other work. */
+  public SharedQueueExecutor(LaneGroup lanes) {
+    idle = new ConcurrentLinkedQueue<>(lanes.all());
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    tasks.add(task);
+    dispatchToIdleLane();
+  }
+
+  private void dispatchToIdleLane() {
+    Lane lane = idle.poll();
+    if (lane != null) {
+      lane.execute(() -> drain(lane));
+    }
+  }
+
+  private void drain(Lane lane) {
+    @Nullable Runnable task;
+    while ((task = tasks.poll()) != null) {
+      task.run();
+    }
+    idle.add(lane);
+    if (!tasks.isEmpty()) {
+      dispatchToIdleLane(); // a task submitted since the last poll may have found no idle lane
+    }
+  }
+}

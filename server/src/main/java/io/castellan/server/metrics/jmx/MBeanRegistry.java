@@ -1,0 +1,65 @@
+package io.castellan.server.metrics.jmx;
+
+import java.lang.management.ManagementFactory;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import javax.management.DynamicMBean;
+import javax.management.InstanceNotFoundException;
+import javax.management.JMException;
+import javax.management.MBeanServerFactory;
+import javax.management.ObjectName;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Tracks the MBeans that one component has registered. Owned by one lane. */
+public final class MBeanRegistry {
+  private static final Logger log = LoggerFactory.getLogger(MBeanRegistry.class);
+
+  private final Set<ObjectName> registered = new LinkedHashSet<>();
+
+  /**
+   * Returns whether an MBean server exists, created by the {@code com.sun.management.jmxremote}
+   * agent, an attached client or a Java agent. The check is very cheap.
+   */
+  public static boolean isJmxActive() {
+    return !MBeanServerFactory.findMBeanServer(null).isEmpty();
+  }
+
+  /** Returns whether this registry has registered an MBean with this name. */
+  public boolean isRegistered(ObjectName name) {
+    return registered.contains(name);
+  }
+
+  /** Registers an MBean unless its name is already registered. Call only if JMX is active. */
+  public void register(ObjectName name, DynamicMBean bean) {
+    if (registered.contains(name)) {
+      return;
+    }
+    try {
+      ManagementFactory.getPlatformMBeanServer().registerMBean(bean, name);
+      registered.add(name);
+    } catch (JMException e) {
+      log.warn("Failed to register MBean name={}: {}", name, e.toString());
+    }
+  }
+
+  /** Unregisters an MBean if it is registered. */
+  public void unregister(ObjectName name) {
+    if (!registered.remove(name)) {
+      return;
+    }
+    try {
+      ManagementFactory.getPlatformMBeanServer().unregisterMBean(name);
+    } catch (InstanceNotFoundException notFound) {
+      log.debug("MBean was already unregistered name={}", name);
+    } catch (JMException e) {
+      log.warn("Failed to unregister MBean name={}: {}", name, e.toString());
+    }
+  }
+
+  /** Unregisters all MBeans of this registry. */
+  public void clear() {
+    List.copyOf(registered).forEach(this::unregister);
+  }
+}

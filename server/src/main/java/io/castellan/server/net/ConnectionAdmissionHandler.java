@@ -1,0 +1,119 @@
+package io.castellan.server.net;
+
+import io.castellan.server.net.FileDescriptorBudget.Priority;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Admits a listener's connections. It closes those that exceed the {@link FileDescriptorBudget},
+ * and pauses accepting when its {@link AcceptGate} says so or accept fails. Netty checks the
+ * listening channel's auto-read flag after every connection. Owned by that channel's event loop.
+ */
+final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
+  static final long RETRY_MS = 200;
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final Logger log = LoggerFactory.getLogger(ConnectionAdmissionHandler.class);
+
+  private final AcceptGate gate;
+  private final Supplier<FileDescriptorBudget> descriptors;
+  private final AtomicInteger open = new AtomicInteger();
+  private long rejected;
+  private boolean warned;
+  private long warnedNanos;
+
+  ConnectionAdmissionHandler(AcceptGate gate, Supplier<FileDescriptorBudget> descriptors) {
+    this.gate = gate;
+    this.descriptors = descriptors;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object accepted) {
+    Channel connection = (Channel) accepted;
+    FileDescriptorBudget budget = descriptors.get();
+    if (!budget.tryAcquire(priority())) {
+      reject(ctx, connection, budget);
+      return;
+    }
+    open.incrementAndGet();
+    connection
+        .closeFuture()
+        .addListener(
+            closed -> {
+              open.decrementAndGet();
+              budget.release();
+            });
+    // Pause before calling the gate, so that a concurrent resume by another thread is not
+    // overwritten.
+    ctx.channel().config().setAutoRead(false);
+    long waitMs = gate.onAccepted(connection);
+    if (waitMs <= 0) {
+      ctx.channel().config().setAutoRead(true);
+    } else if (waitMs != AcceptGate.UNTIL_OPENED) {
+      acceptAgainAfter(ctx, waitMs);
+    }
+    ctx.fireChannelRead(accepted);
+  }
+
+  private Priority priority() {
+    Priority listenerPriority = gate.priority();
+    return listenerPriority != Priority.QUORUM
+            && open.get() < FileDescriptorBudget.QUIET_CONNECTIONS
+        ? Priority.QUIET_LISTENER
+        : listenerPriority;
+  }
+
+  private void reject(ChannelHandlerContext ctx, Channel connection, FileDescriptorBudget budget) {
+    rejected++;
+    if (mayWarn(ctx)) {
+      log.warn(
+          "Rejecting new connections, because the remaining file descriptors are reserved for the"
+              + " disk and the cluster. Look for a client that leaks connections, or raise the open"
+              + " file limit (ulimit -n, LimitNOFILE) listener={} peer={} listenerConnections={}"
+              + " allConnections={} openFileLimit={} rejected={}",
+          ctx.channel().localAddress(),
+          connection.remoteAddress(),
+          open.get(),
+          budget.connections(),
+          budget.processLimit(),
+          rejected);
+    }
+    connection.unsafe().closeForcibly(); // it has no event loop yet
+  }
+
+  /** The connection stays in the listen backlog, so retrying immediately would spin. */
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+    if (ctx.channel().config().isAutoRead()) {
+      ctx.channel().config().setAutoRead(false);
+      acceptAgainAfter(ctx, RETRY_MS);
+    }
+    if (mayWarn(ctx)) {
+      log.warn(
+          "Cannot accept connections, retrying. If file descriptors have run out, raise the open"
+              + " file limit (ulimit -n, LimitNOFILE) listener={} cause={}",
+          ctx.channel().localAddress(),
+          cause.toString());
+    }
+  }
+
+  private static void acceptAgainAfter(ChannelHandlerContext ctx, long ms) {
+    ctx.executor()
+        .schedule(() -> ctx.channel().config().setAutoRead(true), ms, TimeUnit.MILLISECONDS);
+  }
+
+  private boolean mayWarn(ChannelHandlerContext ctx) {
+    long nowNanos = ctx.executor().ticker().nanoTime();
+    if (warned && nowNanos - warnedNanos < WARNING_INTERVAL_NANOS) {
+      return false;
+    }
+    warned = true;
+    warnedNanos = nowNanos;
+    return true;
+  }
+}

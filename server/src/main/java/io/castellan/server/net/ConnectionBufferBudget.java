@@ -1,0 +1,168 @@
+package io.castellan.server.net;
+
+import io.netty.channel.Channel;
+import io.netty.util.internal.PlatformDependent;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Bounds the total memory that client connections hold for peers that do not read their responses
+ * or finish their requests. Thread-safe.
+ *
+ * <p>Backpressure bounds each connection, but not their sum. When the budget is exceeded, the
+ * connection that has gone longest without progress is closed. Connections whose responses fit into
+ * the socket buffer are never tracked. A backlog shrinks without notification, so the recorded
+ * sizes are upper bounds, and a connection is measured again before it is closed.
+ */
+final class ConnectionBufferBudget {
+  static final String PROPERTY = "castellan.connections.max.buffered.bytes";
+
+  /** Shared by all listeners, like the direct memory that it protects. */
+  static final ConnectionBufferBudget PROCESS =
+      new ConnectionBufferBudget(Long.getLong(PROPERTY, PlatformDependent.maxDirectMemory() / 4));
+
+  /** A smaller backlog is not recorded. */
+  static final int MIN_BYTES = 32 * 1024;
+
+  private static final Logger log = LoggerFactory.getLogger(ConnectionBufferBudget.class);
+
+  private final long maxBytes;
+
+  /** Ordered by the time of last progress. Guarded by this, like {@link #totalBytes}. */
+  private final Set<Account> accounts = new LinkedHashSet<>();
+
+  private long totalBytes;
+
+  /** The number of closed connections whose decoders have not yet released their buffers. */
+  private final AtomicInteger releasing = new AtomicInteger();
+
+  ConnectionBufferBudget(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  /**
+   * Opens the account of one connection.
+   *
+   * @param backlogBytes measures what the connection holds; called on its event loop
+   */
+  Account open(Channel channel, LongSupplier backlogBytes) {
+    return new Account(channel, backlogBytes);
+  }
+
+  private synchronized void record(Account account, long bytes) {
+    if (bytes < account.recordedBytes) {
+      accounts.remove(account);
+    }
+    totalBytes += bytes - account.recordedBytes;
+    account.recordedBytes = bytes;
+    if (bytes > 0) {
+      accounts.add(account);
+    }
+  }
+
+  /**
+   * Removes and returns the longest-stalled account if the budget is exceeded. The last one is
+   * never evicted, since a single response may be larger than the budget.
+   */
+  private synchronized @Nullable Account takeOldestIfOver() {
+    if (totalBytes <= maxBytes || accounts.size() < 2) {
+      return null;
+    }
+    Account oldest = accounts.iterator().next();
+    record(oldest, 0);
+    return oldest;
+  }
+
+  private void enforce() {
+    Account oldest;
+    while ((oldest = takeOldestIfOver()) != null) {
+      oldest.evict();
+    }
+  }
+
+  /** One connection's share of the budget. Owned by its event loop. */
+  final class Account {
+    private final Channel channel;
+    private final LongSupplier backlogBytes;
+    private long measuredBytes;
+
+    /** Guarded by the budget. */
+    private long recordedBytes;
+
+    private Account(Channel channel, LongSupplier backlogBytes) {
+      this.channel = channel;
+      this.backlogBytes = backlogBytes;
+    }
+
+    /**
+     * Measures the backlog again and enforces the budget. Called when the backlog may have changed
+     * or the connection has closed.
+     */
+    void update() {
+      long bytes = measure();
+      if (bytes != measuredBytes) {
+        measuredBytes = bytes;
+        record(this, bytes);
+        enforce();
+      }
+    }
+
+    /**
+     * Returns whether this connection should stop reading until the event loop has run its tasks.
+     * One poll reads all ready sockets, and closed connections release their input only afterwards.
+     */
+    boolean shouldYield() {
+      return measuredBytes > 0 && releasing.get() > 0;
+    }
+
+    private long measure() {
+      long bytes = backlogBytes.getAsLong();
+      return bytes < MIN_BYTES || !channel.isOpen() ? 0 : bytes;
+    }
+
+    /** Closes the connection unless its backlog has shrunk. May be called on any thread. */
+    private void evict() {
+      if (channel.eventLoop().inEventLoop()) {
+        closeUnlessShrunk();
+        return;
+      }
+      try {
+        channel
+            .eventLoop()
+            .execute(
+                () -> {
+                  closeUnlessShrunk();
+                  enforce();
+                });
+      } catch (RejectedExecutionException eventLoopEnded) {
+        log.debug("Connection was closed with its event loop peer={}", channel.remoteAddress());
+      }
+    }
+
+    private void closeUnlessShrunk() {
+      long before = measuredBytes;
+      measuredBytes = measure();
+      if (measuredBytes == 0 || measuredBytes < before) {
+        record(this, measuredBytes);
+        return;
+      }
+      log.warn(
+          "Closing the longest-stalled connection, because all connections together buffer too"
+              + " much. Its client does not read its responses or finish its request. Fix the"
+              + " client, or raise -D{} peer={} bufferedBytes={} limitBytes={}",
+          PROPERTY,
+          channel.remoteAddress(),
+          measuredBytes,
+          maxBytes);
+      releasing.incrementAndGet();
+      RequestGate.abort(channel);
+      channel.eventLoop().execute(releasing::decrementAndGet); // runs after channelInactive
+    }
+  }
+}

@@ -1,0 +1,131 @@
+package io.castellan.server.net;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Limits the total number of accepted connections, so that they cannot use up the file descriptors
+ * that storage and cluster traffic need. Thread-safe.
+ *
+ * <p>Connections get the process's limit minus a reserve for outgoing connections and non-segment
+ * files, the open segment files, and headroom for more segments. The last three small steps of that
+ * share are each restricted to a higher {@link Priority}. If the logs outgrow their headroom while
+ * connections hold the rest, they close their least recently used files; see {@link #isExhausted}.
+ */
+public final class FileDescriptorBudget {
+  /** Which connections are still accepted when descriptors run short, lowest priority first. */
+  public enum Priority {
+    CLIENT,
+
+    /** The inter-broker listener, if the broker has several listeners. */
+    INTER_BROKER,
+
+    /**
+     * The first few connections of any listener, so that a leak on one port does not lock health
+     * checks and brokers' ZooKeeper sessions out of the others.
+     */
+    QUIET_LISTENER,
+
+    /** ZooKeeper's quorum and election ports. */
+    QUORUM
+  }
+
+  /** A listener with fewer connections than this counts as quiet. */
+  static final int QUIET_CONNECTIONS = 8;
+
+  /**
+   * The reserve for jars, listening sockets, snapshots, transaction logs, checkpoints and outgoing
+   * connections.
+   */
+  private static final int MIN_RESERVE = 96;
+
+  /** The number of event loops grows with the cores, and each uses up to three descriptors. */
+  private static final int RESERVE_PER_CORE = 4;
+
+  private static final int MAX_EXTRA_RESERVE = 4096;
+  private static final int MAX_LOG_GROWTH = 8192;
+  private static final int MIN_STEP = 16;
+  private static final int MAX_STEP = 256;
+
+  /** Keeps the server reachable even under a very low limit. */
+  private static final int MIN_CLIENTS = 16;
+
+  private final long processLimit;
+  private final int cores;
+  private final AtomicInteger connections = new AtomicInteger();
+  private final AtomicInteger logFiles = new AtomicInteger();
+
+  /** Loaded on first use, so that binding a port does not wait for the MXBean. */
+  private static final class ProcessHolder {
+    static final FileDescriptorBudget BUDGET =
+        new FileDescriptorBudget(readLimit(), Runtime.getRuntime().availableProcessors());
+
+    private static long readLimit() {
+      long limit =
+          ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+              ? unix.getMaxFileDescriptorCount()
+              : -1;
+      return limit > 0 ? limit : Integer.MAX_VALUE;
+    }
+  }
+
+  FileDescriptorBudget(long processLimit, int cores) {
+    this.processLimit = processLimit;
+    this.cores = cores;
+  }
+
+  /** Returns the budget that all servers in this process share. */
+  public static FileDescriptorBudget ofProcess() {
+    return ProcessHolder.BUDGET;
+  }
+
+  /** Records that log segments opened this many files, or closed them if the number is negative. */
+  public void addLogFiles(int descriptors) {
+    logFiles.addAndGet(descriptors);
+  }
+
+  /** Returns whether log files and connections together have started to use the reserve. */
+  public boolean isExhausted() {
+    return (long) connections.get() + logFiles.get() > processLimit - reserve();
+  }
+
+  /** Counts a connection until {@link #release}, unless there are too many for its priority. */
+  boolean tryAcquire(Priority priority) {
+    if (connections.incrementAndGet() > maxConnections(priority)) {
+      release();
+      return false;
+    }
+    return true;
+  }
+
+  void release() {
+    connections.decrementAndGet();
+  }
+
+  private long reserve() {
+    return MIN_RESERVE
+        + (long) RESERVE_PER_CORE * cores
+        + Math.min(processLimit / 32, MAX_EXTRA_RESERVE);
+  }
+
+  long maxConnections(Priority priority) {
+    long logs = logFiles.get() + Math.min(processLimit / 8, MAX_LOG_GROWTH);
+    long step = Math.max(MIN_STEP, Math.min(processLimit / 128, MAX_STEP));
+    long clients = Math.max(MIN_CLIENTS, processLimit - reserve() - logs - 3 * step);
+    return switch (priority) {
+      case CLIENT -> clients;
+      case INTER_BROKER -> clients + step;
+      case QUIET_LISTENER -> clients + 2 * step;
+      case QUORUM -> clients + 3 * step;
+    };
+  }
+
+  int connections() {
+    return connections.get();
+  }
+
+  long processLimit() {
+    return processLimit;
+  }
+}

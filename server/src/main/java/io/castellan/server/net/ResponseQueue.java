@@ -1,0 +1,442 @@
+package io.castellan.server.net;
+
+import io.netty.channel.Channel;
+import java.util.ArrayDeque;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
+import org.jctools.queues.MpscUnboundedArrayQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Orders the responses of one connection by request order. Owned by the connection's event loop;
+ * {@link ResponseSlot} and {@link #push} may be used from any thread.
+ *
+ * <p>A completed response waits for the earlier ones. Responses that are completed on other
+ * threads, or on the event loop outside a read from this connection, are queued and handed over in
+ * a single event loop task per burst, followed by one flush.
+ *
+ * <p>The queue also pauses the connection's {@link RequestGate} while too many requests or request
+ * bytes are outstanding, while completed responses pile up behind an earlier one, and while the
+ * peer does not read. In the last case completed responses stay in the queue, so the channel never
+ * holds more than its high water mark plus one response. Only pushed messages can exceed that: once
+ * {@link #MAX_HELD} messages or {@link #MAX_HELD_BYTES} are waiting, they are written to the
+ * channel regardless, and a byte-counting handler in the pipeline enforces the limit.
+ */
+public final class ResponseQueue {
+  /** The maximum number of responses and pushed messages held for a peer that does not read. */
+  static final int MAX_HELD = 1 << 16;
+
+  /** The maximum memory that held messages may use. */
+  static final long MAX_HELD_BYTES = 8 << 20;
+
+  /** The size of queued, completed responses at which the input is paused. */
+  static final long PAUSE_QUEUED_BYTES = 1 << 20;
+
+  /** Smaller messages are limited by count only, which saves an atomic update. */
+  private static final int MIN_COUNTED_BYTES = 1024;
+
+  private static final int CHUNK = 16;
+
+  private final Channel channel;
+  private final RequestGate gate;
+  private final ToIntFunction<Object> memoryBytes;
+  private final AtomicLong queuedBytes = new AtomicLong();
+  private final int maxOutstanding;
+  private final long maxOutstandingBytes;
+  private final Consumer<Object> discard;
+  private final Executor pushExecutor;
+  private final ArrayDeque<Slot> slots = new ArrayDeque<>();
+  private final MpscUnboundedArrayQueue<Object> arrivals = new MpscUnboundedArrayQueue<>(CHUNK);
+  private final AtomicBoolean drainScheduled = new AtomicBoolean();
+  private long outstandingBytes;
+  private int outstandingWeight;
+  private boolean full;
+  private boolean inputDrained;
+  private volatile boolean closeRequested;
+  private boolean paused;
+  private boolean throttled;
+  private boolean closing;
+  private boolean inReadBurst;
+  private boolean flushNeeded;
+
+  /**
+   * Creates the queue for one connection.
+   *
+   * @param gate the connection's request gate
+   * @param maxOutstanding the total weight of outstanding requests at which the input is paused
+   *     until half of it has completed
+   * @param maxOutstandingBytes the total size of outstanding requests at which the input is paused
+   * @param memoryBytes returns the memory that a waiting message holds; called on any thread
+   * @param discard releases a message that will not be sent
+   * @param pushExecutor runs the tasks that hand pushed messages to the connection's event loop
+   */
+  public ResponseQueue(
+      RequestGate gate,
+      int maxOutstanding,
+      long maxOutstandingBytes,
+      ToIntFunction<Object> memoryBytes,
+      Consumer<Object> discard,
+      Executor pushExecutor) {
+    this.gate = gate;
+    this.channel = gate.channel();
+    this.pushExecutor = pushExecutor;
+    this.maxOutstanding = maxOutstanding;
+    this.maxOutstandingBytes = maxOutstandingBytes;
+    this.memoryBytes = memoryBytes;
+    this.discard = discard;
+    gate.countQueuedResponses(queuedBytes::get);
+  }
+
+  /**
+   * Reserves the slot for a request of negligible size that was just read. Call on the event loop.
+   */
+  public ResponseSlot next() {
+    return next(0, 1);
+  }
+
+  /**
+   * Reserves the slot for the request that was just read. Call on the event loop.
+   *
+   * @param requestBytes the memory that the request holds until its response is sent
+   * @param weight the request's weight towards {@code maxOutstanding}
+   */
+  public ResponseSlot next(int requestBytes, int weight) {
+    Slot slot = new Slot(this, requestBytes, weight);
+    slots.addLast(slot);
+    outstandingBytes += requestBytes;
+    outstandingWeight += weight;
+    inReadBurst = true;
+    updatePaused();
+    return slot;
+  }
+
+  /**
+   * Closes the connection after the last response, because no more requests will arrive. Call on
+   * the event loop.
+   */
+  public void onInputDrained() {
+    inputDrained = true;
+    drainArrivals();
+  }
+
+  /**
+   * Flushes the responses of a read burst at once. Call from the connection's {@code
+   * channelReadComplete}.
+   */
+  public void onReadComplete() {
+    inReadBurst = false;
+    flush();
+    if (queuedBytes.get() > 0) {
+      gate.onBacklogChanged();
+    }
+  }
+
+  /**
+   * Like {@link #onReadComplete}, but flushes after the event loop's pending tasks and the
+   * responses that they send on other connections.
+   */
+  public void onReadCompleteAfterTasks() {
+    inReadBurst = false;
+    if (flushNeeded) {
+      Executor loop = channel.eventLoop();
+      loop.execute(() -> loop.execute(this::flush)); // their responses need one more task
+    }
+  }
+
+  /**
+   * Returns the number of requests awaiting a response, or 0 once the connection is closing. Call
+   * on the event loop.
+   */
+  public int outstanding() {
+    return closing ? 0 : slots.size();
+  }
+
+  /**
+   * Sends an unsolicited message, such as a watch event, after every response that the calling
+   * thread has already completed. May be called on any thread.
+   *
+   * <p>The message does not wait for outstanding requests, so the caller must first complete any
+   * responses that have to precede it.
+   */
+  public void push(Object message) {
+    count(countedBytes(message));
+    submit(message, pushExecutor);
+  }
+
+  /**
+   * Resumes reading and writing if possible. Call from the connection's {@code
+   * channelWritabilityChanged}.
+   */
+  public void onWritabilityChanged() {
+    updatePaused();
+    if (channel.isWritable()) {
+      drainArrivals();
+    }
+  }
+
+  /**
+   * Pauses or resumes reading for an external reason, such as a full lane. Call on the event loop.
+   */
+  public void pause(boolean pause) {
+    paused = pause;
+    updatePaused();
+  }
+
+  /**
+   * Turns throttling on or off. A throttled connection is read only while it has no outstanding
+   * requests. Call on the event loop.
+   */
+  public void setThrottled(boolean throttle) {
+    throttled = throttle;
+    updatePaused();
+  }
+
+  /**
+   * Returns whether the connection is {@linkplain #setThrottled throttled}. Call on the event loop.
+   */
+  public boolean isThrottled() {
+    return throttled;
+  }
+
+  /** Releases all unsent messages. Call from the connection's {@code channelInactive}. */
+  public void onInactive() {
+    closing = true;
+    for (Slot slot : slots) {
+      slot.discard();
+    }
+    slots.clear();
+    drainArrivals(); // releases messages that were waiting for the peer to read
+  }
+
+  private void updatePaused() {
+    // Resuming after every single response would give the lanes ever smaller batches.
+    full =
+        outstandingWeight >= maxOutstanding
+            || (full && outstandingWeight > maxOutstanding - maxOutstanding / 2);
+    boolean read =
+        !paused
+            && !closing
+            && !full
+            && !(throttled && outstandingWeight > 0)
+            && queuedBytes.get() < PAUSE_QUEUED_BYTES
+            && outstandingBytes < maxOutstandingBytes
+            && channel.isWritable();
+    gate.setPaused(!read);
+  }
+
+  private int countedBytes(@Nullable Object message) {
+    int bytes = message == null ? 0 : memoryBytes.applyAsInt(message);
+    return bytes < MIN_COUNTED_BYTES ? 0 : bytes;
+  }
+
+  private void count(int bytes) {
+    if (bytes != 0) {
+      queuedBytes.addAndGet(bytes);
+    }
+  }
+
+  private void submit(Object slotOrMessage, Executor executor) {
+    if (channel.eventLoop().inEventLoop() && inReadBurst && arrivals.isEmpty() && mayWrite()) {
+      take(slotOrMessage); // flushed at the end of the burst
+      return;
+    }
+    arrivals.offer(slotOrMessage);
+    if (drainScheduled.compareAndSet(false, true)) {
+      try {
+        executor.execute(this::drainArrivals);
+      } catch (RejectedExecutionException eventLoopEnded) {
+        releaseArrivals();
+      }
+    }
+  }
+
+  /**
+   * Releases the queued messages after the event loop has shut down and can no longer access the
+   * queue.
+   */
+  private void releaseArrivals() {
+    Object arrival;
+    while ((arrival = arrivals.poll()) != null) {
+      if (arrival instanceof Slot slot) {
+        slot.discard();
+      } else {
+        discard.accept(arrival);
+      }
+    }
+  }
+
+  private void drainArrivals() {
+    drainScheduled.set(false);
+    Object arrival;
+    while (mayWrite() && (arrival = arrivals.poll()) != null) {
+      take(arrival);
+    }
+    if (inputDrained && !closing && slots.isEmpty() && arrivals.isEmpty()) {
+      closeAfterWrites();
+    }
+    updatePaused();
+    if (closeRequested && !closing) {
+      gate.closeIfStalled();
+    }
+    if (flushNeeded) {
+      flush();
+    } else {
+      gate.onBacklogChanged();
+    }
+  }
+
+  private boolean mayWrite() {
+    return closing
+        || channel.isWritable()
+        || arrivals.size() >= MAX_HELD
+        || queuedBytes.get() >= MAX_HELD_BYTES;
+  }
+
+  private void take(Object slotOrMessage) {
+    if (slotOrMessage instanceof Slot slot) {
+      slot.onArrived();
+      writeReady();
+    } else {
+      count(-countedBytes(slotOrMessage));
+      write(slotOrMessage);
+    }
+  }
+
+  /**
+   * Writes the ready responses in order. A completed slot must first be taken from the arrival
+   * queue, because a message that was pushed before it may still be there and must be sent first.
+   */
+  private void writeReady() {
+    Slot head;
+    while (!closing && (head = slots.peekFirst()) != null && head.arrived) {
+      slots.pollFirst();
+      outstandingBytes -= head.requestBytes;
+      outstandingWeight -= head.weight;
+      count(-head.responseBytes);
+      if (head.message != null) {
+        write(head.message);
+      }
+      if (head.thenClose) {
+        closeAfterWrites();
+      }
+    }
+    updatePaused();
+  }
+
+  private void write(Object message) {
+    if (closing) {
+      discard.accept(message);
+      return;
+    }
+    channel.write(message, channel.voidPromise());
+    flushNeeded = true;
+  }
+
+  private void flush() {
+    if (flushNeeded) {
+      flushNeeded = false;
+      channel.flush();
+    }
+  }
+
+  private void closeAfterWrites() {
+    closing = true;
+    flushNeeded = false;
+    gate.closeAfterWrites();
+  }
+
+  /** One request's position in the response order. */
+  private static final class Slot implements ResponseSlot {
+    private static final AtomicIntegerFieldUpdater<Slot> STATE =
+        AtomicIntegerFieldUpdater.newUpdater(Slot.class, "state");
+    private static final int OPEN = 0;
+    private static final int CLAIMED = 1;
+    private static final int DONE = 2;
+    private static final int DISCARDED = 3;
+
+    private final ResponseQueue queue;
+    private final int requestBytes;
+    private final int weight;
+    private int responseBytes;
+    private volatile int state;
+    private @Nullable Object message;
+    private boolean thenClose;
+    // Owned by the event loop.
+    private boolean arrived;
+
+    Slot(ResponseQueue queue, int requestBytes, int weight) {
+      this.weight = weight;
+      this.queue = queue;
+      this.requestBytes = requestBytes;
+    }
+
+    @Override
+    public void send(Object message) {
+      complete(message, false);
+    }
+
+    @Override
+    public void skip() {
+      complete(null, false);
+    }
+
+    @Override
+    public void sendAndClose(Object message) {
+      complete(message, true);
+    }
+
+    @Override
+    public void close() {
+      complete(null, true);
+    }
+
+    private void complete(@Nullable Object message, boolean thenClose) {
+      if (!STATE.compareAndSet(this, OPEN, CLAIMED)) {
+        discardMessage(message);
+        return;
+      }
+      this.message = message;
+      this.thenClose = thenClose;
+      this.responseBytes = queue.countedBytes(message);
+      if (!STATE.compareAndSet(this, CLAIMED, DONE)) {
+        discardMessage(message); // discarded while it was being completed
+        return;
+      }
+      queue.count(responseBytes);
+      if (thenClose) {
+        queue.closeRequested = true;
+      }
+      queue.submit(this, queue.channel.eventLoop());
+    }
+
+    /**
+     * Marks the slot as ready when it is taken from the arrival queue, unless it was discarded
+     * meanwhile.
+     */
+    void onArrived() {
+      arrived = state == DONE;
+    }
+
+    /**
+     * Discards the slot after the connection has closed. A later completion releases its own
+     * message.
+     */
+    void discard() {
+      int before = STATE.getAndSet(this, DISCARDED);
+      if (before == DONE) {
+        discardMessage(message);
+      }
+    }
+
+    private void discardMessage(@Nullable Object unsent) {
+      if (unsent != null) {
+        queue.discard.accept(unsent);
+      }
+    }
+  }
+}

@@ -1,0 +1,112 @@
+package io.castellan.server.net;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.ssl.SslHandler;
+import java.util.concurrent.Executor;
+
+/**
+ * Keeps TLS usable for responses after the peer has stopped sending. It stands in front of the
+ * {@link SslHandler} and reads record headers only. Owned by the connection's event loop.
+ *
+ * <ul>
+ *   <li>On {@link ChannelInputShutdownEvent} the SslHandler drops what it has not decrypted, which
+ *       includes the requests if a handshake task is still running. So the event is replaced by
+ *       {@link InputShutdownEvent#CLOSED}, fired after the handshake.
+ *   <li>A TLS 1.2 engine closes its output when it receives close_notify (RFC 5246, 7.2.1). So an
+ *       alert that follows application data is not passed on, and counts as the end of input. That
+ *       allows no truncation attack, since only complete requests are served. TLS 1.3 alerts look
+ *       like application data and pass: that version supports half-close (RFC 8446, 6.1).
+ * </ul>
+ */
+final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
+  private static final int ALERT = 21;
+  private static final int HANDSHAKE = 22;
+  private static final int APPLICATION_DATA = 23;
+
+  /** Type (1 byte), version (2), length (2). */
+  private static final int HEADER_BYTES = 5;
+
+  private boolean started;
+  private boolean sawApplicationData;
+  private boolean ended;
+  private int headerBytes;
+  private int lastTwoHeaderBytes;
+  private int bodyBytesLeft;
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    ByteBuf input = (ByteBuf) message;
+    if (ended) {
+      input.release();
+      return;
+    }
+    if (!started && input.isReadable()) {
+      started = true;
+      if (input.getByte(input.readerIndex()) != HANDSHAKE) {
+        ctx.fireChannelRead(input);
+        ctx.pipeline().remove(this); // plaintext, on a unified port or by mistake
+        return;
+      }
+    }
+    int alert = findAlert(input);
+    if (alert < 0) {
+      ctx.fireChannelRead(input);
+    } else {
+      ctx.fireChannelRead(input.writerIndex(alert));
+      endInput(ctx);
+    }
+  }
+
+  /** Returns the index of an alert record that follows application data, or -1. */
+  private int findAlert(ByteBuf input) {
+    int position = input.readerIndex();
+    while (position < input.writerIndex()) {
+      if (bodyBytesLeft > 0) {
+        int skipped = Math.min(bodyBytesLeft, input.writerIndex() - position);
+        position += skipped;
+        bodyBytesLeft -= skipped;
+        continue;
+      }
+      int next = input.getUnsignedByte(position);
+      if (headerBytes == 0) {
+        if (next == ALERT && sawApplicationData) {
+          return position;
+        }
+        sawApplicationData |= next == APPLICATION_DATA;
+      }
+      position++;
+      lastTwoHeaderBytes = ((lastTwoHeaderBytes << Byte.SIZE) | next) & 0xffff;
+      if (++headerBytes == HEADER_BYTES) {
+        headerBytes = 0;
+        bodyBytesLeft = lastTwoHeaderBytes;
+      }
+    }
+    return -1;
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (!(event instanceof ChannelInputShutdownEvent)) {
+      ctx.fireUserEventTriggered(event);
+    } else if (!ended) {
+      endInput(ctx);
+    }
+  }
+
+  private void endInput(ChannelHandlerContext ctx) {
+    ended = true;
+    SslHandler tls = ctx.pipeline().get(SslHandler.class);
+    if (tls == null || !sawApplicationData) {
+      ctx.channel().close(); // no request was sent
+      return;
+    }
+    // Defer twice, because the SslHandler may deliver the first plaintext in a task that it queues
+    // after notifying this listener. A handshake that fails or times out closes the connection.
+    Executor loop = ctx.executor();
+    Runnable fire = () -> ctx.fireUserEventTriggered(InputShutdownEvent.CLOSED);
+    tls.handshakeFuture().addListener(done -> loop.execute(() -> loop.execute(fire)));
+  }
+}

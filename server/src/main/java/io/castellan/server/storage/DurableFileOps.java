@@ -1,0 +1,89 @@
+package io.castellan.server.storage;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Objects;
+
+/**
+ * Creates, renames and deletes files and directories durably, so that a crash leaves either the old
+ * or the new state.
+ */
+public final class DurableFileOps {
+  private DurableFileOps() {}
+
+  /** Fsyncs a directory, which makes its created, renamed and deleted entries durable. */
+  public static void fsyncDirectory(Path directory) {
+    changeAndFsync(directory, () -> {});
+  }
+
+  /**
+   * Opens the directory before the change, so that running out of file descriptors changes nothing.
+   */
+  private static void changeAndFsync(Path directory, Runnable change) {
+    FileChannel opened;
+    try {
+      opened = FileChannel.open(directory, StandardOpenOption.READ);
+    } catch (IOException e) {
+      throw StorageException.failed("fsync directory", directory, e);
+    }
+    try (FileChannel channel = opened) {
+      change.run();
+      channel.force(true);
+    } catch (IOException e) {
+      throw StorageException.unrecoverable("fsync directory", directory, e);
+    }
+  }
+
+  /** Creates a directory and its parents if it does not exist, and fsyncs its parent. */
+  public static void createDirectory(Path directory) {
+    if (Files.isDirectory(directory)) {
+      return;
+    }
+    try {
+      Files.createDirectories(directory);
+    } catch (IOException e) {
+      throw StorageException.failed("create directory", directory, e);
+    }
+    fsyncParent(directory);
+  }
+
+  /** Atomically renames a file, replacing any existing target, and fsyncs the directory. */
+  public static void rename(Path from, Path to) {
+    changeAndFsync(
+        Objects.requireNonNull(to.toAbsolutePath().getParent()),
+        () -> {
+          try {
+            Files.move(
+                from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+          } catch (IOException e) {
+            throw StorageException.failed("rename " + from + " to", to, e);
+          }
+        });
+  }
+
+  /** Deletes a file if it exists and fsyncs the directory. Returns whether the file existed. */
+  public static boolean delete(Path file) {
+    boolean existed;
+    try {
+      existed = Files.deleteIfExists(file);
+    } catch (IOException e) {
+      throw StorageException.failed("delete", file, e);
+    }
+    if (existed) {
+      fsyncParent(file);
+    }
+    return existed;
+  }
+
+  /** Fsyncs the parent directory of a path. */
+  public static void fsyncParent(Path path) {
+    Path parent = path.toAbsolutePath().getParent();
+    if (parent != null) {
+      fsyncDirectory(parent);
+    }
+  }
+}

@@ -1,0 +1,117 @@
+package io.castellan.server.tls;
+
+import io.castellan.server.config.TlsSettings;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates the chain as the JDK does, then verifies the host as Apache ZooKeeper's ZKTrustManager
+ * does: a name also matches through its address, and an address through its name if reverse DNS
+ * lookups are allowed. Runs as a delegated handshake task, so it may block on DNS.
+ */
+final class HostVerifyingTrustManager extends X509ExtendedTrustManager {
+  private final X509ExtendedTrustManager delegate;
+  private final TlsSettings.Names names;
+
+  HostVerifyingTrustManager(X509ExtendedTrustManager delegate, TlsSettings.Names names) {
+    this.delegate = delegate;
+    this.names = names;
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+      throws CertificateException {
+    delegate.checkClientTrusted(chain, type, engine);
+    if (names.ofClients()) {
+      checkName(chain[0], engine.getPeerHost());
+    }
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+      throws CertificateException {
+    delegate.checkServerTrusted(chain, type, engine);
+    if (names.ofServers()) {
+      checkName(chain[0], engine.getPeerHost());
+    }
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+      throws CertificateException {
+    delegate.checkServerTrusted(chain, type, socket);
+    if (names.ofServers()) {
+      SSLSession session = socket instanceof SSLSocket tls ? tls.getHandshakeSession() : null;
+      checkName(chain[0], session == null ? null : session.getPeerHost());
+    }
+  }
+
+  private void checkName(X509Certificate certificate, @Nullable String host)
+      throws CertificateException {
+    if (host == null) {
+      throw new CertificateException(
+          "Cannot verify the certificate, because the peer's host is unknown");
+    }
+    boolean lenient = names.rules() == TlsSettings.NameRules.ZOOKEEPER_LENIENT;
+    if (ZkHostnameVerifier.matches(certificate, host, lenient)) {
+      return;
+    }
+    boolean isAddress = NetUtil.createByteArrayFromIpAddressString(host) != null;
+    boolean skipped = isAddress && !names.lookedUp();
+    String other = skipped ? host : lookUp(host, isAddress);
+    if (other.equals(host) || !ZkHostnameVerifier.matches(certificate, other, lenient)) {
+      throw new CertificateException(
+          "The certificate of "
+              + certificate.getSubjectX500Principal().getName()
+              + " does not match the host "
+              + host
+              + (other.equals(host) ? "" : " or " + other)
+              + (skipped ? " (reverse DNS lookup is off, see ssl.allowReverseDnsLookup)" : ""));
+    }
+  }
+
+  /**
+   * Resolves an address to its name or a name to its address. Returns the host unchanged if that
+   * fails.
+   */
+  private static String lookUp(String host, boolean isAddress) {
+    try {
+      InetAddress address = InetAddress.getByName(host);
+      return isAddress ? address.getCanonicalHostName() : address.getHostAddress();
+    } catch (UnknownHostException unknown) {
+      return host;
+    }
+  }
+
+  @Override
+  public X509Certificate[] getAcceptedIssuers() {
+    return delegate.getAcceptedIssuers();
+  }
+
+  // The remaining overloads are never called, because incoming connections always use an SSLEngine.
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+      throws CertificateException {
+    throw new CertificateException("Hostname verification requires an SSLEngine");
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
+    throw new CertificateException("Hostname verification requires an SSLEngine");
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
+    throw new CertificateException("Hostname verification requires an SSLEngine");
+  }
+}

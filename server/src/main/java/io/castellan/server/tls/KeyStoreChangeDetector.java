@@ -1,0 +1,68 @@
+package io.castellan.server.tls;
+
+import io.castellan.server.config.TlsSettings;
+import io.castellan.server.config.TlsStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Detects changes to key store and trust store files. The files are checked when a connection is
+ * made, at most once per interval. Thread-safe.
+ */
+final class KeyStoreChangeDetector {
+  private final List<Path> files = new ArrayList<>();
+  private final long checkIntervalNanos;
+  private final AtomicLong lastCheckNanos = new AtomicLong(System.nanoTime());
+  private final AtomicReference<String> lastFingerprint;
+
+  /**
+   * Records the current state of the files.
+   *
+   * @param checkIntervalNanos the minimum interval between checks
+   */
+  KeyStoreChangeDetector(TlsSettings settings, long checkIntervalNanos) {
+    this.checkIntervalNanos = checkIntervalNanos;
+    for (TlsStore store : List.of(settings.keys(), settings.trust())) {
+      for (String file : List.of(store.location(), store.passwordFile())) {
+        if (!file.isEmpty()) {
+          files.add(Path.of(file));
+        }
+      }
+    }
+    lastFingerprint = new AtomicReference<>(fingerprint());
+  }
+
+  /** Returns true to exactly one caller after each change. */
+  boolean haveChanged() {
+    long now = System.nanoTime();
+    long last = lastCheckNanos.get();
+    if (now - last < checkIntervalNanos || !lastCheckNanos.compareAndSet(last, now)) {
+      return false;
+    }
+    String current = fingerprint();
+    return !current.equals(lastFingerprint.getAndSet(current));
+  }
+
+  private String fingerprint() {
+    StringBuilder fingerprint = new StringBuilder();
+    for (Path file : files) {
+      try {
+        fingerprint.append(Files.getLastModifiedTime(file)).append('/').append(Files.size(file));
+      } catch (IOException e) {
+        fingerprint.append("gone");
+      }
+      fingerprint.append(' ');
+    }
+    return fingerprint.toString();
+  }
+
+  @Override
+  public String toString() {
+    return files.toString();
+  }
+}

@@ -1,0 +1,191 @@
+package io.castellan.server.tls;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.TlsStore;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.UnrecoverableKeyException;
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
+
+/**
+ * Loads key stores and trust stores. Every problem is reported as a {@link ConfigException} that
+ * names the config key and the file.
+ */
+final class KeyStoreLoader {
+  private static final String PEM = "PEM";
+  private static final String ALIAS = "key";
+
+  private KeyStoreLoader() {}
+
+  /** Returns the key managers that present this server's identity. */
+  static KeyManager[] keyManagers(TlsStore store, KeyManagerFactory factory) {
+    try {
+      factory.init(openKeys(store), keyPassword(store).toCharArray());
+      return factory.getKeyManagers();
+    } catch (UnrecoverableKeyException e) {
+      throw invalidStore(
+          store,
+          "cannot decrypt the private key; its password is wrong or differs from the store's");
+    } catch (IOException | GeneralSecurityException e) {
+      throw invalidStore(store, reason(e));
+    }
+  }
+
+  /** Returns the certificates of the private keys in a store. */
+  static List<X509Certificate> keyCertificates(TlsStore store) {
+    try {
+      KeyStore keys = openKeys(store);
+      List<X509Certificate> certificates = new ArrayList<>();
+      for (String alias : Collections.list(keys.aliases())) {
+        if (keys.isKeyEntry(alias)
+            && keys.getCertificate(alias) instanceof X509Certificate certificate) {
+          certificates.add(certificate);
+        }
+      }
+      return certificates;
+    } catch (IOException | GeneralSecurityException e) {
+      throw invalidStore(store, reason(e));
+    }
+  }
+
+  private static KeyStore openKeys(TlsStore store) throws IOException, GeneralSecurityException {
+    KeyStore keys =
+        type(store).equals(PEM) ? fromPem(store, keyPassword(store)) : load(store, password(store));
+    requireKey(store, keys);
+    return keys;
+  }
+
+  private static String keyPassword(TlsStore store) {
+    return store.keyPassword().isEmpty() ? password(store) : store.keyPassword();
+  }
+
+  private static void requireKey(TlsStore store, KeyStore keys) throws GeneralSecurityException {
+    var aliases = keys.aliases();
+    while (aliases.hasMoreElements()) {
+      if (keys.isKeyEntry(aliases.nextElement())) {
+        return;
+      }
+    }
+    throw invalidStore(store, "the store contains no private key");
+  }
+
+  /** Loads the trusted certificates. */
+  static KeyStore trustStore(TlsStore store) {
+    try {
+      KeyStore trusted;
+      if (type(store).equals(PEM)) {
+        trusted = empty();
+        int count = 0;
+        for (X509Certificate certificate : PemParser.certificates(text(store))) {
+          trusted.setCertificateEntry("trusted-" + count++, certificate);
+        }
+      } else {
+        trusted = load(store, password(store));
+      }
+      if (trusted.size() == 0) {
+        // Without a password, the JDK silently reads no certificates from a PKCS #12 file.
+        throw invalidStore(
+            store, "the store contains no certificate, or needs a password to read them");
+      }
+      return trusted;
+    } catch (IOException | GeneralSecurityException e) {
+      throw invalidStore(store, reason(e));
+    }
+  }
+
+  private static KeyStore fromPem(TlsStore store, String password)
+      throws IOException, GeneralSecurityException {
+    String text = text(store);
+    List<X509Certificate> chain = PemParser.certificates(text);
+    KeyStore keys = empty();
+    keys.setKeyEntry(
+        ALIAS,
+        PemParser.privateKey(text, password),
+        password.toCharArray(),
+        chain.toArray(Certificate[]::new));
+    return keys;
+  }
+
+  private static KeyStore empty() throws IOException, GeneralSecurityException {
+    KeyStore keys = KeyStore.getInstance("PKCS12");
+    keys.load(null, null);
+    return keys;
+  }
+
+  private static KeyStore load(TlsStore store, String password)
+      throws IOException, GeneralSecurityException {
+    KeyStore keys = KeyStore.getInstance(type(store));
+    try (InputStream in = Files.newInputStream(Path.of(store.location()))) {
+      keys.load(in, password.isEmpty() ? null : password.toCharArray());
+    }
+    return keys;
+  }
+
+  private static String text(TlsStore store) throws IOException {
+    return store.pem().isEmpty()
+        ? Files.readString(Path.of(store.location()), StandardCharsets.ISO_8859_1)
+        : store.pem();
+  }
+
+  /**
+   * Returns the store type. If none is configured, it is inferred from the file extension, as in
+   * Apache ZooKeeper.
+   */
+  private static String type(TlsStore store) {
+    if (!store.pem().isEmpty()) {
+      return PEM;
+    }
+    if (!store.type().isEmpty()) {
+      return store.type().toUpperCase(Locale.ROOT);
+    }
+    String name = store.location().toLowerCase(Locale.ROOT);
+    if (name.endsWith(".pem")) {
+      return PEM;
+    }
+    // The JDK's JKS implementation also opens PKCS #12 files.
+    return name.endsWith(".p12") || name.endsWith(".pfx") ? "PKCS12" : "JKS";
+  }
+
+  private static String password(TlsStore store) {
+    if (store.passwordFile().isEmpty()) {
+      return store.password();
+    }
+    try {
+      return Files.readString(Path.of(store.passwordFile())).strip();
+    } catch (IOException e) {
+      throw new ConfigException(
+          store.key() + ".passwordPath: " + store.passwordFile() + " (" + reason(e) + ")");
+    }
+  }
+
+  private static ConfigException invalidStore(TlsStore store, String reason) {
+    return new ConfigException(
+        store.pem().isEmpty()
+            ? store.key() + ".location: " + store.location() + " (" + reason + ")"
+            : store.key() + ": " + reason);
+  }
+
+  private static String reason(Exception e) {
+    if (e instanceof NoSuchFileException) {
+      return "no such file";
+    }
+    if (e.getCause() instanceof UnrecoverableKeyException) {
+      return "wrong password";
+    }
+    String message = e.getMessage();
+    return message == null ? e.getClass().getSimpleName() : message;
+  }
+}

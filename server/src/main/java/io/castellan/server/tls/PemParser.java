@@ -1,0 +1,122 @@
+package io.castellan.server.tls;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.security.AlgorithmParameters;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.PrivateKey;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.security.spec.InvalidKeySpecException;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.crypto.Cipher;
+import javax.crypto.EncryptedPrivateKeyInfo;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
+
+/**
+ * Parses the keys and certificates in PEM text, ignoring any text between the blocks (RFC 7468).
+ */
+final class PemParser {
+  private static final Pattern BLOCK =
+      Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
+
+  /** The key algorithms to try, because a PEM label does not name the algorithm. */
+  private static final List<String> ALGORITHMS = List.of("RSA", "EC", "DSA", "EdDSA");
+
+  private PemParser() {}
+
+  /** Returns all certificates in order. */
+  static List<X509Certificate> certificates(String text)
+      throws IOException, GeneralSecurityException {
+    CertificateFactory factory = CertificateFactory.getInstance("X.509");
+    List<X509Certificate> certificates = new ArrayList<>();
+    Matcher block = BLOCK.matcher(text);
+    while (block.find()) {
+      if (block.group(1).endsWith("CERTIFICATE")) {
+        certificates.add(
+            (X509Certificate)
+                factory.generateCertificate(new ByteArrayInputStream(bytes(block.group(2)))));
+      }
+    }
+    if (certificates.isEmpty()) {
+      throw new IOException(
+          "no certificate found; a -----BEGIN CERTIFICATE----- block is required");
+    }
+    return certificates;
+  }
+
+  /**
+   * Returns the first private key.
+   *
+   * @param password the password of an encrypted key, or empty
+   */
+  static PrivateKey privateKey(String text, String password)
+      throws IOException, GeneralSecurityException {
+    Matcher block = BLOCK.matcher(text);
+    while (block.find()) {
+      switch (block.group(1)) {
+        case "PRIVATE KEY" -> {
+          return key(new PKCS8EncodedKeySpec(bytes(block.group(2))));
+        }
+        case "ENCRYPTED PRIVATE KEY" -> {
+          return key(decrypt(bytes(block.group(2)), password));
+        }
+        default -> {
+          if (block.group(1).endsWith("PRIVATE KEY")) {
+            throw new IOException(
+                block.group(1)
+                    + " is not supported; convert it to PKCS #8 with openssl pkcs8 -topk8");
+          }
+        }
+      }
+    }
+    throw new IOException("no private key found; a -----BEGIN PRIVATE KEY----- block is required");
+  }
+
+  private static byte[] bytes(String base64) throws IOException {
+    try {
+      return Base64.getMimeDecoder().decode(base64);
+    } catch (IllegalArgumentException e) {
+      throw new IOException("invalid Base64: " + e.getMessage(), e);
+    }
+  }
+
+  private static PKCS8EncodedKeySpec decrypt(byte[] encrypted, String password)
+      throws IOException, GeneralSecurityException {
+    EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(encrypted);
+    AlgorithmParameters parameters = info.getAlgParameters();
+    // For PKCS #5 v2, the name of the actual scheme is in the parameters.
+    String scheme =
+        info.getAlgName().equals("PBES2") && parameters != null
+            ? parameters.toString()
+            : info.getAlgName();
+    Cipher cipher = Cipher.getInstance(scheme);
+    cipher.init(
+        Cipher.DECRYPT_MODE,
+        SecretKeyFactory.getInstance(scheme).generateSecret(new PBEKeySpec(password.toCharArray())),
+        parameters);
+    try {
+      return info.getKeySpec(cipher);
+    } catch (InvalidKeySpecException e) {
+      throw new IOException("wrong password", e);
+    }
+  }
+
+  private static PrivateKey key(PKCS8EncodedKeySpec spec) throws GeneralSecurityException {
+    for (String algorithm : ALGORITHMS) {
+      try {
+        return KeyFactory.getInstance(algorithm).generatePrivate(spec);
+      } catch (InvalidKeySpecException e) {
+        // Try the next algorithm.
+      }
+    }
+    throw new InvalidKeySpecException("the private key uses an unsupported algorithm");
+  }
+}

@@ -1,0 +1,43 @@
+package io.castellan.server.tls;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import java.util.List;
+
+/**
+ * Detects from a connection's first byte whether it uses TLS, then removes itself from the
+ * pipeline. None of the protocols that share a port with TLS starts with the handshake byte,
+ * because a length or server id would have to be in the hundreds of millions.
+ */
+final class PortUnificationHandler extends ByteToMessageDecoder {
+  private static final int HANDSHAKE = 22;
+
+  private final TlsContext tls;
+  private final TlsHandshakeListener handshake;
+  private final Runnable onPlain;
+
+  PortUnificationHandler(TlsContext tls, TlsHandshakeListener handshake, Runnable onPlain) {
+    this.tls = tls;
+    this.handshake = handshake;
+    this.onPlain = onPlain;
+  }
+
+  @Override
+  protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+    if (in.getByte(in.readerIndex()) == HANDSHAKE) {
+      if (!handshake.onBegin()) {
+        in.skipBytes(in.readableBytes());
+        context.close();
+        return;
+      }
+      context
+          .pipeline()
+          .addAfter(context.name(), "handshake-watch", new TlsHandshakeMonitor(handshake))
+          .addAfter(context.name(), "tls", tls.newServerHandler(context.channel()));
+    } else {
+      onPlain.run();
+    }
+    context.pipeline().remove(this); // passes on the bytes already read
+  }
+}

@@ -1,0 +1,17 @@
+package io.castellan.server.zk;
+
+import io.castellan.server.net.ResponseSlot;
+import io.castellan.zk.protocol.net.FourLetterWord;
+import io.netty.channel.Channel;
+
+/** Handles four-letter words received on a client port. */
+interface FourLetterWordHandler {
+  /**
+   * Sends the command's output and then closes the connection. Called on the connection's event
+   * loop.
+   */
+  void handle(FourLetterWord word, Channel channel, ResponseSlot reply);
+
+  /** Handles {@code stmk} and then closes the connection. Called on the connection's event loop. */
+  void setTraceMask(long mask, Channel channel, ResponseSlot reply);
+}

@@ -1,0 +1,82 @@
+package io.castellan.server.zk;
+
+import io.castellan.server.config.Membership;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.config.ZooEnsemble;
+import io.castellan.server.zk.ensemble.ObserverSyncLimits;
+import io.castellan.server.zk.ensemble.QuorumTimeouts;
+import io.castellan.server.zk.ensemble.ZabLeaderConfig;
+import io.castellan.server.zk.ensemble.quorum.QuorumConfigState;
+import io.castellan.server.zk.peer.election.ElectionAddresses;
+import io.castellan.server.zk.peer.quorum.QuorumPeerConfig;
+import io.castellan.server.zk.store.DynamicConfigWriter;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the settings of a quorum peer from zoo.cfg. */
+final class QuorumPeerSettingsFactory {
+  /**
+   * Maximum size of a quorum packet. It equals the largest transaction that a log may hold, because
+   * every server must be able to receive whatever another server has logged.
+   */
+  private static final int MAX_PACKET_BYTES = 1 << 30;
+
+  /**
+   * Lower bound for the learner packet limit. A learner's PING response lists every active session,
+   * and there may be more than a million.
+   */
+  private static final int MIN_LEARNER_PACKET_BYTES = 16 << 20;
+
+  private QuorumPeerSettingsFactory() {}
+
+  static QuorumPeerConfig of(ZooCfg config, ZooEnsemble ensemble) {
+    boolean reconfigEnabled = config.writes().reconfigEnabled();
+    Membership proposed = ensemble.proposed();
+    return new QuorumPeerConfig(
+        ensemble.own().id(),
+        new QuorumConfigState(
+            ensemble.membership(),
+            proposed == null ? ensemble.membership() : proposed,
+            reconfigEnabled),
+        reconfigEnabled ? membershipFiles(config) : null,
+        new ZabLeaderConfig(
+            new QuorumTimeouts(
+                config.sessions().tickTimeMs(), ensemble.initLimit(), ensemble.syncLimit()),
+            ensemble.forceSnapshot(),
+            config.settings().getBoolean("standaloneEnabled"),
+            ensemble.severalAddresses(),
+            config.roles().epochLimitMs(),
+            new ObserverSyncLimits(config.roles().mostSnapshots(), config.roles().mostDiffs())),
+        new ElectionAddresses(
+            ensemble.own(),
+            ensemble.connectTimeoutMs(),
+            ensemble.severalAddresses() ? ensemble.addressTimeoutMs() : 0,
+            reconfigEnabled),
+        ensemble.listenOnAllInterfaces(),
+        ensemble.addressTimeoutMs(),
+        MAX_PACKET_BYTES,
+        learnerPacketBytes(config.limits().maxRequestBytes()));
+  }
+
+  /**
+   * Returns the size limit for packets from learners. A forwarded request is larger than the
+   * original because it also carries the client's auth ids.
+   */
+  private static int learnerPacketBytes(int maxRequestBytes) {
+    return (int)
+        Math.min(MAX_PACKET_BYTES, Math.max(MIN_LEARNER_PACKET_BYTES, 2L * maxRequestBytes));
+  }
+
+  private static @Nullable DynamicConfigWriter membershipFiles(ZooCfg config) {
+    Path file = config.file();
+    if (file == null) {
+      return null;
+    }
+    DynamicConfigWriter files = new DynamicConfigWriter(file, config.disk().dataDir());
+    if (config.settings().text("dynamicConfigFile") == null) {
+      // back up the operator's static config file before it is first rewritten
+      files.backUp();
+    }
+    return files;
+  }
+}

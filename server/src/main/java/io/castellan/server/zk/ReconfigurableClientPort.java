@@ -1,0 +1,90 @@
+package io.castellan.server.zk;
+
+import io.castellan.server.net.Listener;
+import io.castellan.server.net.NetworkTransport;
+import io.netty.channel.ChannelHandler;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A client port that a dynamic reconfiguration can move to another address without dropping
+ * established connections. The admin lane rebinds it; the thread that starts the server opens and
+ * closes it.
+ */
+final class ReconfigurableClientPort implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ReconfigurableClientPort.class);
+
+  private final NetworkTransport transport;
+  private final Listener.SocketOptions settings;
+  private final ChannelHandler channelInitializer;
+
+  /** Every listener bound so far. Only the last one accepts connections. */
+  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+
+  private volatile InetSocketAddress address;
+  private volatile boolean closed;
+
+  ReconfigurableClientPort(
+      NetworkTransport transport,
+      InetSocketAddress address,
+      Listener.SocketOptions settings,
+      ChannelHandler channelInitializer)
+      throws IOException {
+    this.transport = transport;
+    this.settings = settings;
+    this.channelInitializer = channelInitializer;
+    this.address = address;
+    open(address);
+  }
+
+  private void open(InetSocketAddress bindAddress) throws IOException {
+    listeners.add(Listener.bind(transport, bindAddress, settings, channelInitializer));
+    if (closed) {
+      close(); // close() was called while the port was being bound
+    }
+  }
+
+  private Listener currentListener() {
+    return listeners.get(listeners.size() - 1);
+  }
+
+  /** Returns the bound address, including the actual port if port 0 was configured. */
+  InetSocketAddress address() {
+    return currentListener().address();
+  }
+
+  /** Binds to the new address, or falls back to the previous address if that fails. */
+  void rebind(InetSocketAddress newAddress) {
+    InetSocketAddress previousAddress = address;
+    if (newAddress.equals(previousAddress) || newAddress.equals(address())) {
+      return;
+    }
+    currentListener().stopListening(); // unbind first: both addresses may use the same port
+    try {
+      open(newAddress);
+      address = newAddress;
+      log.info("Client port moved after reconfiguration address={}", address());
+    } catch (IOException e) {
+      log.error(
+          "Failed to move the client port, rebinding to the previous address: {}", e.getMessage());
+      try {
+        open(previousAddress);
+      } catch (IOException rebindFailure) {
+        log.error(
+            "Failed to rebind the client port, so it accepts no new connections; free the port and"
+                + " restart the server: {}",
+            rebindFailure.getMessage());
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    listeners.forEach(Listener::close);
+  }
+}

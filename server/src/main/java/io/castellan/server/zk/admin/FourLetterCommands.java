@@ -1,0 +1,175 @@
+package io.castellan.server.zk.admin;
+
+import io.castellan.server.config.FourLetterWhitelist;
+import io.castellan.server.config.TextRelease;
+import io.castellan.server.zk.peer.QuorumPeerView;
+import io.castellan.server.zk.tree.DigestHistory;
+import io.castellan.zk.protocol.net.FourLetterWord;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Executes four-letter words. Its methods may be called from any thread. */
+public final class FourLetterCommands {
+  /** The output on an ensemble member that has no leader. */
+  private static final String NOT_SERVING = AdminContext.NOT_SERVING + "\n";
+
+  private final AdminContext context;
+  private final FourLetterWhitelist whitelist;
+  private final TextRelease release;
+
+  /**
+   * Creates the commands.
+   *
+   * @param whitelist the allowed commands, and the ZooKeeper release whose output format is used
+   */
+  public FourLetterCommands(AdminContext context, FourLetterWhitelist whitelist) {
+    this.context = context;
+    this.whitelist = whitelist;
+    this.release = whitelist.texts();
+  }
+
+  /**
+   * Executes a four-letter word.
+   *
+   * @param output receives the output, on whichever thread produced it
+   */
+  public void execute(FourLetterWord word, Consumer<String> output) {
+    if (word == FourLetterWord.TELNET_INTERRUPT || !release.knows(word.word())) {
+      output.accept("");
+    } else if (!whitelist.allows(word.word())) {
+      output.accept(notWhitelistedMessage(word));
+    } else {
+      dispatch(word, output);
+    }
+  }
+
+  /** Executes {@code stmk}, which sets the trace mask. */
+  public void setTraceMask(long mask, Consumer<String> output) {
+    boolean allowed = whitelist.allows(FourLetterWord.STMK.word());
+    output.accept(
+        allowed
+            ? Long.toString(context.traceMask().set(mask))
+            : notWhitelistedMessage(FourLetterWord.STMK));
+  }
+
+  private void dispatch(FourLetterWord word, Consumer<String> output) {
+    var clients = context.clients();
+    var ensemble = context.ensemble();
+    switch (word) {
+      case RUOK -> output.accept("imok");
+      case ISRO -> context.lane().execute(() -> output.accept(readWriteMode()));
+      case ENVI -> output.accept(EnvironmentReport.text(release));
+      case GTMK -> output.accept(Long.toString(context.traceMask().get()));
+      case CONF ->
+          whileServing(
+              output,
+              this::ensembleConfigText,
+              ensembleText -> context.config().text(release) + ensembleText);
+      case DIRS -> whileServing(output, context::config, ZkConfigSummary::directoriesText);
+      case SRVR -> onLane(output, () -> StatCommandFormatter.server(release, clients, ensemble));
+      case STAT ->
+          onLane(output, () -> StatCommandFormatter.serverAndClients(release, clients, ensemble));
+      case CONS -> onLane(output, () -> StatCommandFormatter.connections(clients));
+      case DUMP -> onLane(output, () -> DumpCommandFormatter.of(release, clients, ensemble));
+      // For this command only, Apache ZooKeeper omits the newline after the not-serving message.
+      case HASH ->
+          onLane(
+              text -> output.accept(text.equals(NOT_SERVING) ? AdminContext.NOT_SERVING : text),
+              this::digests);
+      case WCHS -> onLane(output, () -> WatchCommandFormatter.summary(clients, ensemble.watches()));
+      case WCHC -> onLane(output, () -> WatchCommandFormatter.bySession(clients));
+      case WCHP -> onLane(output, () -> WatchCommandFormatter.byPath(ensemble.watches()));
+      case MNTR -> monitor(output);
+      case CRST ->
+          onLane(
+              output,
+              () -> {
+                context.resetConnectionStats();
+                return "Connection stats reset.\n";
+              });
+      case SRST ->
+          onLane(
+              output,
+              () -> {
+                context.resetServerStats();
+                return "Server stats reset.\n";
+              });
+      // STMK goes through setTraceMask() once its argument is decoded. A telnet interrupt has no
+      // output.
+      case STMK, TELNET_INTERRUPT -> output.accept("");
+    }
+  }
+
+  /**
+   * Returns the ensemble part of the {@code conf} output. As in Apache ZooKeeper, it has no
+   * trailing newline.
+   */
+  private String ensembleConfigText() {
+    QuorumPeerView peers = context.ensemble().peerView();
+    EnsembleConfigSummary summary = context.config().ensemble();
+    return peers == null || summary == null
+        ? ""
+        : summary.text(peers.membership(), context.ensemble().isReadOnly());
+  }
+
+  /**
+   * Returns the output of {@code isro}, which read-only clients use to find a read-write server.
+   */
+  private String readWriteMode() {
+    if (!context.ensemble().isAcceptingClients()) {
+      return "null";
+    }
+    return context.ensemble().isReadOnly() ? "ro" : "rw";
+  }
+
+  private void monitor(Consumer<String> output) {
+    if (release.isFrom(TextRelease.R3_9)) {
+      whileServing(output, context::monitorSnapshot, MntrFormatter::of);
+    } else {
+      whileServing(
+          output,
+          () -> LegacyMntrFormatter.serverMetrics(release, context),
+          laneMetrics -> laneMetrics + LegacyMntrFormatter.systemMetrics(release, context));
+    }
+  }
+
+  /**
+   * Reads state on the ensemble lane and formats it in the background, or outputs the not-serving
+   * message.
+   */
+  private <T> void whileServing(
+      Consumer<String> output, Supplier<T> onLane, Function<T, String> inBackground) {
+    context.query(
+        () ->
+            context.ensemble().isAcceptingClients()
+                ? Optional.of(onLane.get())
+                : Optional.<T>empty(),
+        result -> output.accept(result.map(inBackground).orElse(NOT_SERVING)),
+        () -> output.accept(""));
+  }
+
+  private void onLane(Consumer<String> output, Supplier<String> text) {
+    context
+        .lane()
+        .execute(
+            AdminContext.guarded(
+                () ->
+                    output.accept(
+                        context.ensemble().isAcceptingClients() ? text.get() : NOT_SERVING),
+                () -> output.accept("")));
+  }
+
+  private String digests() {
+    StringBuilder text = new StringBuilder();
+    for (DigestHistory.Entry entry : context.ensemble().tree().digests().entries()) {
+      text.append(Long.toHexString(entry.zxid())).append(": ").append(entry.digest()).append('\n');
+    }
+    return text.toString();
+  }
+
+  private static String notWhitelistedMessage(FourLetterWord word) {
+    return word.word() + " is not executed because it is not in the whitelist.\n";
+  }
+}

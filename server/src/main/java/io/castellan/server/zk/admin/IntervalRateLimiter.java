@@ -1,0 +1,30 @@
+package io.castellan.server.zk.admin;
+
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/** Allows at most one operation per interval. Thread-safe. */
+final class IntervalRateLimiter {
+  private static final long NEVER = Long.MIN_VALUE;
+
+  private final long intervalNanos;
+  private final LongSupplier nanoTime;
+  private final AtomicLong lastNanos = new AtomicLong(NEVER);
+
+  /**
+   * Creates the limiter.
+   *
+   * @param nanoTime a monotonic clock
+   */
+  IntervalRateLimiter(long intervalNanos, LongSupplier nanoTime) {
+    this.intervalNanos = intervalNanos;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Returns whether an operation is allowed now, and if so starts a new interval. */
+  boolean tryAcquire() {
+    long last = lastNanos.get();
+    long now = nanoTime.getAsLong();
+    return (last == NEVER || now - last >= intervalNanos) && lastNanos.compareAndSet(last, now);
+  }
+}

@@ -1,0 +1,176 @@
+package io.castellan.server.zk.auth;
+
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.Permission;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.Id;
+import io.castellan.zk.protocol.jute.NullString;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Checks and validates znode ACLs. Immutable and thread-safe.
+ *
+ * @param skipAcl whether all permission checks pass ({@code zookeeper.skipACL=yes})
+ * @param schemes the authentication schemes that ACL entries may use
+ */
+public record ZkAclChecker(boolean skipAcl, AuthSchemeRegistry schemes) {
+  private static final String WORLD = "world";
+  private static final String AUTH = "auth";
+
+  /** Returns whether the ACL grants the permission to a client with the given identities. */
+  public boolean allows(List<Acl> acl, Permission permission, List<Id> identities) {
+    if (skipAcl || acl.isEmpty()) {
+      return true;
+    }
+    for (int i = 0; i < acl.size(); i++) {
+      Acl entry = acl.get(i);
+      if (permission.isIn(entry.perms()) && matches(entry.id(), identities)) {
+        return true;
+      }
+    }
+    return isSuper(identities);
+  }
+
+  /**
+   * Returns whether any identity has the {@code super} scheme. The id is ignored, because Apache
+   * ZooKeeper forwards the writes of an X.509 super user with the certificate subject as the id. A
+   * client cannot claim this scheme, because no authentication provider has that name.
+   */
+  private static boolean isSuper(List<Id> identities) {
+    for (int i = 0; i < identities.size(); i++) {
+      if (identities.get(i).scheme().equals(DigestAuthScheme.SUPER.scheme())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * The result of {@link #resolve}.
+   *
+   * @param error why the ACL is rejected, or {@link KeeperError#OK}
+   * @param acl the ACL to store; empty if it is rejected
+   * @param expansionBytes approximate size of the entries that replaced {@code auth}; above the
+   *     caller's limit if that is why the ACL is rejected
+   */
+  public record ResolvedAcl(KeeperError error, List<Acl> acl, long expansionBytes) {
+    private static final ResolvedAcl OPEN = new ResolvedAcl(KeeperError.OK, Acl.OPEN, 0);
+
+    private static ResolvedAcl rejected(KeeperError error) {
+      return new ResolvedAcl(error, List.of(), 0);
+    }
+  }
+
+  /**
+   * Validates a requested ACL and returns the one to store: duplicates are removed, then {@code
+   * auth} is replaced by the authenticated identities of the connection.
+   *
+   * @param maxExpansionBytes how large the entries that replace {@code auth} may be in total
+   */
+  public ResolvedAcl resolve(List<Acl> requested, List<Id> identities, long maxExpansionBytes) {
+    if (requested.size() == 1 && requested.get(0).equals(Acl.OPEN.get(0))) {
+      return ResolvedAcl.OPEN;
+    }
+    if (hasNullInDuplicate(requested)) {
+      return ResolvedAcl.rejected(KeeperError.MARSHALLING_ERROR);
+    }
+    List<Acl> resolved = new ArrayList<>();
+    // A TreeSet, because a client could choose entries whose hash codes collide.
+    Set<Acl> seen = new TreeSet<>(Acl.ORDER);
+    long expansionBytes = 0;
+    for (Acl entry : requested) {
+      if (!seen.add(entry)) {
+        continue;
+      }
+      if (!entry.id().scheme().equals(AUTH)) {
+        KeeperError error = validate(entry.id());
+        if (error != KeeperError.OK) {
+          return ResolvedAcl.rejected(error);
+        }
+        resolved.add(entry);
+        continue;
+      }
+      List<Id> authenticated = identities.stream().filter(this::isAuthenticated).toList();
+      if (authenticated.isEmpty()) {
+        return ResolvedAcl.rejected(KeeperError.INVALID_ACL);
+      }
+      for (Id clientId : authenticated) {
+        expansionBytes += Acl.MIN_BYTES + clientId.scheme().length() + clientId.id().length();
+        resolved.add(new Acl(entry.perms(), clientId));
+      }
+      if (expansionBytes > maxExpansionBytes) {
+        return new ResolvedAcl(KeeperError.INVALID_ACL, List.of(), expansionBytes);
+      }
+    }
+    return resolved.isEmpty()
+        ? ResolvedAcl.rejected(KeeperError.INVALID_ACL)
+        : new ResolvedAcl(KeeperError.OK, List.copyOf(resolved), expansionBytes);
+  }
+
+  /**
+   * Returns whether removing duplicates would compare a null scheme or id with that of an earlier
+   * entry. Apache ZooKeeper removes duplicates before it validates, and returns a marshalling error
+   * in that case.
+   */
+  private static boolean hasNullInDuplicate(List<Acl> acl) {
+    if (acl.size() < 2) {
+      return false;
+    }
+    Map<Integer, Set<String>> schemesByPerms = new HashMap<>();
+    for (Acl entry : acl) {
+      Set<String> earlier =
+          schemesByPerms.computeIfAbsent(entry.perms(), perms -> new HashSet<>(2));
+      Id id = entry.id();
+      if (NullString.is(id.scheme()) && !earlier.isEmpty()) {
+        return true;
+      }
+      if (!earlier.add(id.scheme()) && NullString.is(id.id())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isAuthenticated(Id id) {
+    AuthScheme scheme = schemes.find(id.scheme());
+    return scheme != null && scheme.isAuthenticated();
+  }
+
+  private KeeperError validate(Id id) {
+    if (id.equals(Id.ANYONE)) {
+      return KeeperError.OK;
+    }
+    AuthScheme scheme = schemes.find(id.scheme());
+    if (scheme == null) {
+      boolean nullWorld = id.scheme().equals(WORLD) && NullString.is(id.id());
+      return nullWorld ? KeeperError.MARSHALLING_ERROR : KeeperError.INVALID_ACL;
+    }
+    if (NullString.is(id.id())) {
+      return scheme.nullIdError();
+    }
+    return scheme.isValid(id.id()) ? KeeperError.OK : KeeperError.INVALID_ACL;
+  }
+
+  private boolean matches(Id aclId, List<Id> identities) {
+    if (aclId.scheme().equals(WORLD)) {
+      return aclId.id().equals(Id.ANYONE.id());
+    }
+    AuthScheme scheme = schemes.find(aclId.scheme());
+    if (scheme == null) {
+      return false;
+    }
+    for (int i = 0; i < identities.size(); i++) {
+      Id clientId = identities.get(i);
+      if (clientId.scheme().equals(aclId.scheme()) && scheme.matches(clientId.id(), aclId.id())) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

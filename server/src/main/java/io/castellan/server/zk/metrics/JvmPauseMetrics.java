@@ -1,0 +1,19 @@
+package io.castellan.server.zk.metrics;
+
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.Summary;
+
+/** The JVM pause time metric. Owned by the pause monitor's lane. */
+public final class JvmPauseMetrics {
+  private final Summary pauseMs;
+
+  /** Registers the metric. Called only if the pause monitor is enabled. */
+  public JvmPauseMetrics(MetricRegistry registry) {
+    pauseMs = registry.summary("jvm_pause_time_ms", Summary.Detail.ADVANCED);
+  }
+
+  /** Records the length of a pause, which is usually zero. */
+  public void onPause(long ms) {
+    pauseMs.add(ms);
+  }
+}

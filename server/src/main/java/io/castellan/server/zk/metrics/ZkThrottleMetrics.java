@@ -1,0 +1,62 @@
+package io.castellan.server.zk.metrics;
+
+import static io.castellan.server.metrics.Summary.Detail.ADVANCED;
+import static io.castellan.server.metrics.Summary.Detail.BASIC;
+
+import io.castellan.server.metrics.Counter;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.Summary;
+
+/** The metrics of the connection throttle and the request throttle. Owned by the ensemble lane. */
+public final class ZkThrottleMetrics {
+  private final Summary tokenDeficit;
+  private final Counter waits;
+  private final Summary waitMs;
+  private final Counter stale;
+  private final Counter staleDropped;
+  private final Counter staleReplies;
+  private final Counter throttledOps;
+
+  ZkThrottleMetrics(MetricRegistry registry) {
+    tokenDeficit = registry.summary("connection_token_deficit", BASIC);
+    waits = registry.counter("request_throttle_wait_count");
+    waitMs = registry.summary("request_throttle_queue_time_ms", ADVANCED);
+    stale = registry.counter("stale_requests");
+    staleDropped = registry.counter("stale_requests_dropped");
+    staleReplies = registry.counter("stale_replies");
+    throttledOps = registry.counter("throttled_ops");
+  }
+
+  /** Records the connection throttle's token deficit at the time of a connect request. */
+  public void onConnect(int deficit) {
+    tokenDeficit.add(deficit);
+  }
+
+  /** Counts a request that has to wait in the throttle's queue. */
+  public void onWait() {
+    waits.increment();
+  }
+
+  /** Records how long a request waited in the throttle before it was dispatched. */
+  public void onDequeued(long waitedMs) {
+    waitMs.add(waitedMs);
+  }
+
+  /** Counts a request that was stale when it reached the head of the throttle's queue. */
+  public void onStale(boolean dropped) {
+    stale.increment();
+    if (dropped) {
+      staleDropped.increment();
+    }
+  }
+
+  /** Counts a response that was produced after its connection had closed. */
+  public void onStaleReply() {
+    staleReplies.increment();
+  }
+
+  /** Counts a request that failed with THROTTLEDOP because it waited too long. */
+  public void onThrottledOp() {
+    throttledOps.increment();
+  }
+}

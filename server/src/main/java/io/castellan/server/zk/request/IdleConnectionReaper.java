@@ -1,0 +1,59 @@
+package io.castellan.server.zk.request;
+
+import io.castellan.server.zk.session.TrackedSession;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Closes connections that a client abandoned without closing them, for example after a firewall or
+ * network failure, while its session lives on at another server. Session expiry never closes such a
+ * connection, so it would keep its watches and count toward {@code maxClientCnxns} forever. Owned
+ * by the ensemble lane.
+ *
+ * <p>Idle time is measured in checks, one per tick, so that a pause of the whole process does not
+ * make clients look idle.
+ */
+public final class IdleConnectionReaper {
+  private static final Logger log = LoggerFactory.getLogger(IdleConnectionReaper.class);
+
+  /**
+   * Grace period beyond the session timeout, by which time a session that is idle on every server
+   * has expired.
+   */
+  private static final int GRACE_TICKS = 2;
+
+  private final ZkClientRegistry clients;
+  private final int tickMs;
+
+  /** Creates the reaper, which does nothing until {@link #start} is called. */
+  public IdleConnectionReaper(ZkClientRegistry clients, int tickMs) {
+    this.clients = clients;
+    this.tickMs = tickMs;
+  }
+
+  /** Schedules the next check in one tick. Call on the ensemble lane. */
+  public void start() {
+    clients.ensemble().lane().schedule(tickMs, this::closeIdleConnections);
+  }
+
+  private void closeIdleConnections() {
+    List<ZkClientState> idle = new ArrayList<>();
+    for (ZkClientState client : clients.all()) {
+      TrackedSession session = client.session();
+      long idleMs = (long) tickMs * (client.stats().onTick() - GRACE_TICKS);
+      if (session != null && idleMs >= session.timeoutMs()) {
+        log.info(
+            "Closing connection that has been idle for {} ms; its session is probably active on"
+                + " another server session=0x{} client={}",
+            idleMs,
+            Long.toHexString(session.id()),
+            client.remoteAddress());
+        idle.add(client);
+      }
+    }
+    idle.forEach(ZkClientState::disconnect);
+    start();
+  }
+}

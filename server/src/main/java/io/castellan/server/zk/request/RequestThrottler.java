@@ -1,0 +1,125 @@
+package io.castellan.server.zk.request;
+
+import io.castellan.server.config.ZooThrottle;
+import io.castellan.server.zk.metrics.ZkThrottleMetrics;
+import io.castellan.server.zk.txn.WriteRequest.NoBody;
+import io.castellan.zk.protocol.OpCode;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Limits the number of requests in flight. Further requests wait in arrival order, which preserves
+ * each connection's order. Owned by the ensemble lane.
+ *
+ * <p>A stale request is dropped when it reaches the head of the queue, and a request that has
+ * waited too long fails with THROTTLEDOP (ZOOKEEPER-3243).
+ */
+final class RequestThrottler {
+  private final ZooThrottle.Requests settings;
+  private final ZkThrottleMetrics metrics;
+  private final Deque<QueuedRequest> queued = new ArrayDeque<>();
+  private int inFlight;
+  private boolean releasing;
+
+  private record QueuedRequest(ZkClientState client, ZkClientRequest request, long enqueuedNanos) {
+    long waitedMs(long nowNanos) {
+      return TimeUnit.NANOSECONDS.toMillis(nowNanos - enqueuedNanos);
+    }
+  }
+
+  RequestThrottler(ZooThrottle.Requests settings, ZkThrottleMetrics metrics) {
+    this.settings = settings;
+    this.metrics = metrics;
+  }
+
+  /** Dispatches the request, or queues it if the limit has been reached. */
+  void onRequest(ZkClientState client, ZkClientRequest request, long nowNanos) {
+    if (settings.maxUnderWay() <= 0) {
+      client.dispatch(request);
+      return;
+    }
+    if (inFlight >= settings.maxUnderWay()) {
+      metrics.onWait();
+    }
+    queued.add(new QueuedRequest(client, request, nowNanos));
+    release(nowNanos);
+  }
+
+  /** Counts a request that bypasses the queue as in flight. */
+  void onUnthrottledRequest() {
+    inFlight++;
+  }
+
+  /** Frees the slot of a dispatched request that has completed or been abandoned. */
+  void onFinished(long nowNanos) {
+    if (settings.maxUnderWay() > 0) {
+      inFlight--;
+      release(nowNanos);
+    }
+  }
+
+  /**
+   * Dispatches queued requests up to the limit. Guards against re-entry, because a read completes
+   * during dispatch and calls {@link #onFinished}.
+   */
+  private void release(long nowNanos) {
+    if (releasing) {
+      return;
+    }
+    releasing = true;
+    while (!queued.isEmpty()) {
+      QueuedRequest next = queued.element();
+      boolean timedOut = settings.checksLatency() && exceedsSessionTimeout(next, nowNanos);
+      boolean stale = timedOut || (settings.checksConnection() && next.client.isDisconnected());
+      if (next.client.isAborted() || (settings.dropsStale() && stale)) {
+        queued.remove();
+        metrics.onStale(true);
+        next.client.discard(next.request);
+        if (timedOut) {
+          next.client.abort();
+        }
+      } else if (inFlight < settings.maxUnderWay()) {
+        queued.remove();
+        inFlight++;
+        if (stale) {
+          metrics.onStale(false);
+        }
+        metrics.onDequeued(next.waitedMs(nowNanos));
+        next.client.dispatch(rejectIfOverdue(next, nowNanos));
+      } else {
+        break;
+      }
+    }
+    releasing = false;
+  }
+
+  private static boolean exceedsSessionTimeout(QueuedRequest queued, long nowNanos) {
+    var session = queued.client.session();
+    return session != null && queued.waitedMs(nowNanos) > session.timeoutMs();
+  }
+
+  private ZkClientRequest rejectIfOverdue(QueuedRequest queued, long nowNanos) {
+    ZkClientRequest request = queued.request;
+    boolean overdue =
+        settings.maxWaitMs() > 0
+            && queued.waitedMs(nowNanos) > settings.maxWaitMs()
+            && request.op() != OpCode.PING
+            && request.op() != OpCode.CLOSE_SESSION
+            // its error may have to close the connection
+            && !(request.handler() instanceof RejectedRequestHandler);
+    if (overdue) {
+      metrics.onThrottledOp();
+    }
+    return overdue
+        ? new ZkClientRequest(
+            request.xid(),
+            request.op(),
+            RejectedRequestHandler.THROTTLED,
+            NoBody.INSTANCE,
+            request.reply(),
+            request.bytes(),
+            request.arrivedNanos())
+        : request;
+  }
+}

@@ -1,0 +1,108 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.storage.AppendFile;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The next transaction log file, created and zero-filled in advance on another thread. Overwriting
+ * it allocates no blocks, so an fsync is a single device write; block allocation would otherwise
+ * stall all writes at regular intervals.
+ *
+ * <p>Until it is used, the file holds no data and has a name that no release treats as a log. One
+ * left by a crash is deleted.
+ */
+final class PreallocatedTxnLog {
+  private static final Logger log = LoggerFactory.getLogger(PreallocatedTxnLog.class);
+  static final String NAME = "unfinished-log";
+  private static final int MIN_BYTES = 1 << 20;
+  private static final int STEP_BYTES = 1 << 16;
+
+  private final Path path;
+  private final Executor executor;
+
+  /**
+   * Owned by the executor while {@link #requested} is true and this is 0, and by the txnlog lane
+   * otherwise.
+   */
+  private volatile long zeroedBytes;
+
+  /** Owned by the txnlog lane. */
+  private boolean requested;
+
+  /**
+   * Deletes any leftover file.
+   *
+   * @param executor runs one task at a time, on a thread that may block on the disk
+   */
+  PreallocatedTxnLog(ZkDataLayout layout, Executor executor) {
+    this.path = layout.logDirectory().resolve(NAME);
+    this.executor = executor;
+    DurableFileOps.delete(path);
+  }
+
+  /**
+   * Starts preallocating the file unless it exists or is in progress. Called on the txnlog lane.
+   *
+   * @param expectedBytes the expected size of the next log
+   * @param maxBytes the configured preallocation size
+   */
+  void request(long expectedBytes, long maxBytes) {
+    if (!requested) {
+      requested = true;
+      long bytes = Math.min(Math.max(expectedBytes, MIN_BYTES), maxBytes);
+      executor.execute(() -> preallocate(bytes));
+    }
+  }
+
+  /** Returns the number of fsynced zero bytes, or 0 if the file is not ready. */
+  long zeroedBytes() {
+    return zeroedBytes;
+  }
+
+  /**
+   * Renames the file to a log name and opens it, or returns null if it was deleted. Called on the
+   * txnlog lane.
+   */
+  @Nullable AppendFile take(Path name) {
+    zeroedBytes = 0;
+    requested = false;
+    try {
+      return AppendFile.recycle(path, name);
+    } catch (StorageException e) {
+      if (Files.notExists(path) && Files.notExists(name)) {
+        log.warn("The preallocated log file was deleted; it held no data file={}", path);
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  private void preallocate(long bytes) {
+    try (FileChannel file =
+            FileChannel.open(
+                path,
+                StandardOpenOption.CREATE,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.TRUNCATE_EXISTING);
+        ThrottledFileOutput throttled = new ThrottledFileOutput(file, () -> false)) {
+      byte[] zeros = new byte[STEP_BYTES];
+      for (long left = bytes; left > 0; left -= zeros.length) {
+        throttled.write(zeros, 0, (int) Math.min(zeros.length, left));
+      }
+      throttled.fsync();
+      zeroedBytes = bytes;
+    } catch (IOException e) {
+      log.debug("Cannot preallocate the next transaction log, so it will grow on demand", e);
+    }
+  }
+}

@@ -1,0 +1,112 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.ensemble.Zxid;
+import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.tree.ZnodeTree;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * The storage operations that only a quorum peer needs: epoch files, TRUNC and SNAP. Owned by the
+ * txnlog lane. The history may be changed only while no log is open and no snapshot is being
+ * written.
+ */
+public final class QuorumPeerStore {
+  private final ZkDataLayout layout;
+  private final ZkRecoveryConfig config;
+  private final LongSupplier nanoTime;
+  private final Consumer<SnapshotImage> snapshots;
+  private final EpochFiles epochs;
+  private final double logSizeFactor;
+  private final RecoveryFileTracker recoveryFiles;
+  private final DataVolumeGuard volumes;
+
+  /**
+   * Creates the store.
+   *
+   * @param logSizeFactor the log size up to which a learner is synced from the log, as a fraction
+   *     of the snapshot size
+   * @param snapshots writes and fsyncs a snapshot
+   */
+  QuorumPeerStore(
+      ZkDataLayout layout,
+      ZkRecoveryConfig config,
+      LongSupplier nanoTime,
+      double logSizeFactor,
+      Consumer<SnapshotImage> snapshots,
+      RecoveryFileTracker recoveryFiles,
+      DataVolumeGuard volumes) {
+    this.volumes = volumes;
+    this.recoveryFiles = recoveryFiles;
+    this.layout = layout;
+    this.config = config;
+    this.nanoTime = nanoTime;
+    this.logSizeFactor = logSizeFactor;
+    this.snapshots = snapshots;
+    this.epochs = new EpochFiles(layout.snapshotDirectory(), volumes::ensureDirectories);
+  }
+
+  public EpochFiles epochs() {
+    return epochs;
+  }
+
+  /** Returns a source for syncing learners from the transaction log. */
+  public TxnLogSyncSource syncSource() {
+    return new TxnLogSyncSource(
+        layout, config.maxLengthBytes(), logSizeFactor, recoveryFiles::lostThroughZxid);
+  }
+
+  /**
+   * Returns the lowest zxid that {@link #truncate} accepts: that of the oldest snapshot after which
+   * no log was deleted, or {@link Long#MAX_VALUE} if there is none.
+   */
+  public long oldestZxid() {
+    volumes.ensureDirectories();
+    long lostThroughZxid = recoveryFiles.lostThroughZxid();
+    return layout.snapshots().stream()
+        .mapToLong(ZkDataLayout.ZxidFile::zxid)
+        .filter(zxid -> zxid >= lostThroughZxid)
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * Discards all transactions after {@code zxid}.
+   *
+   * @param empty the tree into which the remaining state is loaded
+   * @throws StorageException if the disk fails, or the remaining history does not end at that zxid
+   */
+  public void truncate(long zxid, ZnodeTree empty) {
+    TxnLogTruncator.truncate(layout, zxid, config.maxLengthBytes());
+    new ZkDataRecovery(layout, config, nanoTime).recover(new DigestCheckingTreeSink(empty));
+    recoveryFiles.rescan(layout, empty.lastZxid());
+    boolean isEpochStart = zxid == Zxid.first(Zxid.epoch(zxid));
+    if (empty.lastZxid() != zxid && !isEpochStart) {
+      throw StorageException.invalidState(
+          layout.logDirectory(),
+          "cannot truncate the transaction log to zxid "
+              + Zxid.hex(zxid)
+              + " because the log does not contain it; the previous zxid is "
+              + Zxid.hex(empty.lastZxid())
+              + ". Move this server's version-2 directories away to resync it from the leader");
+    }
+  }
+
+  /**
+   * Replaces all data with a snapshot, such that a crash leaves either an earlier state of this
+   * server or the new one. It first truncates later transactions, so that they are never replayed
+   * onto the new snapshot. It then writes the snapshot, and finally deletes the old logs and
+   * snapshots.
+   */
+  public void install(SnapshotImage image) {
+    volumes.ensureDirectories();
+    TxnLogTruncator.truncateLogs(layout, image.zxid(), config.maxLengthBytes());
+    List<ZkDataLayout.ZxidFile> oldSnapshots = layout.snapshots();
+    snapshots.accept(image);
+    TxnLogTruncator.deleteLogs(layout);
+    TxnLogTruncator.deleteSnapshots(oldSnapshots, image.zxid());
+    recoveryFiles.rescan(layout, image.zxid());
+  }
+}

@@ -1,0 +1,88 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.storage.DurableFileOps;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes the files that recovery does not need: all but the newest snapshots, and the logs that
+ * end before the oldest retained snapshot.
+ */
+public final class SnapshotAndLogPurger {
+  /** The minimum number of retained snapshots, as in Apache ZooKeeper. */
+  public static final int MIN_RETAIN_COUNT = 3;
+
+  private static final Logger log = LoggerFactory.getLogger(SnapshotAndLogPurger.class);
+
+  private SnapshotAndLogPurger() {}
+
+  /**
+   * Deletes obsolete files. It is safe while the server runs, because it touches no open file.
+   *
+   * @param retainCount {@code autopurge.snapRetainCount}; values below 3 count as 3
+   * @return the number of deleted files
+   * @throws io.castellan.server.storage.StorageException if a file cannot be deleted
+   */
+  public static int run(ZkDataLayout layout, int retainCount) {
+    List<ZkDataLayout.ZxidFile> obsolete = obsolete(layout, retainCount);
+    for (ZkDataLayout.ZxidFile file : obsolete) {
+      delete(file);
+      log.info(
+          ZkDataLayout.snapshotZxid(file.path()) >= 0
+              ? "Autopurge deleted a snapshot because newer complete ones are retained file={}"
+                  + " autopurge.snapRetainCount={}"
+              : "Autopurge deleted a transaction log because it ends before the oldest retained"
+                  + " snapshot file={} autopurge.snapRetainCount={}",
+          file.path(),
+          Math.max(retainCount, MIN_RETAIN_COUNT));
+    }
+    return obsolete.size();
+  }
+
+  /**
+   * Returns the obsolete files in a crash-safe deletion order: snapshots first, so that no snapshot
+   * is left without its logs.
+   *
+   * @param retainCount the number of snapshots to keep; values below 3 count as 3
+   */
+  public static List<ZkDataLayout.ZxidFile> obsolete(ZkDataLayout layout, int retainCount) {
+    List<ZkDataLayout.ZxidFile> snapshots = layout.snapshots();
+    int drop = firstToKeep(snapshots, Math.max(retainCount, MIN_RETAIN_COUNT));
+    if (drop <= 0) {
+      return List.of();
+    }
+    long oldestKept = snapshots.get(drop).zxid();
+    List<ZkDataLayout.ZxidFile> logs = layout.logs();
+    int firstNeeded = 0;
+    for (int i = 0; i < logs.size() && logs.get(i).zxid() <= oldestKept; i++) {
+      // The last log that starts at or before the snapshot may contain later transactions
+      // (ZOOKEEPER-1797).
+      firstNeeded = i;
+    }
+    List<ZkDataLayout.ZxidFile> obsolete = new ArrayList<>(snapshots.subList(0, drop));
+    obsolete.addAll(logs.subList(0, firstNeeded));
+    return obsolete;
+  }
+
+  /**
+   * Returns the index of the oldest snapshot to keep, or 0 to keep all. As in Apache ZooKeeper,
+   * partial snapshots left by a crash are not counted; otherwise three of them would displace the
+   * last valid ones.
+   */
+  private static int firstToKeep(List<ZkDataLayout.ZxidFile> snapshots, int keepCount) {
+    int validCount = 0;
+    for (int i = snapshots.size() - 1; i > 0; i--) {
+      if (SnapshotProbe.problem(snapshots.get(i).path()) == null && ++validCount == keepCount) {
+        return i;
+      }
+    }
+    return 0;
+  }
+
+  /** Deletes a file durably. */
+  public static void delete(ZkDataLayout.ZxidFile file) {
+    DurableFileOps.delete(file.path());
+  }
+}

@@ -1,0 +1,97 @@
+package io.castellan.server.zk.store;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Writes a large file without stalling the transaction log's fsyncs on the same disk. It writes in
+ * small steps, fsyncs each one, and then pauses for as long as the step took. Not thread-safe.
+ *
+ * <p>A single fsync at the end would flush the whole file at once and block the log's fsyncs for
+ * that long. With steps they wait for at most one step, and the pauses leave half of the CPU to
+ * request handling.
+ *
+ * <p>While no caller is waiting for the file, the rate is also limited to about 20 MB per second,
+ * so that it does not use up the device's throughput.
+ */
+final class ThrottledFileOutput extends OutputStream {
+  private static final int STEP_BYTES = 1 << 19;
+
+  /** The minimum duration of a step and its pause while no caller is waiting. */
+  private static final long MIN_BACKGROUND_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+
+  /**
+   * The pause limit. If a step takes longer, the disk is so busy that a longer pause would not
+   * help.
+   */
+  private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private final FileChannel file;
+  private final BooleanSupplier urgent;
+  private int stepBytes;
+  private long stepStartNanos = System.nanoTime();
+
+  /**
+   * Writes to a file that the caller closes.
+   *
+   * @param urgent whether a caller is currently waiting for the file
+   */
+  ThrottledFileOutput(FileChannel file, BooleanSupplier urgent) {
+    this.file = file;
+    this.urgent = urgent;
+  }
+
+  @Override
+  public void write(int b) throws IOException {
+    write(new byte[] {(byte) b}, 0, 1);
+  }
+
+  @Override
+  public void write(byte[] bytes, int offset, int length) throws IOException {
+    int written = 0;
+    while (written < length) {
+      int part = Math.min(length - written, STEP_BYTES - stepBytes);
+      ByteBuffer rest = ByteBuffer.wrap(bytes, offset + written, part);
+      while (rest.hasRemaining()) {
+        file.write(rest);
+      }
+      written += part;
+      onWritten(part);
+    }
+  }
+
+  /** Fsyncs the file and its metadata. */
+  void fsync() throws IOException {
+    file.force(true);
+  }
+
+  private void onWritten(int bytes) throws IOException {
+    stepBytes += bytes;
+    if (stepBytes < STEP_BYTES) {
+      return;
+    }
+    file.force(false);
+    long tookNanos = System.nanoTime() - stepStartNanos;
+    long pauseNanos = Math.min(tookNanos, MAX_PAUSE_NANOS);
+    pause(
+        urgent.getAsBoolean()
+            ? pauseNanos
+            : Math.max(pauseNanos, MIN_BACKGROUND_STEP_NANOS - tookNanos));
+    stepBytes = 0;
+    stepStartNanos = System.nanoTime();
+  }
+
+  private static void pause(long nanos) throws IOException {
+    try {
+      TimeUnit.NANOSECONDS.sleep(nanos);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("Interrupted while pausing between file writes");
+    }
+  }
+}

@@ -1,0 +1,249 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.storage.StorageException;
+import io.castellan.zk.protocol.jute.JuteException;
+import io.castellan.zk.protocol.jute.JuteReader;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import io.castellan.zk.protocol.txn.TxnHeader;
+import io.netty.buffer.ByteBuf;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the entries of one transaction log file and distinguishes a torn tail from corruption, by
+ * the rules in the package description. Not thread-safe.
+ */
+public final class TxnLogFileReader implements AutoCloseable {
+  /**
+   * The number of zeros to check before assuming that the rest is preallocated space. Scanning all
+   * of it would slow every startup.
+   */
+  private static final int MAX_ZERO_SCAN_BYTES = TxnLogFormat.MAX_FSYNC_BYTES;
+
+  private final BufferedFileWindow file;
+  private final TxnLogEntryScanner scanner;
+  private final TornBatchDetector tornBatchDetector;
+  private final int maxLengthBytes;
+  private final boolean newest;
+  private final long firstZxid;
+  private long position = TxnLogFormat.HEADER_BYTES;
+  private long lastZxid = Long.MIN_VALUE;
+  private long entryCount;
+  private @Nullable String tailProblem;
+  private boolean ended;
+
+  /**
+   * Opens a log file that is assumed to be fully fsynced, except possibly for its tail.
+   *
+   * @param maxLengthBytes the largest transaction to accept; see {@link
+   *     io.castellan.zk.protocol.jute.JuteLimits#maxLengthBytes}
+   * @throws StorageException if the file cannot be read or is not a transaction log
+   */
+  public TxnLogFileReader(Path path, int maxLengthBytes) {
+    this(path, Long.MAX_VALUE, maxLengthBytes, false);
+  }
+
+  /**
+   * Opens a log file.
+   *
+   * @param newest whether this is the last log, in which any pages of the final batch may be
+   *     missing
+   */
+  TxnLogFileReader(ZkDataLayout.ZxidFile file, int maxLengthBytes, boolean newest) {
+    this(file.path(), file.zxid(), maxLengthBytes, newest);
+  }
+
+  private TxnLogFileReader(Path path, long firstZxid, int maxLengthBytes, boolean newest) {
+    this.file = new BufferedFileWindow(path);
+    this.scanner = new TxnLogEntryScanner(file, maxLengthBytes);
+    this.tornBatchDetector = new TornBatchDetector(file, scanner, maxLengthBytes);
+    this.newest = newest;
+    this.firstZxid = firstZxid;
+    this.maxLengthBytes = maxLengthBytes;
+    try {
+      readHeader();
+    } catch (RuntimeException e) {
+      file.close();
+      throw e;
+    }
+  }
+
+  /**
+   * A valid log entry.
+   *
+   * @param position its position in the file
+   * @param txnBytes the serialized transaction, which is valid until the next entry is read and
+   *     need not be released
+   */
+  public record Entry(long position, long zxid, ByteBuf txnBytes) {}
+
+  /**
+   * Returns the next entry, or null at the end.
+   *
+   * @throws StorageException if the file is corrupt here; the message gives the position
+   */
+  public @Nullable Entry next() {
+    if (ended) {
+      return null;
+    }
+    ByteBuf prefix = file.slice(position, TxnLogFormat.PREFIX_BYTES);
+    if (prefix == null) {
+      return end(
+          position == file.size()
+              ? null
+              : "bytes left: " + (file.size() - position) + " (expected: >= 12)");
+    }
+    long checksum = prefix.getLong(0);
+    int length = prefix.getInt(Long.BYTES);
+    if (length == 0 && checksum == 0) {
+      return end(junkAfterZeros());
+    }
+    if (length < TxnHeader.BYTES || length > maxLengthBytes) {
+      return end("entry length: " + length + " (expected: 32.." + maxLengthBytes + ")");
+    }
+    ByteBuf entry = file.slice(position, TxnLogFormat.OVERHEAD_BYTES + length);
+    if (entry == null) {
+      return end(
+          "entry length: "
+              + length
+              + " (expected: <= "
+              + (file.size() - position - TxnLogFormat.OVERHEAD_BYTES)
+              + ")");
+    }
+    byte endByte = entry.getByte(TxnLogFormat.PREFIX_BYTES + length);
+    if (endByte != TxnLogFormat.END_BYTE) {
+      return end("entry end byte: " + (endByte & 0xff) + " (expected: 66)");
+    }
+    ByteBuf txnBytes = entry.slice(TxnLogFormat.PREFIX_BYTES, length);
+    long found = TxnLogFormat.checksum(txnBytes);
+    if (found != checksum) {
+      String problem = "CRC check failed: " + found + " (expected: " + checksum + ")";
+      if (newest && tornBatchDetector.isTornChecksumFailure(position, length, missingZxid())) {
+        ended = true;
+        tailProblem = problem;
+        return null;
+      }
+      throw corrupt(position, problem);
+    }
+    Entry read = new Entry(position, txnBytes.getLong(TxnLogFormat.ZXID_POSITION), txnBytes);
+    position += TxnLogFormat.OVERHEAD_BYTES + length;
+    lastZxid = read.zxid();
+    entryCount++;
+    return read;
+  }
+
+  /** Decodes an entry of this file. */
+  public LoggedTxn decode(Entry entry) {
+    try {
+      return LoggedTxn.read(new JuteReader(entry.txnBytes(), maxLengthBytes));
+    } catch (JuteException e) {
+      // The checksum matches, so the entry is intact and perhaps from a newer release. It must not
+      // be skipped.
+      throw corrupt(entry.position(), "cannot decode the transaction: " + e.getMessage());
+    }
+  }
+
+  /**
+   * Returns the end of the last valid entry: 16 if there is none, and 0 if the header is
+   * incomplete.
+   */
+  public long endOfEntries() {
+    return position;
+  }
+
+  /** Returns the zxid of the last valid entry, or {@link Long#MIN_VALUE} if there is none. */
+  public long lastZxid() {
+    return lastZxid;
+  }
+
+  /** Returns the number of valid entries read so far. */
+  public long entryCount() {
+    return entryCount;
+  }
+
+  /**
+   * Describes the problem after the last valid entry, or returns null if only zeros follow. Valid
+   * once the end is reached.
+   */
+  public @Nullable String tailProblem() {
+    return tailProblem;
+  }
+
+  @Override
+  public void close() {
+    file.close();
+  }
+
+  private void readHeader() {
+    ByteBuf header = file.slice(0, TxnLogFormat.HEADER_BYTES);
+    if (header == null) {
+      position = 0;
+      ended = true;
+      tailProblem = "file size: " + file.size() + " (expected: >= 16)";
+      return;
+    }
+    int magic = header.getInt(0);
+    int version = header.getInt(Integer.BYTES);
+    if (magic == 0 && version == 0) {
+      // The directory entry and the file size reached the disk before the header did.
+      position = 0;
+      ended = true;
+      tailProblem = "log header: 0 (expected: 0x5a4b4c47)";
+      failIfValidEntryFollows(TxnLogFormat.HEADER_BYTES);
+    } else if (magic != TxnLogFormat.MAGIC || version != TxnLogFormat.VERSION) {
+      throw corrupt(
+          0,
+          "log header: 0x"
+              + Integer.toHexString(magic)
+              + " version "
+              + version
+              + " (expected: 0x5a4b4c47 version 2)");
+    }
+  }
+
+  private @Nullable Entry end(@Nullable String problem) {
+    ended = true;
+    tailProblem = problem;
+    if (problem != null) {
+      failIfValidEntryFollows(position + 1);
+    }
+    return null;
+  }
+
+  /** Checks for non-zero data after the apparent end of the log. */
+  private @Nullable String junkAfterZeros() {
+    long junk =
+        scanner.firstNonZero(position, Math.min(file.size(), position + MAX_ZERO_SCAN_BYTES));
+    return junk < 0
+        ? null
+        : "zeros up to position " + junk + " (expected: zeros up to the end of the file)";
+  }
+
+  /**
+   * Fails if a valid entry follows the damage, which shows that it is not a torn tail. The
+   * exception is a hole in a batch that was never fsynced.
+   */
+  private void failIfValidEntryFollows(long from) {
+    long at = scanner.find(from, lastZxid);
+    if (at >= 0 && !(newest && tornBatchDetector.isTornBatch(position, at, missingZxid()))) {
+      throw corrupt(
+          position,
+          tailProblem
+              + "; a valid entry follows at position "
+              + at
+              + ", so the log is corrupt rather than torn. The last valid transaction before the"
+              + " damage is 0x"
+              + Long.toHexString(Math.max(lastZxid, 0))
+              + "; zkTxnLogToolkit.sh -c writes a copy of the log truncated there");
+    }
+  }
+
+  /** Returns the zxid of the first missing or damaged transaction. */
+  private long missingZxid() {
+    return entryCount == 0 ? firstZxid : lastZxid + 1;
+  }
+
+  private StorageException corrupt(long at, String problem) {
+    return StorageException.corrupt(file.path(), at, problem);
+  }
+}

@@ -1,0 +1,164 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.storage.AppendFile;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replays the transaction logs that follow a snapshot, and repairs their tails so that logging can
+ * continue.
+ */
+final class TxnLogReplayer {
+  private static final Logger log = LoggerFactory.getLogger(TxnLogReplayer.class);
+  private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final int CLOCK_CHECK_INTERVAL = 1024;
+  private static final int CHUNK_BYTES = 1 << 18;
+  private static final int EPOCH_SHIFT = 32;
+
+  private final TreeSink sink;
+  private final int maxLengthBytes;
+  private final LongSupplier nanoTime;
+  private long lastZxid;
+  private long replayedCount;
+  private long nextProgressNanos;
+  private @Nullable Path previousFile;
+
+  TxnLogReplayer(TreeSink sink, int maxLengthBytes, long snapshotZxid, LongSupplier nanoTime) {
+    this.sink = sink;
+    this.maxLengthBytes = maxLengthBytes;
+    this.lastZxid = snapshotZxid;
+    this.nanoTime = nanoTime;
+    this.nextProgressNanos = nanoTime.getAsLong() + PROGRESS_NANOS;
+  }
+
+  long lastZxid() {
+    return lastZxid;
+  }
+
+  long replayedCount() {
+    return replayedCount;
+  }
+
+  /** Replays all transactions after the last applied zxid. */
+  void replay(List<ZkDataLayout.ZxidFile> logs) {
+    int first = 0;
+    while (first + 1 < logs.size() && logs.get(first + 1).zxid() <= lastZxid + 1) {
+      first++;
+    }
+    for (int i = first; i < logs.size(); i++) {
+      replayFile(logs.get(i), i == logs.size() - 1);
+    }
+  }
+
+  private void replayFile(ZkDataLayout.ZxidFile log, boolean newest) {
+    Path file = log.path();
+    try (TxnLogFileReader reader = new TxnLogFileReader(log, maxLengthBytes, newest)) {
+      for (TxnLogFileReader.Entry entry = reader.next(); entry != null; entry = reader.next()) {
+        if (entry.zxid() > lastZxid) {
+          if (reader.entryCount() == 1) {
+            checkNoGap(file, entry.zxid());
+          }
+          sink.replay(reader.decode(entry));
+          lastZxid = entry.zxid();
+          replayedCount++;
+          logProgress(file);
+        }
+      }
+      finalizeFile(file, reader, newest);
+    }
+    previousFile = file;
+  }
+
+  /**
+   * Fails on a zxid gap within an epoch, which means that the previous file or its tail is missing.
+   */
+  private void checkNoGap(Path file, long zxid) {
+    boolean sameEpoch = zxid >> EPOCH_SHIFT == lastZxid >> EPOCH_SHIFT;
+    if (sameEpoch && zxid != lastZxid + 1) {
+      throw StorageException.invalidState(
+          file,
+          "transactions 0x"
+              + Long.toHexString(lastZxid + 1)
+              + " to 0x"
+              + Long.toHexString(zxid - 1)
+              + " are missing between this log and "
+              + (previousFile == null ? "the snapshot" : previousFile.toString()));
+    }
+  }
+
+  /**
+   * Makes a replayed log durable. The previous process may have been killed before its last fsync,
+   * and new transactions would be useless if a power loss then dropped older ones. A torn tail is
+   * truncated so that older Apache ZooKeeper releases can read the file.
+   *
+   * <p>The previous process may also have stopped because its last fsync failed. Linux then marks
+   * the pages clean and serves them from the page cache without ever writing them, so the range
+   * that this fsync could have covered is rewritten.
+   */
+  private static void finalizeFile(Path file, TxnLogFileReader reader, boolean newest) {
+    if (reader.entryCount() == 0 && newest) {
+      log.warn(
+          "Deleting a transaction log that has no valid entry file={} problem={}",
+          file,
+          reader.tailProblem());
+      DurableFileOps.delete(file);
+    } else if (reader.endOfEntries() == 0) {
+      throw StorageException.corrupt(file, 0, String.valueOf(reader.tailProblem()));
+    } else {
+      long from =
+          newest
+              ? Math.max(0, reader.endOfEntries() - TxnLogFormat.MAX_FSYNC_BYTES)
+              : reader.endOfEntries();
+      try (AppendFile appendFile = AppendFile.open(file, from)) {
+        rewrite(appendFile, reader.endOfEntries());
+        if (reader.tailProblem() != null) {
+          log.warn(
+              "Truncating the torn tail of a transaction log file={} position={} problem={}",
+              file,
+              reader.endOfEntries(),
+              reader.tailProblem());
+          appendFile.truncate(reader.endOfEntries());
+        }
+        appendFile.fsync(true);
+      }
+    }
+  }
+
+  /** Rewrites the file's existing bytes from its current position up to {@code until}. */
+  private static void rewrite(AppendFile file, long until) {
+    ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
+    while (file.position() < until) {
+      chunk.clear().limit((int) Math.min(CHUNK_BYTES, until - file.position()));
+      try {
+        if (file.channel().read(chunk, file.position()) < 0) {
+          throw new EOFException("Unexpected end of file at position " + file.position());
+        }
+      } catch (IOException e) {
+        throw StorageException.failed("read", file.path(), e);
+      }
+      file.append(chunk.flip());
+    }
+  }
+
+  private void logProgress(Path file) {
+    if (replayedCount % CLOCK_CHECK_INTERVAL == 0
+        && nanoTime.getAsLong() - nextProgressNanos >= 0) {
+      nextProgressNanos = nanoTime.getAsLong() + PROGRESS_NANOS;
+      log.info(
+          "Replaying the transaction log transactions={} zxid=0x{} file={}",
+          replayedCount,
+          Long.toHexString(lastZxid),
+          file);
+    }
+  }
+}

@@ -1,0 +1,334 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.config.ZooDisk;
+import io.castellan.server.config.ZooPurge;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.storage.DirectoryLock;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.metrics.SnapshotMetrics;
+import io.castellan.server.zk.metrics.ZooKeeperMetrics;
+import io.castellan.server.zk.peer.TxnLogWriter;
+import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.zk.protocol.jute.JuteException;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The data directories of one ZooKeeper server: recovery, logging, snapshots and purging. Opened by
+ * the startup thread. Afterwards the txnlog lane owns the log, and the snapshot lane owns snapshots
+ * and purging.
+ */
+public final class ZkDataDirectories implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ZkDataDirectories.class);
+  private static final String LOCK = ".castellan-lock";
+  private static final int KIB = 1024;
+
+  /**
+   * The largest transaction that recovery accepts. It is not the request size limit, which may have
+   * been lowered since and which a transaction can exceed: a closeSession lists all of the
+   * session's ephemeral nodes. Acknowledged data must stay readable, and the file size bounds the
+   * allocation.
+   */
+  private static final int MAX_RECORD_BYTES = 1 << 30;
+
+  private final ZooDisk disk;
+  private final Clock clock;
+  private final ZkDataLayout layout;
+  private final List<DirectoryLock> locks;
+  private final TxnLog txnLog;
+  private final SnapshotMetrics metrics;
+  private final ZkSnapshotConfig snapshotConfig;
+  private @Nullable EpochFiles epochs;
+
+  private ZkDataDirectories(
+      ZooDisk disk,
+      Clock clock,
+      ZkDataLayout layout,
+      List<DirectoryLock> locks,
+      ZooKeeperMetrics metrics) {
+    this.disk = disk;
+    this.clock = clock;
+    this.layout = layout;
+    this.locks = locks;
+    ZkTxnLogConfig config =
+        new ZkTxnLogConfig(
+            disk.preAllocKib() * KIB,
+            disk.logSizeLimitKib() * KIB,
+            disk.forceSync(),
+            disk.fsyncWarningMs());
+    this.snapshotConfig = ZkSnapshotConfig.of(disk);
+    this.txnLog = new TxnLog(layout, config, clock::nanoTime, metrics.log());
+    this.metrics = metrics.store();
+  }
+
+  /**
+   * Opens and locks the directories.
+   *
+   * @throws StorageException if they are missing and may not be created, are in use, or contain
+   *     each other's files
+   */
+  public static ZkDataDirectories open(ZooDisk disk, Clock clock, ZooKeeperMetrics metrics) {
+    Path dataDir = disk.dataDir().toAbsolutePath().normalize();
+    Path dataLogDir = disk.dataLogDir().toAbsolutePath().normalize();
+    if (!disk.createDirs()) {
+      requireExists(dataDir);
+      requireExists(dataLogDir);
+    }
+    ZkDataLayout layout = ZkDataLayout.open(dataDir, dataLogDir);
+    List<DirectoryLock> locks = new ArrayList<>();
+    try {
+      locks.add(DirectoryLock.acquire(dataDir, LOCK));
+      if (!dataLogDir.equals(dataDir)) {
+        locks.add(DirectoryLock.acquire(dataLogDir, LOCK));
+      }
+      return new ZkDataDirectories(disk, clock, layout, locks, metrics);
+    } catch (StorageException e) {
+      locks.forEach(DirectoryLock::close);
+      throw e;
+    }
+  }
+
+  private static void requireExists(Path directory) {
+    Path version2 = ZkDataLayout.version2(directory);
+    if (!Files.isDirectory(version2)) {
+      throw StorageException.invalidState(
+          version2,
+          "the directory does not exist and zookeeper.datadir.autocreate is false. Create it or"
+              + " enable that setting");
+    }
+  }
+
+  public Path snapshotDirectory() {
+    return layout.snapshotDirectory();
+  }
+
+  public Path logDirectory() {
+    return layout.logDirectory();
+  }
+
+  /**
+   * Preallocates transaction log files on the given lane. Must be called before the lanes start.
+   */
+  public void enableLogPreallocation(Lane snapshotLane) {
+    txnLog.enablePreallocation(snapshotLane);
+  }
+
+  /** Returns the transaction log, which may be written only after recovery. */
+  public TxnLogWriter log() {
+    return txnLog;
+  }
+
+  /**
+   * Loads the newest valid snapshot into the tree and replays all later transactions. A server that
+   * may start without data writes an initial snapshot, so that a missing snapshot later indicates
+   * data loss.
+   *
+   * @throws StorageException if the data is unreadable, is corrupt in a way that a crash cannot
+   *     explain, or is absent while {@code zookeeper.db.autocreate} is false
+   */
+  public void recover(ZnodeTree tree) {
+    recover(tree, txn -> {});
+  }
+
+  /**
+   * Recovers the tree as {@link #recover(ZnodeTree)} does.
+   *
+   * @param onReplayed receives each transaction replayed from the log
+   */
+  public void recover(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
+    ZkRecoveryConfig config = new ZkRecoveryConfig(MAX_RECORD_BYTES, disk.trustEmptySnapshot());
+    ZkDataRecovery.Result recovered =
+        new ZkDataRecovery(layout, config, clock::nanoTime)
+            .recover(new DigestCheckingTreeSink(tree, onReplayed));
+    metrics.onRecovered(recovered.snapshotMs(), recovered.replayMs(), recovered.replayedCount());
+    if (recovered.snapshot() == null && recovered.replayedCount() == 0) {
+      if (!disk.createDatabase() && !layout.mayBeEmpty()) {
+        throw StorageException.invalidState(
+            layout.snapshotDirectory(),
+            "no snapshot or transaction log was found. Restore the data, or create a file named"
+                + " initialize in "
+                + disk.dataDir()
+                + " to start empty with zookeeper.db.autocreate=false");
+      }
+      writeSnapshot(new SnapshotImage(0, tree.sessions(), tree.image()));
+    }
+    layout.deleteInitialize();
+    txnLog.recoveryFiles().rescan(layout, tree.lastZxid());
+    if (tree.digestMismatchCount() > 0) {
+      log.error(
+          "The recovered data tree does not match the digests in the snapshot and transaction log,"
+              + " so the data may be corrupt digestMismatches={} dir={}",
+          tree.digestMismatchCount(),
+          layout.logDirectory());
+    }
+  }
+
+  /**
+   * Returns the additional storage operations of a quorum peer.
+   *
+   * @param logSizeFactor the log size up to which a learner is synced from the log, as a fraction
+   *     of the snapshot size
+   */
+  public QuorumPeerStore quorumPeerStore(double logSizeFactor) {
+    QuorumPeerStore store =
+        new QuorumPeerStore(
+            layout,
+            new ZkRecoveryConfig(MAX_RECORD_BYTES, disk.trustEmptySnapshot()),
+            clock::nanoTime,
+            logSizeFactor,
+            this::writeSnapshot,
+            txnLog.recoveryFiles(),
+            txnLog.volumes());
+    epochs = store.epochs();
+    return store;
+  }
+
+  /** Creates the directories and the epoch files again if they were deleted. On the txnlog lane. */
+  void restoreDerivedFiles() {
+    txnLog.volumes().ensureDirectories();
+    if (epochs != null) {
+      epochs.restoreIfDeleted();
+    }
+  }
+
+  /**
+   * Returns the snapshot and logs that a restart would need and that were deleted. A truncated log
+   * counts as deleted.
+   */
+  List<Path> findMissingFiles() {
+    txnLog.rollIfTruncated();
+    return txnLog.recoveryFiles().findMissing();
+  }
+
+  /**
+   * Writes a final snapshot if files that a restart needs were deleted since the last check by
+   * {@link DeletedFileMonitor}. Called after the lanes have stopped.
+   */
+  public void snapshotIfFilesAreMissing(ZnodeTree tree) {
+    txnLog.rollIfUsable();
+    List<Path> missing = findMissingFiles();
+    if (!missing.isEmpty()) {
+      log.warn(
+          "Files that ZooKeeper needs for a restart were deleted; writing a snapshot before"
+              + " shutdown files={}",
+          missing);
+      try {
+        restoreDerivedFiles();
+        writeSnapshot(new SnapshotImage(tree.lastZxid(), tree.sessions(), tree.image()));
+      } catch (StorageException e) {
+        log.error(
+            "Cannot write the snapshot; restore the missing files before the next start: {}",
+            e.getMessage());
+      }
+    }
+  }
+
+  /**
+   * Returns the temporary file for a snapshot uploaded for a restore. No release treats its name as
+   * a snapshot.
+   */
+  public Path restoreFile() {
+    return ZkDataLayout.unfinished(layout.snapshotDirectory().resolve("restore"));
+  }
+
+  /**
+   * Loads an uploaded snapshot into a tree, sets the tree's zxid from the snapshot's trailer, and
+   * deletes the file.
+   *
+   * @throws io.castellan.zk.protocol.jute.JuteException if the snapshot is corrupt or has no last
+   *     zxid
+   * @throws StorageException if it cannot be read
+   */
+  public void load(Path file, ZnodeTree tree) {
+    Path renamed =
+        file.resolveSibling(file.getFileName() + SnapshotProbe.detectCompression(file).suffix());
+    DigestCheckingTreeSink sink = new DigestCheckingTreeSink(tree);
+    DurableFileOps.rename(file, renamed);
+    try {
+      SnapshotReader.read(
+          new ZkDataLayout.ZxidFile(renamed, 0), sink, MAX_RECORD_BYTES, clock::nanoTime);
+    } finally {
+      DurableFileOps.delete(renamed);
+    }
+    if (!sink.lastZxidKnown()) {
+      throw new JuteException(
+          "The snapshot does not end with its last processed zxid, which ZooKeeper 3.9 and later"
+              + " write");
+    }
+  }
+
+  /** Writes a snapshot and returns its path. Runs on the snapshot lane. */
+  public Path writeSnapshot(SnapshotImage image) {
+    return write(image, snapshotConfig, () -> true);
+  }
+
+  /**
+   * Writes a snapshot, at a reduced rate while no caller is waiting for it.
+   *
+   * @param urgent whether a caller is currently waiting
+   */
+  public Path writeSnapshot(SnapshotImage image, BooleanSupplier urgent) {
+    return write(image, snapshotConfig, urgent);
+  }
+
+  /**
+   * Writes a snapshot for a restore on another server. It ends with the last zxid even without a
+   * digest, as Apache ZooKeeper's does when digests are disabled. Runs on the snapshot lane.
+   */
+  public Path writeSnapshotToSend(SnapshotImage image) {
+    return write(image, snapshotConfig.forExport(), () -> true);
+  }
+
+  private Path write(SnapshotImage image, ZkSnapshotConfig config, BooleanSupplier urgent) {
+    txnLog.volumes().ensureDirectories();
+    txnLog.recoveryFiles().storeGap(layout);
+    Path file =
+        SnapshotFileWriter.write(layout, new TreeImageSnapshotSource(image), config, urgent);
+    txnLog.recoveryFiles().onSnapshotWritten(new ZkDataLayout.ZxidFile(file, image.zxid()));
+    return file;
+  }
+
+  /** Schedules the periodic autopurge on the snapshot lane, which has not started yet. */
+  public void schedulePurge(Lane lane, ZooPurge config) {
+    if (config.intervalHours() > 0) {
+      lane.execute(() -> purge(lane, config));
+    } else {
+      log.info(
+          "Autopurge is disabled, so old snapshots and transaction logs remain until zkCleanup.sh"
+              + " is run autopurge.purgeInterval=0");
+    }
+  }
+
+  private void purge(Lane lane, ZooPurge config) {
+    try {
+      SnapshotAndLogPurger.run(layout, config.retainCount());
+    } catch (StorageException e) {
+      log.error(
+          "Autopurge failed and will run again in {} h; check the data directory: {}",
+          config.intervalHours(),
+          e.getMessage());
+    }
+    lane.schedule(TimeUnit.HOURS.toMillis(config.intervalHours()), () -> purge(lane, config));
+  }
+
+  @Override
+  public void close() {
+    try {
+      txnLog.close();
+    } finally {
+      locks.forEach(DirectoryLock::close);
+    }
+  }
+}

@@ -1,0 +1,189 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.storage.StorageException;
+import io.castellan.zk.protocol.jute.JuteException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recovers the state in a data directory: the newest valid snapshot, followed by every later logged
+ * transaction, committed or not. Owned by the startup thread.
+ */
+public final class ZkDataRecovery {
+  private static final Logger log = LoggerFactory.getLogger(ZkDataRecovery.class);
+
+  /** The maximum number of snapshots to try, as in Apache ZooKeeper. */
+  private static final int MAX_SNAPSHOTS_TRIED = 100;
+
+  private static final int MAX_INITIAL_SNAPSHOT_BYTES = 4096;
+
+  private final ZkDataLayout layout;
+  private final ZkRecoveryConfig config;
+  private final LongSupplier nanoTime;
+
+  /**
+   * Creates a recovery for the directory.
+   *
+   * @param nanoTime a monotonic clock for progress logging
+   */
+  public ZkDataRecovery(ZkDataLayout layout, ZkRecoveryConfig config, LongSupplier nanoTime) {
+    this.layout = layout;
+    this.config = config;
+    this.nanoTime = nanoTime;
+  }
+
+  /**
+   * The outcome of a recovery.
+   *
+   * @param lastZxid the last zxid passed to the sink, or 0 if there is none
+   * @param snapshot the snapshot that was loaded. If null, {@code beginLoad} was not called and the
+   *     caller writes an initial snapshot
+   * @param replayedCount the number of replayed transactions
+   * @param snapshotMs the time spent loading the snapshot
+   * @param replayMs the time spent replaying the log
+   */
+  public record Result(
+      long lastZxid, @Nullable Path snapshot, long replayedCount, long snapshotMs, long replayMs) {}
+
+  /**
+   * Reads the directory into a sink and truncates torn tails, so that logging can continue.
+   *
+   * @throws StorageException if the directory cannot be read, or transactions are corrupt or
+   *     missing; the message gives the file and position
+   */
+  public Result recover(TreeSink sink) {
+    long startNanos = nanoTime.getAsLong();
+    layout.deleteUnfinished();
+    ZkDataLayout.@Nullable ZxidFile snapshot = loadSnapshot(sink);
+    long loadedNanos = nanoTime.getAsLong();
+    List<ZkDataLayout.ZxidFile> logs = layout.logs();
+    if (snapshot == null && !config.trustEmptySnapshot()) {
+      checkNoLogsWithoutSnapshot(logs);
+    }
+    long snapshotZxid = snapshot == null ? 0 : snapshot.zxid();
+    TxnLogReplayer replay =
+        new TxnLogReplayer(sink, config.maxLengthBytes(), snapshotZxid, nanoTime);
+    replay.replay(logs);
+    warnIfBehindSnapshot(replay.lastZxid());
+    long endNanos = nanoTime.getAsLong();
+    log.info(
+        "Recovered the ZooKeeper data tree snapshot={} zxid=0x{} transactions={} ms={}",
+        snapshot == null ? "none" : snapshot.path(),
+        Long.toHexString(replay.lastZxid()),
+        replay.replayedCount(),
+        TimeUnit.NANOSECONDS.toMillis(endNanos - startNanos));
+    return new Result(
+        replay.lastZxid(),
+        snapshot == null ? null : snapshot.path(),
+        replay.replayedCount(),
+        TimeUnit.NANOSECONDS.toMillis(loadedNanos - startNanos),
+        TimeUnit.NANOSECONDS.toMillis(endNanos - loadedNanos));
+  }
+
+  private void warnIfBehindSnapshot(long recoveredZxid) {
+    for (ZkDataLayout.ZxidFile skipped : layout.snapshots()) {
+      // A snapshot at the start of an epoch is named after a zxid that no transaction has.
+      if (skipped.zxid() > recoveredZxid && (int) skipped.zxid() != 0) {
+        log.error(
+            "The logs end before a corrupt snapshot, so its last transactions are missing. A member"
+                + " of an ensemble gets them from the leader; on a standalone server restore the"
+                + " file from a backup file={} recoveredZxid=0x{}",
+            skipped.path(),
+            Long.toHexString(recoveredZxid));
+      }
+    }
+  }
+
+  private ZkDataLayout.@Nullable ZxidFile loadSnapshot(TreeSink sink) {
+    List<ZkDataLayout.ZxidFile> snapshots = layout.snapshots();
+    int tried = 0;
+    for (int i = snapshots.size() - 1; i >= 0 && tried < MAX_SNAPSHOTS_TRIED; i--, tried++) {
+      ZkDataLayout.ZxidFile candidate = snapshots.get(i);
+      try {
+        SnapshotReader.read(candidate, sink, config.maxLengthBytes(), nanoTime);
+        return candidate;
+      } catch (JuteException e) {
+        log.warn(
+            "Skipping a corrupt snapshot and trying an older one file={} problem={}",
+            candidate.path(),
+            e.getMessage());
+      }
+    }
+    if (tried > 0
+        && tried == snapshots.size()
+        && isBlankInitialSnapshot(snapshots.get(0))
+        && logsReach(snapshots.get(tried - 1).zxid())) {
+      log.warn(
+          "The initial snapshot is empty or zeroed; rebuilding the tree from the transaction log"
+              + " file={}",
+          snapshots.get(0).path());
+      sink.beginLoad(0);
+      sink.endLoad();
+      return snapshots.get(0);
+    }
+    if (tried > 0) {
+      throw StorageException.invalidState(
+          layout.snapshotDirectory(),
+          "no valid snapshot among the "
+              + tried
+              + " tried. Restore one from a backup or, in an ensemble, move version-2 away to"
+              + " resync from the leader");
+    }
+    return null;
+  }
+
+  /**
+   * The snapshot before the first transaction holds the empty tree, so nothing is lost with it. A
+   * large or partly readable file of that name may be a restored backup, and does not count.
+   */
+  private static boolean isBlankInitialSnapshot(ZkDataLayout.ZxidFile snapshot) {
+    try {
+      if (snapshot.zxid() != 0 || Files.size(snapshot.path()) > MAX_INITIAL_SNAPSHOT_BYTES) {
+        return false;
+      }
+      byte[] bytes = Files.readAllBytes(snapshot.path());
+      return Arrays.equals(bytes, new byte[bytes.length]);
+    } catch (IOException e) {
+      throw StorageException.failed("read", snapshot.path(), e);
+    }
+  }
+
+  /** Returns whether the logs extend at least to the zxid of an unreadable snapshot. */
+  private boolean logsReach(long zxid) {
+    long lastZxid = 0;
+    List<ZkDataLayout.ZxidFile> logs = layout.logs();
+    for (int i = logs.size() - 1; i >= 0 && lastZxid <= 0; i--) {
+      try (TxnLogFileReader reader =
+          new TxnLogFileReader(logs.get(i), config.maxLengthBytes(), i == logs.size() - 1)) {
+        for (TxnLogFileReader.Entry entry = reader.next(); entry != null; entry = reader.next()) {
+          lastZxid = entry.zxid();
+        }
+      }
+    }
+    return lastZxid >= zxid;
+  }
+
+  /** ZOOKEEPER-2325: a log whose snapshots were lost would recover only part of the tree. */
+  private void checkNoLogsWithoutSnapshot(List<ZkDataLayout.ZxidFile> logs) {
+    for (ZkDataLayout.ZxidFile file : logs) {
+      try (TxnLogFileReader reader = new TxnLogFileReader(file.path(), config.maxLengthBytes())) {
+        if (reader.next() != null) {
+          throw StorageException.invalidState(
+              file.path(),
+              "found a transaction log but no snapshot in "
+                  + layout.snapshotDirectory()
+                  + ". Restore a snapshot, or set zookeeper.snapshot.trust.empty=true to recover"
+                  + " from the log alone");
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,64 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.config.ZooDisk;
+import io.castellan.server.storage.NativeLibraries;
+import io.castellan.server.storage.NativeLibraryException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The format options for writing snapshots. Apache ZooKeeper with digests enabled expects the last
+ * zxid only after a digest, so snapshots in the data directory never have the zxid trailer alone.
+ *
+ * @param digest whether to write the digest trailer ({@code zookeeper.digest.enabled})
+ * @param lastZxid whether to write the last-zxid trailer ({@code
+ *     zookeeper.serializeLastProcessedZxid.enabled})
+ * @param lastZxidWithoutDigest whether to write that trailer even without a digest, which only
+ *     exported snapshots do
+ * @param compression {@code zookeeper.snapshot.compression.method}
+ */
+public record ZkSnapshotConfig(
+    boolean digest,
+    boolean lastZxid,
+    boolean lastZxidWithoutDigest,
+    SnapshotCompression compression) {
+  private static final Logger log = LoggerFactory.getLogger(ZkSnapshotConfig.class);
+
+  /** The defaults of Apache ZooKeeper 3.9. */
+  public static final ZkSnapshotConfig DEFAULT =
+      new ZkSnapshotConfig(true, true, SnapshotCompression.NONE);
+
+  /** Creates the options for snapshots in the data directory. */
+  public ZkSnapshotConfig(boolean digest, boolean lastZxid, SnapshotCompression compression) {
+    this(digest, lastZxid, false, compression);
+  }
+
+  /** Returns the options for an exported snapshot, which must carry its own zxid. */
+  ZkSnapshotConfig forExport() {
+    return new ZkSnapshotConfig(digest, lastZxid, true, compression);
+  }
+
+  /**
+   * Reads the options from the config. As in Apache ZooKeeper, an unknown compression method is
+   * logged and treated as no compression.
+   */
+  static ZkSnapshotConfig of(ZooDisk disk) {
+    SnapshotCompression compression = SnapshotCompression.fromConfig(disk.snapshotCompression());
+    if (compression == null) {
+      log.warn(
+          "Snapshots are written uncompressed, because zookeeper.snapshot.compression.method has"
+              + " the unknown value {}. Use gz, snappy or an empty value",
+          disk.snapshotCompression());
+      compression = SnapshotCompression.NONE;
+    }
+    if (compression == SnapshotCompression.SNAPPY) {
+      try {
+        NativeLibraries.requireSnappy();
+      } catch (NativeLibraryException e) {
+        log.warn("Snapshots are written uncompressed, because the snappy library cannot be loaded");
+        compression = SnapshotCompression.NONE;
+      }
+    }
+    return new ZkSnapshotConfig(disk.digest(), disk.lastZxidInSnapshot(), compression);
+  }
+}

@@ -1,0 +1,91 @@
+package io.castellan.server.zk.tool;
+
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.store.SnapshotReader;
+import io.castellan.server.zk.store.ZkDataLayout;
+import io.castellan.zk.protocol.jute.JuteException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * The equivalent of Apache ZooKeeper's {@code SnapshotFormatter}: prints a snapshot's nodes and
+ * sessions as text, or its nodes as JSON.
+ */
+public final class SnapshotFormatterTool {
+  private static final int EXIT_USAGE = 2;
+  private static final int EXIT_FAILED = 1;
+  private static final int MAX_VALUE_BYTES = 1 << 30;
+  private static final String USAGE =
+      """
+      USAGE: SnapshotFormatter [-d|-json] snapshot_file
+             -d dump the data for each znode
+             -json dump znode info in json format
+      """;
+
+  private SnapshotFormatterTool() {}
+
+  /**
+   * Runs the tool.
+   *
+   * @param nowMs milliseconds since the Unix epoch
+   * @return 0 on success, 2 for invalid arguments or a missing file, 1 if the file cannot be read
+   */
+  public static int run(List<String> arguments, long nowMs, PrintStream out, PrintStream err) {
+    if (arguments.equals(List.of("-h")) || arguments.equals(List.of("--help"))) {
+      out.print(USAGE);
+      return 0;
+    }
+    String mode = arguments.size() == 2 ? arguments.get(0) : "";
+    boolean content = mode.equals("-d");
+    boolean json = mode.equals("-json");
+    int expected = content || json ? 2 : 1;
+    if (arguments.size() != expected || arguments.get(expected - 1).startsWith("-")) {
+      err.print(USAGE);
+      return EXIT_USAGE;
+    }
+    Path file = Path.of(arguments.get(arguments.size() - 1));
+    return ToolAction.runForExitCode(
+        () -> {
+          if (json) {
+            read(file, new SnapshotNodeCounter());
+            read(file, new SnapshotJsonPrinter(out, nowMs));
+          } else {
+            list(file, content, out);
+          }
+        },
+        out,
+        err);
+  }
+
+  private static void list(Path file, boolean content, PrintStream out) throws ZkToolException {
+    SnapshotNodeCounter count = new SnapshotNodeCounter();
+    read(file, count);
+    // Apache ZooKeeper stores the root under two paths and counts both.
+    out.printf("ZNode Details (count=%d):%n", count.nodes() + 1);
+    read(file, new SnapshotTextPrinter(out, content));
+  }
+
+  /**
+   * Reads a snapshot into a visitor.
+   *
+   * @throws ZkToolException if the file is missing or corrupt
+   * @throws StorageException if it cannot be read
+   */
+  static void read(Path file, SnapshotVisitor visitor) throws ZkToolException {
+    if (!Files.isRegularFile(file)) {
+      throw new ZkToolException(EXIT_USAGE, "File '" + file.toAbsolutePath() + "' does not exist.");
+    }
+    try {
+      SnapshotReader.read(
+          new ZkDataLayout.ZxidFile(file, ZkDataLayout.snapshotZxid(file)),
+          visitor,
+          MAX_VALUE_BYTES,
+          System::nanoTime);
+    } catch (JuteException e) {
+      throw new ZkToolException(
+          EXIT_FAILED, file + ": corrupt or incomplete snapshot: " + e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package io.castellan.server.zk.tree;
+
+import io.castellan.zk.protocol.data.Acl;
+import java.lang.ref.ReferenceQueue;
+import java.lang.ref.WeakReference;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Interns ACLs so that equal lists share one object, because a tree has millions of znodes but few
+ * distinct ACLs. Owned by the ensemble lane.
+ *
+ * <p>Entries are weak references, so an ACL is released with the last znode and image that use it,
+ * without reference counting. The ACL ids in a snapshot are assigned while the snapshot is written.
+ */
+public final class AclInterner {
+  /**
+   * Holds one ACL per hash code. A client can create any number of ACLs with the same hash code;
+   * not sharing them costs some memory, whereas chaining them would cost quadratic time.
+   */
+  private final Map<Integer, Entry> byHash = new HashMap<>();
+
+  private final ReferenceQueue<List<Acl>> collected = new ReferenceQueue<>();
+
+  private static final class Entry extends WeakReference<List<Acl>> {
+    private final int hash;
+
+    Entry(List<Acl> list, int hash, ReferenceQueue<List<Acl>> queue) {
+      super(list, queue);
+      this.hash = hash;
+    }
+  }
+
+  /** Returns an immutable list equal to this one, normally the same object for equal lists. */
+  public List<Acl> intern(List<Acl> acl) {
+    if (acl.isEmpty()) {
+      return List.of();
+    }
+    if (acl.equals(Acl.OPEN)) {
+      return Acl.OPEN;
+    }
+    while (collected.poll() instanceof Entry stale) {
+      byHash.remove(stale.hash, stale);
+    }
+    int hash = acl.hashCode();
+    Entry existing = byHash.get(hash);
+    List<Acl> list = existing == null ? null : existing.get();
+    if (list == null || !list.equals(acl)) {
+      list = List.copyOf(acl);
+      byHash.put(hash, new Entry(list, hash, collected));
+    }
+    return list;
+  }
+}

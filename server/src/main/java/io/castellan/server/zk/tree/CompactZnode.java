@@ -1,0 +1,91 @@
+package io.castellan.server.zk.tree;
+
+/**
+ * A compact representation of a persistent znode that has never had a child and whose data and ACL
+ * were never changed. Most znodes in a large tree qualify, and their whole stat follows from one
+ * zxid and one timestamp, compared with the eleven fields of a {@link FullZnode}.
+ */
+final class CompactZnode extends Znode {
+  private final long zxid;
+  private final long timeMs;
+
+  CompactZnode(Builder draft) {
+    super(draft);
+    this.zxid = draft.czxid;
+    this.timeMs = draft.ctimeMs;
+  }
+
+  static boolean canRepresent(Builder draft) {
+    return draft.czxid == draft.mzxid
+        && draft.czxid == draft.pzxid
+        && draft.ctimeMs == draft.mtimeMs
+        && draft.ephemeralOwner == 0
+        && draft.version == 0
+        && draft.cversion == 0
+        && draft.aversion == 0
+        && draft.children.count() == 0;
+  }
+
+  @Override
+  public long czxid() {
+    return zxid;
+  }
+
+  @Override
+  public long mzxid() {
+    return zxid;
+  }
+
+  @Override
+  public long pzxid() {
+    return zxid;
+  }
+
+  @Override
+  public long ctimeMs() {
+    return timeMs;
+  }
+
+  @Override
+  public long mtimeMs() {
+    return timeMs;
+  }
+
+  @Override
+  public long ephemeralOwner() {
+    return 0;
+  }
+
+  @Override
+  public ZnodeType kind() {
+    return ZnodeType.PERSISTENT;
+  }
+
+  @Override
+  public int version() {
+    return 0;
+  }
+
+  @Override
+  public int cversion() {
+    return 0;
+  }
+
+  @Override
+  public int aversion() {
+    return 0;
+  }
+
+  @Override
+  public ZnodeChildren children() {
+    return ZnodeChildren.NONE;
+  }
+
+  /**
+   * Computes the digest on demand, because it is needed only when the znode is added or removed.
+   */
+  @Override
+  int digest(String path, DataTreeOptions rules) {
+    return TreeDigest.of(path, toBuilder(), rules);
+  }
+}

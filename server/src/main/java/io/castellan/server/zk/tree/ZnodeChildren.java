@@ -1,0 +1,271 @@
+package io.castellan.server.zk.tree;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The immutable set of a znode's children, keyed by name. It is a hash array mapped trie (Bagwell,
+ * 2001) whose leaves are the znodes.
+ *
+ * <p>A branch has a bitmap of 32 slots and an array that holds only the occupied ones. A slot holds
+ * a znode, a deeper branch indexed by the next five hash bits, or, once all bits are used, a {@link
+ * HashCollisionTree} of znodes with equal hashes.
+ */
+public final class ZnodeChildren {
+  /** The empty set. */
+  public static final ZnodeChildren NONE = new ZnodeChildren(0, 0, new Branch(0, new Object[0]));
+
+  static final int BITS = 5;
+  private static final int MASK = (1 << BITS) - 1;
+  static final int HASH_BITS = 32;
+
+  /** Up to this many children are listed in the same order as in Apache ZooKeeper. */
+  private static final int MAX_CHILDREN_IN_APACHE_ORDER = 96;
+
+  private final int count;
+  private final int descendantCount;
+  private final Branch root;
+
+  private ZnodeChildren(int count, int descendantCount, Branch root) {
+    this.count = count;
+    this.descendantCount = descendantCount;
+    this.root = root;
+  }
+
+  /** Returns a set of the given znodes. If two have the same name, the later one wins. */
+  static ZnodeChildren of(List<Znode> nodes) {
+    return nodes.isEmpty() ? NONE : ChildrenBuilder.build(nodes);
+  }
+
+  /** Returns a set backed by an already built trie. */
+  static ZnodeChildren of(int count, Branch root) {
+    int[] descendantCount = {0};
+    root.forEach(child -> descendantCount[0] += subtreeSize(child));
+    return new ZnodeChildren(count, descendantCount[0], root);
+  }
+
+  private static int subtreeSize(@Nullable Znode node) {
+    return node == null ? 0 : 1 + node.children().descendantCount;
+  }
+
+  /** Returns the number of descendants at all depths. */
+  int descendantCount() {
+    return descendantCount;
+  }
+
+  /** Returns the number of children. */
+  public int count() {
+    return count;
+  }
+
+  /** Returns the child with the given name, or null. */
+  public @Nullable Znode find(String name) {
+    return find(name, 0, name.length());
+  }
+
+  /** Returns the child whose name is the given range of {@code path}, or null. */
+  @Nullable Znode find(String path, int from, int end) {
+    Object slot = slot(ZnodeNameCodec.hash(path, from, end));
+    if (slot instanceof Znode node) {
+      return ZnodeNameCodec.matches(node.nameBytes(), path, from, end) ? node : null;
+    }
+    return slot == null
+        ? null
+        : HashCollisionTree.find((HashCollisionTree) slot, ZnodeNameCodec.of(path, from, end));
+  }
+
+  private @Nullable Znode findSameName(Znode wanted, int hash) {
+    Object slot = slot(hash);
+    if (slot instanceof Znode node) {
+      return sameName(node, wanted) ? node : null;
+    }
+    return slot == null
+        ? null
+        : HashCollisionTree.find((HashCollisionTree) slot, wanted.nameBytes());
+  }
+
+  /** Returns the znode or collision node in the slot for the hash, or null if the slot is empty. */
+  private @Nullable Object slot(int hash) {
+    Branch branch = root;
+    for (int shift = 0; ; shift += BITS) {
+      int bit = 1 << (hash >>> shift & MASK);
+      if ((branch.bitmap & bit) == 0) {
+        return null;
+      }
+      Object slot = branch.slots[branch.index(bit)];
+      if (!(slot instanceof Branch subBranch)) {
+        return slot;
+      }
+      branch = subBranch;
+    }
+  }
+
+  private static boolean sameName(Znode one, Znode another) {
+    return ZnodeNameCodec.equal(one.nameBytes(), another.nameBytes());
+  }
+
+  /** Returns a copy with {@code node} added, replacing any child with the same name. */
+  ZnodeChildren with(Znode node) {
+    int hash = ZnodeNameCodec.hash(node.nameBytes());
+    Znode replaced = findSameName(node, hash);
+    return new ZnodeChildren(
+        replaced == null ? count + 1 : count,
+        descendantCount + subtreeSize(node) - subtreeSize(replaced),
+        root.with(node, hash, 0));
+  }
+
+  /** Returns a copy without the child that has the given znode's name. */
+  ZnodeChildren without(Znode node) {
+    int hash = ZnodeNameCodec.hash(node.nameBytes());
+    Znode removed = findSameName(node, hash);
+    if (removed == null) {
+      return this;
+    }
+    return count == 1
+        ? NONE
+        : new ZnodeChildren(
+            count - 1, descendantCount - subtreeSize(removed), root.without(node, hash, 0));
+  }
+
+  /** Visits each child. Equal sets of names are visited in the same order. */
+  public void forEach(Consumer<Znode> visitor) {
+    root.forEach(visitor);
+  }
+
+  /**
+   * Returns the child names. Short lists are put in the iteration order of Apache ZooKeeper's
+   * HashSet, because some clients, such as the 3.4 shell, print them unsorted.
+   */
+  public List<String> names() {
+    List<Znode> nodes = new ArrayList<>(count);
+    forEach(nodes::add);
+    if (count > 1 && count <= MAX_CHILDREN_IN_APACHE_ORDER) {
+      int mask = apacheHashSetCapacity() - 1;
+      nodes.sort(
+          Comparator.<Znode>comparingInt(node -> bucket(node.nameBytes(), mask))
+              .thenComparingLong(Znode::czxid));
+    }
+    List<String> names = new ArrayList<>(count);
+    for (Znode node : nodes) {
+      names.add(node.name());
+    }
+    return names;
+  }
+
+  /**
+   * Returns the encoded size of all names including their length prefixes. The result is an
+   * estimate for non-ASCII names.
+   */
+  public long nameListBytes() {
+    long[] bytes = {0};
+    forEach(child -> bytes[0] += Integer.BYTES + child.nameBytes().length);
+    return bytes[0];
+  }
+
+  /** Returns the capacity that {@code new HashSet<>(8)} has when it holds this many children. */
+  private int apacheHashSetCapacity() {
+    int capacity = 8;
+    while (count > capacity / 4 * 3) {
+      capacity *= 2;
+    }
+    return capacity;
+  }
+
+  private static int bucket(byte[] name, int mask) {
+    int hash = ZnodeNameCodec.hash(name);
+    return (hash ^ hash >>> 16) & mask;
+  }
+
+  /**
+   * An inner node of the trie.
+   *
+   * @param bitmap has one bit set for each occupied slot
+   * @param slots the contents of the occupied slots, in bit order
+   */
+  record Branch(int bitmap, Object[] slots) {
+    int index(int bit) {
+      return Integer.bitCount(bitmap & bit - 1);
+    }
+
+    Branch with(Znode node, int hash, int shift) {
+      int bit = 1 << (hash >>> shift & MASK);
+      int index = index(bit);
+      if ((bitmap & bit) == 0) {
+        Object[] grown = new Object[slots.length + 1];
+        System.arraycopy(slots, 0, grown, 0, index);
+        grown[index] = node;
+        System.arraycopy(slots, index, grown, index + 1, slots.length - index);
+        return new Branch(bitmap | bit, grown);
+      }
+      Object[] copy = slots.clone();
+      copy[index] = slotWith(slots[index], node, hash, shift + BITS);
+      return new Branch(bitmap, copy);
+    }
+
+    private static Object slotWith(Object slot, Znode node, int hash, int shift) {
+      if (slot instanceof Branch subBranch) {
+        return subBranch.with(node, hash, shift);
+      }
+      if (slot instanceof Znode other) {
+        if (sameName(node, other)) {
+          return node;
+        }
+        if (shift >= HASH_BITS) {
+          return HashCollisionTree.with(HashCollisionTree.of(other), node);
+        }
+        return new Branch(0, new Object[0])
+            .with(other, ZnodeNameCodec.hash(other.nameBytes()), shift)
+            .with(node, hash, shift);
+      }
+      return HashCollisionTree.with((HashCollisionTree) slot, node);
+    }
+
+    /** Returns a copy without the given znode, whose name must be present. */
+    Branch without(Znode toRemove, int hash, int shift) {
+      int bit = 1 << (hash >>> shift & MASK);
+      int index = index(bit);
+      Object remaining = slotWithout(slots[index], toRemove, hash, shift + BITS);
+      if (remaining == null) {
+        Object[] shrunk = new Object[slots.length - 1];
+        System.arraycopy(slots, 0, shrunk, 0, index);
+        System.arraycopy(slots, index + 1, shrunk, index, shrunk.length - index);
+        return new Branch(bitmap & ~bit, shrunk);
+      }
+      Object[] copy = slots.clone();
+      copy[index] = remaining;
+      return new Branch(bitmap, copy);
+    }
+
+    private static @Nullable Object slotWithout(Object slot, Znode toRemove, int hash, int shift) {
+      if (slot instanceof Znode) {
+        return null;
+      }
+      if (slot instanceof Branch subBranch) {
+        Branch remaining = subBranch.without(toRemove, hash, shift);
+        // Collapse a branch with a single znode, so that equal sets have the same structure.
+        return remaining.slots.length == 1 && remaining.slots[0] instanceof Znode last
+            ? last
+            : remaining;
+      }
+      HashCollisionTree remaining =
+          HashCollisionTree.without((HashCollisionTree) slot, toRemove.nameBytes());
+      return remaining != null && remaining.isSingle() ? remaining.node() : remaining;
+    }
+
+    /** Visits each znode. The recursion depth is bounded by the number of hash bits. */
+    void forEach(Consumer<Znode> visitor) {
+      for (Object slot : slots) {
+        if (slot instanceof Znode node) {
+          visitor.accept(node);
+        } else if (slot instanceof Branch subBranch) {
+          subBranch.forEach(visitor);
+        } else {
+          ((HashCollisionTree) slot).forEach(visitor);
+        }
+      }
+    }
+  }
+}

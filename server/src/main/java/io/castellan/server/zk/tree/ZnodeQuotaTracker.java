@@ -1,0 +1,144 @@
+package io.castellan.server.zk.tree;
+
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maintains quota usage: {@code /zookeeper/quota<path>/zookeeper_stats} holds the number of znodes
+ * and data bytes in the subtree at {@code <path>}.
+ *
+ * <p>Each server updates these znodes locally, without a transaction and without changing their
+ * stat. Nothing under {@code /zookeeper} is part of the tree digest. In a tree without quotas, a
+ * change costs one extra lookup.
+ */
+final class ZnodeQuotaTracker {
+  private static final String LIMITS = "zookeeper_limits";
+  private static final String STATS = "zookeeper_stats";
+
+  private ZnodeQuotaTracker() {}
+
+  /** Returns whether a znode under {@code /zookeeper/quota} is a limits znode. */
+  static boolean isLimitsNode(Znode node) {
+    return node.name().equals(LIMITS);
+  }
+
+  /** Returns the path of the znode that holds a quota's limits. */
+  static String limitsPath(String prefix) {
+    return TreeImage.QUOTA + prefix + "/" + LIMITS;
+  }
+
+  /** Returns the path of the znode that holds a quota's usage. */
+  static String statsPath(String prefix) {
+    return TreeImage.QUOTA + prefix + "/" + STATS;
+  }
+
+  static TreeImage afterCreate(TreeImage image, String path, Znode node) {
+    TreeImage counted = adjustUsage(image, path, 1, node.dataBytes());
+    return isStatsPath(path) ? recount(counted, prefixOf(path)) : counted;
+  }
+
+  /** Returns the number of znodes that {@link #afterCreate} visits for this path. */
+  static int recountCost(TreeImage image, String path) {
+    Znode subtreeRoot = isStatsPath(path) ? image.find(prefixOf(path)) : null;
+    return subtreeRoot == null ? 0 : subtreeRoot.children().descendantCount();
+  }
+
+  private static boolean isStatsPath(String path) {
+    return path.startsWith(TreeImage.QUOTA + "/") && path.endsWith("/" + STATS);
+  }
+
+  static TreeImage afterDelete(TreeImage image, String path, Znode node) {
+    return adjustUsage(image, path, -1, -(long) node.dataBytes());
+  }
+
+  static TreeImage afterSetData(TreeImage image, String path, long bytesDelta) {
+    return bytesDelta == 0 ? image : adjustUsage(image, path, 0, bytesDelta);
+  }
+
+  /**
+   * Recomputes the usage of all quotas. Called after loading a snapshot, whose stored usage may be
+   * out of date.
+   */
+  static TreeImage recountAll(TreeImage image) {
+    Znode quota = image.find(TreeImage.QUOTA);
+    if (quota == null || quota.children().count() == 0) {
+      return image;
+    }
+    TreeImage[] result = {image};
+    TreeImage.forEachFrom(
+        TreeImage.QUOTA,
+        quota,
+        (path, node) -> {
+          if (node.name().equals(LIMITS)) {
+            result[0] = recount(result[0], prefixOf(path));
+          }
+        });
+    return result[0];
+  }
+
+  private static TreeImage adjustUsage(
+      TreeImage image, String path, int countDelta, long bytesDelta) {
+    String prefix = nearestQuotaPath(image, path);
+    Znode stats = prefix == null ? null : image.find(statsPath(prefix));
+    if (prefix == null || stats == null) {
+      return image;
+    }
+    return writeStats(
+        image, prefix, QuotaStatsTrack.parse(stats.data()).plus(countDelta, bytesDelta));
+  }
+
+  /**
+   * Returns the longest prefix of the path that has a quota, or null. A quota on the root is
+   * ignored.
+   */
+  static @Nullable String nearestQuotaPath(TreeImage image, String path) {
+    Znode node = image.find(TreeImage.QUOTA);
+    if (node == null || node.children().count() == 0) {
+      return null;
+    }
+    String nearest = null;
+    int from = 1;
+    while (from <= path.length()) {
+      int slash = path.indexOf('/', from);
+      int end = slash < 0 ? path.length() : slash;
+      node = node.children().find(path, from, end);
+      if (node == null) {
+        break;
+      }
+      if (node.children().find(LIMITS) != null) {
+        nearest = path.substring(0, end);
+      }
+      from = end + 1;
+    }
+    return nearest;
+  }
+
+  /** Returns the path that a limits or stats znode applies to. */
+  private static String prefixOf(String nodePath) {
+    return nodePath.substring(TreeImage.QUOTA.length(), nodePath.lastIndexOf('/'));
+  }
+
+  private static TreeImage recount(TreeImage image, String prefix) {
+    if (image.find(statsPath(prefix)) == null) {
+      return image;
+    }
+    long[] found = new long[2];
+    Znode subtreeRoot = prefix.isEmpty() ? null : image.find(prefix);
+    if (subtreeRoot != null) {
+      TreeImage.forEachNodeFrom(
+          subtreeRoot,
+          node -> {
+            found[0]++;
+            found[1] += node.dataBytes();
+          });
+    }
+    return writeStats(image, prefix, QuotaStatsTrack.of(found[0], found[1]));
+  }
+
+  private static TreeImage writeStats(TreeImage image, String prefix, QuotaStatsTrack text) {
+    TreeEditor edit = new TreeEditor(image);
+    edit.setDataWithoutStatChange(
+        statsPath(prefix), text.toString().getBytes(StandardCharsets.UTF_8));
+    return edit.image();
+  }
+}

@@ -1,0 +1,26 @@
+package io.castellan.server.zk.txn;
+
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.message.Reconfig;
+
+/** Validates a reconfig request and computes the new ensemble configuration. */
+@FunctionalInterface
+public interface ReconfigValidator {
+  /** The validator of a standalone server, which rejects every request. */
+  ReconfigValidator STANDALONE = (request, zxid) -> new ReconfigPlan(KeeperError.UNIMPLEMENTED, "");
+
+  /**
+   * The result of validating a reconfig request.
+   *
+   * @param error the reason for rejecting it, or {@link KeeperError#OK}
+   * @param config the new configuration as text
+   */
+  record ReconfigPlan(KeeperError error, String config) {}
+
+  /**
+   * Validates a request. The client's permissions have not been checked yet.
+   *
+   * @param zxid the transaction's zxid, which becomes the configuration version
+   */
+  ReconfigPlan validate(Reconfig.Request request, long zxid);
+}

@@ -1,0 +1,463 @@
+package io.castellan.server.zkclient;
+
+import io.castellan.server.auth.SaslLogin;
+import io.castellan.zk.protocol.EventType;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.jute.JuteException;
+import io.castellan.zk.protocol.jute.JuteReader;
+import io.castellan.zk.protocol.message.Connect;
+import io.castellan.zk.protocol.message.ReplyHeader;
+import io.castellan.zk.protocol.message.RequestHeader;
+import io.castellan.zk.protocol.message.WatcherEvent;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.EventLoop;
+import java.util.ArrayDeque;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jctools.queues.MpscUnboundedArrayQueue;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages the client's current ZooKeeper session and replaces it when it expires, over one
+ * connection at a time. Owned by one event loop, which also runs its connections; {@link #submit},
+ * {@link #close} and the volatile fields may be used from any thread.
+ *
+ * <p>Operations wait in {@code unsent} until there is a connection with in-flight capacity, then in
+ * {@code sent} for their responses, which arrive in the same order. When a connection breaks, those
+ * in {@code sent} fail, and those in {@code unsent} wait for the next connection as long as the
+ * session can still be alive.
+ *
+ * <p>Each session has a generation number. The executor learns of an expiry later than this loop
+ * does. Operations submitted in between carry the old generation and are rejected, so that nothing
+ * meant for the old session, such as an ephemeral node, is applied in the new one.
+ */
+final class ZkClientSession {
+  private static final Logger log = LoggerFactory.getLogger(ZkClientSession.class);
+  private static final int CHUNK = 256;
+  private static final byte[] NO_PASSWORD = new byte[Connect.PASSWORD_BYTES];
+
+  private final ZkClientSettings settings;
+  private final ZkEndpoints servers;
+  private final Executor executor;
+  private final SessionListener listener;
+  private final Chroot chroot;
+  private final EventLoop loop;
+  private final ZkConnector connector;
+  private final MpscUnboundedArrayQueue<PendingZkOp<?>> submissions =
+      new MpscUnboundedArrayQueue<>(CHUNK);
+  private final AtomicBoolean drainScheduled = new AtomicBoolean();
+  private final CountDownLatch closedLatch = new CountDownLatch(1);
+  private volatile int knownGeneration;
+  private volatile long sessionId;
+
+  private final ArrayDeque<PendingZkOp<?>> unsent = new ArrayDeque<>();
+  private final ArrayDeque<PendingZkOp<?>> sent = new ArrayDeque<>();
+  private final ClientWatchRegistry watches = new ClientWatchRegistry();
+  private @Nullable ZkClientConnection connection;
+  private @Nullable KeeperError finalError;
+  private @Nullable SessionCredentials abandoned;
+  private byte[] password = NO_PASSWORD;
+  private boolean everEstablished;
+  private int generation;
+  private int timeoutMs;
+  private int lastXid;
+
+  /** Whether neither this session nor a previous process's session still exists on the server. */
+  private boolean closedOnServer;
+
+  private long lastZxid;
+  private long lastConnectedNanos = System.nanoTime();
+
+  ZkClientSession(
+      ZkEndpoints servers,
+      ZkClientSettings settings,
+      Chroot chroot,
+      Executor executor,
+      SessionListener listener) {
+    this.servers = servers;
+    this.settings = settings;
+    this.chroot = chroot;
+    this.executor = executor;
+    this.listener = listener;
+    this.timeoutMs = settings.sessionTimeoutMs();
+    this.abandoned = settings.abandoned();
+    this.loop = servers.eventLoops().next();
+    this.connector = new ZkConnector(servers, loop, this, settings);
+  }
+
+  void start() {
+    loop.execute(connector::connect);
+  }
+
+  /** Submits an operation. May be called on any thread. */
+  void submit(PendingZkOp<?> op) {
+    submissions.offer(op);
+    if (drainScheduled.compareAndSet(false, true)) {
+      try {
+        loop.execute(this::takeSubmissions);
+      } catch (RejectedExecutionException loopEnded) {
+        PendingZkOp<?> rejected;
+        while ((rejected = submissions.poll()) != null) {
+          rejected.fail(KeeperError.SESSION_EXPIRED);
+        }
+      }
+    }
+  }
+
+  /** Returns the newest session generation that the executor has been notified of. */
+  int knownGeneration() {
+    return knownGeneration;
+  }
+
+  long sessionId() {
+    return sessionId;
+  }
+
+  /**
+   * Closes the session and waits up to a second for the server's confirmation.
+   *
+   * @return whether the server confirmed; otherwise the session remains until it expires
+   */
+  boolean close() {
+    try {
+      loop.execute(this::beginClose);
+      if (closedLatch.await(1, TimeUnit.SECONDS)) {
+        return closedOnServer;
+      }
+      loop.execute(this::finishClose);
+    } catch (RejectedExecutionException loopEnded) {
+      // the event loop has shut down; the server will expire the session
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return false;
+  }
+
+  private void takeSubmissions() {
+    drainScheduled.set(false);
+    PendingZkOp<?> op;
+    while ((op = submissions.poll()) != null) {
+      KeeperError rejection = rejectionError(op);
+      if (rejection == null) {
+        unsent.add(op);
+      } else {
+        op.fail(rejection);
+      }
+    }
+    sendPending();
+  }
+
+  private @Nullable KeeperError rejectionError(PendingZkOp<?> op) {
+    if (finalError != null) {
+      return finalError;
+    }
+    if (op.generation != generation) {
+      return KeeperError.SESSION_EXPIRED;
+    }
+    boolean full = unsent.size() + sent.size() >= settings.maxOutstanding();
+    return full ? KeeperError.THROTTLED_OP : null;
+  }
+
+  /** Sends the waiting operations up to the in-flight limit, with one flush. */
+  private void sendPending() {
+    ZkClientConnection open = connection;
+    if (open == null || !open.isEstablished()) {
+      return;
+    }
+    boolean written = false;
+    while (sent.size() < settings.maxInFlight() && !unsent.isEmpty()) {
+      PendingZkOp<?> op = unsent.poll();
+      op.xid = nextXid();
+      if (open.write(new RequestHeader(op.xid, op.type.code()), op.body)) {
+        sent.add(op);
+        written = true;
+      } else {
+        op.fail(KeeperError.MARSHALLING_ERROR);
+      }
+    }
+    if (written) {
+      open.flush();
+    }
+  }
+
+  private int nextXid() {
+    lastXid = lastXid == Integer.MAX_VALUE ? 1 : lastXid + 1;
+    return lastXid;
+  }
+
+  /** Sends the connect request on a newly opened channel. */
+  void onOpen(ZkClientConnection opened) {
+    if (finalError != null) {
+      opened.close();
+      return;
+    }
+    connection = opened;
+    SessionCredentials old = abandoned;
+    if (old != null) {
+      opened.handshake(
+          new Connect.Request(0, 0, timeoutMs, old.sessionId(), old.password(), false));
+      return;
+    }
+    opened.handshake(new Connect.Request(0, lastZxid, timeoutMs, sessionId, password, false));
+  }
+
+  /** Handles the server's connect response. */
+  void onHandshake(ZkClientConnection source, Connect.Response response) {
+    if (abandoned != null) {
+      closeAbandonedSession(source, response.timeoutMs() > 0);
+      return;
+    }
+    if (response.timeoutMs() <= 0) {
+      expire();
+      return;
+    }
+    boolean isNew = sessionId == 0;
+    timeoutMs = response.timeoutMs();
+    password = response.password();
+    sessionId = response.sessionId();
+    lastConnectedNanos = System.nanoTime();
+    SaslLogin login = settings.login();
+    if (login == null) {
+      establish(source, isNew);
+    } else {
+      source.login(login, () -> establish(source, isNew));
+    }
+  }
+
+  /** Completes the connection setup once the session exists and authentication has succeeded. */
+  private void establish(ZkClientConnection source, boolean isNew) {
+    connector.onConnected();
+    everEstablished = true;
+    source.establish(timeoutMs, settings.identities(), watches.requests(lastZxid));
+    log.info(
+        "ZooKeeper session {} server={} session=0x{} timeoutMs={}",
+        isNew ? "established" : "re-established",
+        source.peer(),
+        Long.toHexString(sessionId),
+        timeoutMs);
+    SessionCredentials key = new SessionCredentials(sessionId, password);
+    executor.execute(() -> listener.onConnected(key));
+    sendPending();
+  }
+
+  /**
+   * Closes the session that a killed previous process left behind, if it is still alive, so that
+   * its ephemeral nodes are deleted now. The client then reconnects for its own session.
+   */
+  private void closeAbandonedSession(ZkClientConnection source, boolean alive) {
+    if (alive) {
+      source.sendCloseSession(nextXid());
+    } else {
+      connector.onConnected();
+      abandoned = null;
+      source.close();
+    }
+  }
+
+  /**
+   * Handles the response to closeSession. Only this response confirms that the previous process's
+   * session is closed; if the connection breaks first, the client reconnects and tries again.
+   */
+  void onCloseSessionResponse(ZkClientConnection source, ReplyHeader header) {
+    if (abandoned != null && header.err() == KeeperError.OK.code()) {
+      log.info("Closed the ZooKeeper session of a previous process server={}", source.peer());
+      connector.onConnected();
+      abandoned = null;
+    } else if (header.err() == KeeperError.OK.code()) {
+      closedOnServer = true;
+    }
+  }
+
+  /** Handles a response or a watch event. */
+  void onFrame(ZkClientConnection source, ByteBuf frame) {
+    JuteReader reader = new JuteReader(frame, settings.maxReceivedBytes());
+    ReplyHeader header = ReplyHeader.read(reader);
+    switch (header.xid()) {
+      case RequestHeader.PING_XID, RequestHeader.SET_WATCHES_XID -> {}
+      case RequestHeader.AUTH_XID -> {
+        if (header.err() != KeeperError.OK.code()) {
+          failAuthentication(source);
+        }
+      }
+      case ReplyHeader.NOTIFICATION_XID -> onEvent(WatcherEvent.read(reader));
+      default -> onReply(header, reader);
+    }
+  }
+
+  private void onReply(ReplyHeader header, JuteReader reader) {
+    PendingZkOp<?> op = sent.peek();
+    if (op == null || op.xid != header.xid()) {
+      throw new JuteException(
+          "Received a response out of order, with xid "
+              + header.xid()
+              + " (expected "
+              + headXid(op)
+              + ")");
+    }
+    if (header.zxid() > 0) {
+      lastZxid = header.zxid();
+    }
+    complete(op, header.err(), reader);
+  }
+
+  /** Sends more operations after a batch of responses has freed in-flight capacity. */
+  void onReadComplete() {
+    sendPending();
+  }
+
+  private static String headXid(@Nullable PendingZkOp<?> op) {
+    return op == null ? "none" : Integer.toString(op.xid);
+  }
+
+  private <T> void complete(PendingZkOp<T> op, int err, JuteReader reader) {
+    ZkResult<T> result;
+    if (err == KeeperError.OK.code()) {
+      // if this throws, the op is still queued and fails with the rest
+      result = op.read(reader);
+    } else {
+      KeeperError everEstablished = KeeperError.fromCode(err);
+      result =
+          ZkResult.failed(everEstablished == null ? KeeperError.SYSTEM_ERROR : everEstablished);
+    }
+    sent.poll();
+    PendingZkOp.Watch watch = op.watch;
+    if (watch != null) {
+      if (result.isOk()) {
+        watches.add(watch.kind(), watch.path(), true);
+      } else if (watch.kind() == ClientWatchRegistry.Kind.EXISTS
+          && result.error() == KeeperError.NO_NODE) {
+        watches.add(watch.kind(), watch.path(), false);
+      }
+    }
+    op.complete(result);
+  }
+
+  private void onEvent(WatcherEvent event) {
+    EventType type = EventType.fromCode(event.type());
+    if (type == null || type == EventType.NONE) {
+      return;
+    }
+    watches.onEvent(type, event.path());
+    String path = chroot.relative(event.path());
+    executor.execute(() -> listener.onEvent(type, path));
+  }
+
+  /** Handles a closed connection and reconnects unless the session is finished. */
+  void onClosed(ZkClientConnection closed, String reason) {
+    if (connection != closed) {
+      return;
+    }
+    connection = null;
+    if (finalError != null) {
+      finishClose();
+      return;
+    }
+    if (closed.isEstablished()) {
+      lastConnectedNanos = System.nanoTime();
+      log.info("Lost the connection to ZooKeeper server={} reason={}", closed.peer(), reason);
+      executor.execute(listener::onDisconnected);
+    } else {
+      onConnectFailed();
+    }
+    failAll(sent, KeeperError.CONNECTION_LOSS);
+    connector.connect();
+  }
+
+  /**
+   * Handles a failed connection attempt. Waiting operations fail once the session timeout has
+   * passed.
+   */
+  void onConnectFailed() {
+    long downMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastConnectedNanos);
+    if (downMs > timeoutMs) {
+      failAll(unsent, KeeperError.CONNECTION_LOSS);
+    }
+  }
+
+  private void expire() {
+    log.warn(
+        "ZooKeeper session expired server={} session=0x{}",
+        servers.description(),
+        Long.toHexString(sessionId));
+    sessionId = 0;
+    password = NO_PASSWORD;
+    timeoutMs = settings.sessionTimeoutMs();
+    lastZxid = 0;
+    watches.clear();
+    int next = ++generation;
+    failAll(sent, KeeperError.SESSION_EXPIRED);
+    failAll(unsent, KeeperError.SESSION_EXPIRED);
+    executor.execute(
+        () -> {
+          knownGeneration = next;
+          listener.onExpired();
+        });
+    closeConnection();
+  }
+
+  /**
+   * Handles a failed SASL login. If no login ever succeeded, the config is wrong and the failure is
+   * final. Otherwise the server's users may be being changed, so the client reconnects.
+   */
+  void onLoginFailed(ZkClientConnection source) {
+    if (everEstablished) {
+      source.close();
+    } else {
+      failAuthentication(source);
+    }
+  }
+
+  private void failAuthentication(ZkClientConnection source) {
+    log.error(
+        "ZooKeeper rejected this client's credentials. Check the Client section of the JAAS file"
+            + " server={}",
+        source.peer());
+    finalError = KeeperError.AUTH_FAILED;
+    failAll(sent, KeeperError.AUTH_FAILED);
+    failAll(unsent, KeeperError.AUTH_FAILED);
+    executor.execute(listener::onAuthFailed);
+    closeConnection();
+  }
+
+  private void beginClose() {
+    if (finalError == null) {
+      finalError = KeeperError.SESSION_EXPIRED;
+    }
+    connector.stop();
+    failAll(unsent, KeeperError.SESSION_EXPIRED);
+    ZkClientConnection open = connection;
+    if (open == null || !open.isEstablished()) {
+      finishClose();
+    } else {
+      open.sendCloseSession(nextXid());
+    }
+  }
+
+  private void finishClose() {
+    connector.stop();
+    closedOnServer |= sessionId == 0 && abandoned == null;
+    failAll(sent, KeeperError.SESSION_EXPIRED);
+    failAll(unsent, KeeperError.SESSION_EXPIRED);
+    closeConnection();
+    closedLatch.countDown();
+  }
+
+  private void closeConnection() {
+    ZkClientConnection open = connection;
+    if (open != null) {
+      open.close();
+    }
+  }
+
+  private static void failAll(ArrayDeque<PendingZkOp<?>> ops, KeeperError error) {
+    PendingZkOp<?> op;
+    while ((op = ops.poll()) != null) {
+      op.fail(error);
+    }
+  }
+}

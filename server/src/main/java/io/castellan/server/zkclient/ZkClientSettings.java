@@ -1,0 +1,129 @@
+package io.castellan.server.zkclient;
+
+import io.castellan.server.auth.SaslLogin;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The config of a {@link ZkClient}.
+ *
+ * @param chroot the prefix of every path; empty for none
+ * @param sessionTimeoutMs the requested session timeout, which the server may adjust
+ * @param identities the auth info to send on every connection
+ * @param maxInFlight the maximum number of operations in flight; further ones wait
+ * @param maxOutstanding the maximum number of operations in flight or waiting; further ones are
+ *     rejected
+ * @param maxSentBytes the maximum request size. A server closes the connection on a larger request,
+ *     which the caller would then retry forever
+ * @param maxReceivedBytes the maximum response size
+ * @param abandoned a previous process's session, to be closed before a new one is opened; null for
+ *     none
+ * @param login the SASL login to perform on every connection before any request; null for none
+ */
+public record ZkClientSettings(
+    String chroot,
+    int sessionTimeoutMs,
+    List<Identity> identities,
+    int maxInFlight,
+    int maxOutstanding,
+    int maxSentBytes,
+    int maxReceivedBytes,
+    @Nullable SessionCredentials abandoned,
+    @Nullable SaslLogin login) {
+
+  /** The default {@code jute.maxbuffer} of Apache's server. */
+  public static final int DEFAULT_MAX_SENT_BYTES = 0xfffff;
+
+  /**
+   * The default response size limit if {@code jute.maxbuffer} is not set, as in Apache's client.
+   */
+  private static final int DEFAULT_MAX_RECEIVED_BYTES = 4 * 1024 * 1024;
+
+  /** Apache Kafka's default for {@code zookeeper.max.in.flight.requests}. */
+  public static final int DEFAULT_MAX_IN_FLIGHT = 10;
+
+  private static final int DEFAULT_MAX_OUTSTANDING = 1 << 16;
+
+  /** Makes a defensive copy of the identities. */
+  public ZkClientSettings {
+    identities = List.copyOf(identities);
+  }
+
+  /** Creates a config with defaults for everything else. */
+  public ZkClientSettings(String chroot, int sessionTimeoutMs) {
+    this(
+        chroot,
+        sessionTimeoutMs,
+        List.of(),
+        DEFAULT_MAX_IN_FLIGHT,
+        DEFAULT_MAX_OUTSTANDING,
+        Integer.getInteger("jute.maxbuffer", DEFAULT_MAX_SENT_BYTES),
+        Integer.getInteger("jute.maxbuffer", DEFAULT_MAX_RECEIVED_BYTES),
+        null,
+        null);
+  }
+
+  /** Returns a copy with another in-flight limit. */
+  public ZkClientSettings withMaxInFlight(int operations) {
+    return new ZkClientSettings(
+        chroot,
+        sessionTimeoutMs,
+        identities,
+        operations,
+        maxOutstanding,
+        maxSentBytes,
+        maxReceivedBytes,
+        abandoned,
+        login);
+  }
+
+  /** Returns a copy with the given auth info. */
+  public ZkClientSettings withIdentities(List<Identity> newIdentities) {
+    return new ZkClientSettings(
+        chroot,
+        sessionTimeoutMs,
+        newIdentities,
+        maxInFlight,
+        maxOutstanding,
+        maxSentBytes,
+        maxReceivedBytes,
+        abandoned,
+        login);
+  }
+
+  /** Returns a copy that first closes a previous process's session. */
+  public ZkClientSettings withAbandoned(@Nullable SessionCredentials session) {
+    return new ZkClientSettings(
+        chroot,
+        sessionTimeoutMs,
+        identities,
+        maxInFlight,
+        maxOutstanding,
+        maxSentBytes,
+        maxReceivedBytes,
+        session,
+        login);
+  }
+
+  /** Returns a copy with the given SASL login. */
+  public ZkClientSettings withLogin(@Nullable SaslLogin newLogin) {
+    return new ZkClientSettings(
+        chroot,
+        sessionTimeoutMs,
+        identities,
+        maxInFlight,
+        maxOutstanding,
+        maxSentBytes,
+        maxReceivedBytes,
+        abandoned,
+        newLogin);
+  }
+
+  /**
+   * The contents of an auth packet.
+   *
+   * @param scheme the scheme, such as {@code digest}
+   * @param credentials the credentials in the scheme's format, such as {@code user:password}
+   */
+  public record Identity(String scheme, byte[] credentials) {}
+}

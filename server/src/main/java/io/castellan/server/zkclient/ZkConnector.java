@@ -1,0 +1,133 @@
+package io.castellan.server.zkclient;
+
+import io.castellan.server.net.OffloadingDnsResolver;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.local.LocalChannel;
+import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tries the ZooKeeper servers in turn until one accepts a connection. Owned by the session's event
+ * loop.
+ */
+final class ZkConnector {
+  private static final Logger log = LoggerFactory.getLogger(ZkConnector.class);
+
+  /** The pause after every server has been tried, as in Apache's client. */
+  private static final int ROUND_PAUSE_MS = 1000;
+
+  /** Jitter, because many clients usually lose their connections at the same time. */
+  private static final int MAX_JITTER_MS = 100;
+
+  private static final int MIN_CONNECT_TIMEOUT_MS = 1000;
+
+  private final ZkEndpoints servers;
+  private final EventLoop loop;
+  private final ZkClientSession session;
+  private final int connectTimeoutMs;
+  private final int maxSentBytes;
+  private final int maxReceivedBytes;
+  private int next;
+  private int consecutiveFailures;
+  private boolean stopped;
+
+  ZkConnector(
+      ZkEndpoints servers, EventLoop loop, ZkClientSession session, ZkClientSettings settings) {
+    this.servers = servers;
+    this.loop = loop;
+    this.session = session;
+    this.connectTimeoutMs =
+        Math.max(MIN_CONNECT_TIMEOUT_MS, settings.sessionTimeoutMs() / servers.addresses().size());
+    this.maxSentBytes = settings.maxSentBytes();
+    this.maxReceivedBytes = settings.maxReceivedBytes();
+  }
+
+  /** Resets the backoff after a session has been established. */
+  void onConnected() {
+    consecutiveFailures = 0;
+  }
+
+  void stop() {
+    stopped = true;
+  }
+
+  /** Connects to the next server, after a backoff that depends on the number of failures. */
+  void connect() {
+    if (stopped) {
+      return;
+    }
+    int pauseMs = pauseMs();
+    consecutiveFailures++;
+    if (pauseMs == 0) {
+      connectNow();
+    } else {
+      loop.schedule(this::connectNow, pauseMs, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private int pauseMs() {
+    if (consecutiveFailures == 0) {
+      return 0;
+    }
+    boolean wholeRound = consecutiveFailures % servers.addresses().size() == 0;
+    return wholeRound && consecutiveFailures > 1
+        ? ROUND_PAUSE_MS
+        : 1 + ThreadLocalRandom.current().nextInt(MAX_JITTER_MS);
+  }
+
+  private void connectNow() {
+    if (stopped) {
+      return;
+    }
+    SocketAddress address = servers.addresses().get(next++ % servers.addresses().size());
+    Bootstrap bootstrap =
+        new Bootstrap()
+            .group(loop)
+            .channel(servers.channel())
+            .resolver(OffloadingDnsResolver.INSTANCE)
+            .option(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
+            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectTimeoutMs)
+            .handler(
+                new ChannelInitializer<Channel>() {
+                  @Override
+                  protected void initChannel(Channel channel) {
+                    if (address instanceof InetSocketAddress server) {
+                      servers.security().onConnecting(channel, server);
+                    }
+                    channel
+                        .pipeline()
+                        .addLast(new LengthFieldBasedFrameDecoder(maxReceivedBytes, 0, 4, 0, 4))
+                        .addLast(
+                            new ZkClientConnection(
+                                session, address.toString(), connectTimeoutMs, maxSentBytes));
+                  }
+                });
+    if (servers.channel() != LocalChannel.class) {
+      bootstrap.option(ChannelOption.TCP_NODELAY, true);
+    }
+    bootstrap
+        .connect(address)
+        .addListener(
+            (ChannelFuture connected) -> {
+              if (!connected.isSuccess()) {
+                log.debug(
+                    "Failed to connect to ZooKeeper server={} reason={}",
+                    address,
+                    connected.cause().toString());
+                session.onConnectFailed();
+                connect();
+              }
+            });
+  }
+}

@@ -1,0 +1,57 @@
+package io.castellan.server.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks the sample files in {@code config/}, which operators start from. */
+class SampleConfigFilesTest {
+  @TempDir Path dataDir;
+
+  @Test
+  void zooKeeperSamplesEnableAutopurgeAndUseOnlyEffectiveKeys() throws IOException {
+    Files.writeString(dataDir.resolve("myid"), "1");
+    for (Path file : samples(".cfg")) {
+      Map<String, String> entries = PropertiesFile.read(file);
+      entries.put("dataDir", dataDir.toString());
+
+      ZooCfg config = ZooCfg.of(entries, Map.of());
+
+      assertTrue(config.purge().intervalHours() > 0, file.toString());
+      assertOnlyEffectiveKeys(file, config.report());
+    }
+  }
+
+  @Test
+  void kafkaSamplesUseOnlyEffectiveKeys() throws IOException {
+    for (Path file : samples(".properties")) {
+      assertOnlyEffectiveKeys(file, BrokerConfig.load(file, List.of()).report());
+    }
+  }
+
+  private static void assertOnlyEffectiveKeys(Path file, KeyReport report) {
+    assertEquals(List.of(), report.unknown(), file.toString());
+    assertEquals(List.of(), report.withoutEffectLines(), file.toString());
+  }
+
+  private static List<Path> samples(String suffix) throws IOException {
+    Path dir = Path.of("").toAbsolutePath();
+    while (!Files.exists(dir.resolve("config/zoo.cfg"))) {
+      dir = Objects.requireNonNull(dir.getParent(), "not inside the project");
+    }
+    try (Stream<Path> files = Files.list(dir.resolve("config"))) {
+      List<Path> found = files.filter(file -> file.toString().endsWith(suffix)).toList();
+      assertEquals(2, found.size(), found::toString);
+      return found;
+    }
+  }
+}

@@ -1,0 +1,137 @@
+package io.castellan.server.kafka.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import javax.management.JMException;
+import javax.management.MBeanServer;
+import javax.management.ObjectName;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the broker's MBeans for groups, client quotas and common alerts. */
+class BrokerJmxMetricsTest {
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final String FETCHERS = "kafka.server:type=ReplicaFetcherManager,";
+  private static final String VERIFICATIONS =
+      "kafka.server:type=AddPartitionsToTxnManager,name=Verification";
+  private static final String LOADS = "partition-load-time-max";
+  private static final String GROUPS = "kafka.coordinator.group:type=";
+
+  private final MBeanServer beans = ManagementFactory.getPlatformMBeanServer();
+
+  @Test
+  void registersGroupAndQuotaMBeans(@TempDir Path dir) throws Exception {
+    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir);
+        Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
+        KafkaProducer<byte[], byte[]> producer =
+            new KafkaProducer<>(
+                Map.of("bootstrap.servers", broker.bootstrap(), "client.id", "a,b"),
+                new ByteArraySerializer(),
+                new ByteArraySerializer())) {
+      ClientQuotaEntity client = new ClientQuotaEntity(Map.of(ClientQuotaEntity.CLIENT_ID, "a,b"));
+      admin
+          .alterClientQuotas(
+              List.of(
+                  new ClientQuotaAlteration(
+                      client, List.of(new ClientQuotaAlteration.Op("producer_byte_rate", 1e9)))))
+          .all()
+          .get();
+      for (int i = 0; i < 5; i++) {
+        producer.send(new ProducerRecord<>("t", new byte[1000])).get();
+      }
+      admin
+          .alterConsumerGroupOffsets(
+              "g", Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(2)))
+          .all()
+          .get();
+      assertEquals(3L, await(GROUPS + "ConsumerGroup,name=Lag,group=g,topic=t", "Value", 3L));
+      assertEquals(1, await(GROUPS + "GroupMetadataManager,name=NumGroupsEmpty", "Value", 1));
+      assertEquals(1, await(GROUPS + "GroupMetadataManager,name=NumOffsets", "Value", 1));
+      assertEquals(
+          0,
+          await(
+              "kafka.server:type=ReplicaManager,name=PartitionsWithLateTransactionsCount",
+              "Value",
+              0));
+      assertEquals(0L, await(FETCHERS + "name=MaxLag,clientId=Replica", "Value", 0L));
+      assertEquals(
+          0L, await("kafka.server:type=ReplicaManager,name=IsrShrinksPerSec", "Count", 0L));
+      String coordinator = "kafka.server:type=group-coordinator-metrics";
+      assertEquals(1.0, await(coordinator, "offset-commit-count", 1.0));
+      assertEquals(0.0, await(coordinator, "group-completed-rebalance-count", 0.0));
+      assertTrue((double) beans.getAttribute(new ObjectName(coordinator), LOADS) >= 0);
+      String quotaBean = "kafka.server:type=Produce,client-id=\"a,b\"";
+      assertEquals(0.0, await(quotaBean, "throttle-time", 0.0));
+      assertTrue((double) beans.getAttribute(new ObjectName(quotaBean), "byte-rate") > 0);
+      assertEquals(0.0, await("kafka.server:type=Produce", "queue-size", 0.0));
+      assertEquals(0.0, await("kafka.server:type=Request", "exempt-request-time", 0.0));
+      assertEquals(0L, await(VERIFICATIONS + "FailureRate", "Count", 0L));
+      assertEquals(0L, await(VERIFICATIONS + "TimeMs", "Count", 0L));
+    }
+  }
+
+  /** An alert on a missing MBean never fires. */
+  @Test
+  void registersMBeansUsedByCommonAlerts(@TempDir Path dir) throws Exception {
+    String controller = "kafka.controller:type=ControllerStats,name=";
+    String replicas = "kafka.server:type=ReplicaManager,name=";
+    String topics = "kafka.server:type=BrokerTopicMetrics,name=";
+    String session = "kafka.server:type=SessionExpireListener,name=";
+    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir);
+        KafkaProducer<byte[], byte[]> producer =
+            new KafkaProducer<>(
+                Map.of("bootstrap.servers", broker.bootstrap()),
+                new ByteArraySerializer(),
+                new ByteArraySerializer())) {
+      producer.send(new ProducerRecord<>("t", new byte[1000])).get();
+      assertEquals(0L, await(controller + "UncleanLeaderElectionsPerSec", "Count", 0L));
+      String elections = controller + "LeaderElectionRateAndTimeMs";
+      assertEquals(0.0, await(elections, "99thPercentile", 0.0));
+      assertEquals(0L, await(elections, "Count", 0L));
+      assertEquals(0, await(replicas + "OfflineReplicaCount", "Value", 0));
+      assertEquals(0, await(replicas + "ReassigningPartitions", "Value", 0));
+      assertEquals(1L, await(topics + "TotalProduceRequestsPerSec", "Count", 1L));
+      assertEquals(0L, await(topics + "TotalFetchRequestsPerSec", "Count", 0L));
+      assertEquals("CONNECTED", await(session + "SessionState", "Value", "CONNECTED"));
+      assertEquals(0L, await(session + "ZooKeeperExpiresPerSec", "Count", 0L));
+      ObjectName pool =
+          new ObjectName(
+              "kafka.server:type=KafkaRequestHandlerPool,name=RequestHandlerAvgIdlePercent");
+      long startNanos = System.nanoTime();
+      double idle = 0;
+      while (idle == 0 && System.nanoTime() - startNanos < TIMEOUT_NANOS) {
+        idle = (double) beans.getAttribute(pool, "OneMinuteRate");
+        TimeUnit.MILLISECONDS.sleep(20);
+      }
+      assertTrue(idle > 0.1 && idle <= 1, "idle: " + idle);
+    }
+  }
+
+  /** Waits until an attribute has the expected value, and returns the last value read. */
+  private Object await(String bean, String attribute, Object expected) throws Exception {
+    long startNanos = System.nanoTime();
+    Object last = "no bean";
+    while (!last.equals(expected) && System.nanoTime() - startNanos < TIMEOUT_NANOS) {
+      try {
+        last = beans.getAttribute(new ObjectName(bean), attribute);
+      } catch (JMException notRegistered) {
+        TimeUnit.MILLISECONDS.sleep(20);
+      }
+    }
+    return last;
+  }
+}

@@ -1,0 +1,90 @@
+package io.castellan.server.kafka.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.LogSettings;
+import io.castellan.server.kafka.controller.SingleBrokerClusterFixture;
+import io.castellan.server.kafka.controller.ZkEntityConfigAdmin;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.config.provider.FileConfigProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DynamicBrokerConfigTest {
+  private static final String THREADS = "num.recovery.threads.per.data.dir";
+
+  /** At startup the logs are opened before the broker joins the cluster. */
+  @Test
+  void loadsDynamicConfigBeforeLogsAreOpened(@TempDir Path dir) throws Exception {
+    try (SingleBrokerClusterFixture joined =
+        new SingleBrokerClusterFixture(dir, Map.of(THREADS, "2"))) {
+      ZkEntityConfigAdmin entityAdmin = joined.member().zkStores().entityAdmin();
+      write(entityAdmin, "brokers/<default>", Map.of(THREADS, "3", "log.retention.ms", "soon"));
+      assertEquals(3, threads(joined, entityAdmin));
+      write(entityAdmin, "brokers/0", Map.of(THREADS, "4"));
+      assertEquals(4, threads(joined, entityAdmin));
+    }
+  }
+
+  /**
+   * With the default retention, the broker would delete data after a week that should be kept
+   * forever.
+   */
+  @Test
+  void startupFailsIfRetentionConfigProviderFileIsMissing(@TempDir Path dir) throws Exception {
+    try (SingleBrokerClusterFixture joined =
+        new SingleBrokerClusterFixture(dir, Map.of(THREADS, "2"))) {
+      ZkEntityConfigAdmin entityAdmin = joined.member().zkStores().entityAdmin();
+      Path file = dir.resolve("values");
+      write(
+          entityAdmin,
+          "brokers/<default>",
+          Map.of(
+              "config.providers",
+              "f",
+              "config.providers.f.class",
+              FileConfigProvider.class.getName(),
+              "log.retention.ms",
+              "${f:" + file + ":ms}"));
+      String rejection =
+          assertThrows(ExecutionException.class, () -> threads(joined, entityAdmin)).toString();
+      assertTrue(rejection.contains("log.retention.ms: ${f:" + file), rejection);
+      Files.writeString(file, "ms=-1");
+      assertEquals(2, threads(joined, entityAdmin));
+      Files.delete(file);
+      write(entityAdmin, "brokers/0", Map.of("log.retention.ms", "-1"));
+      assertEquals(
+          2, threads(joined, entityAdmin), "the per-broker value overrides the one from the file");
+    }
+  }
+
+  private static int threads(SingleBrokerClusterFixture joined, ZkEntityConfigAdmin entityAdmin)
+      throws Exception {
+    DynamicBrokerConfig settings = new DynamicBrokerConfig(joined.config().settings(), 0);
+    settings.load(entityAdmin).get(60, TimeUnit.SECONDS);
+    return LogSettings.of(settings.effective()).recoveryThreadsPerDir();
+  }
+
+  private static void write(ZkEntityConfigAdmin admin, String entity, Map<String, String> settings)
+      throws Exception {
+    CompletableFuture<ErrorCode> written = new CompletableFuture<>();
+    admin.read(
+        entity,
+        (error, before) ->
+            admin.replace(
+                entity,
+                before,
+                settings,
+                () -> written.complete(ErrorCode.UNKNOWN_SERVER_ERROR),
+                written::complete));
+    assertEquals(ErrorCode.NONE, written.get(60, TimeUnit.SECONDS));
+  }
+}

@@ -1,0 +1,42 @@
+package io.castellan.server.kafka.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.ListOffsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FollowerListOffsetsTest {
+  @TempDir Path dir;
+
+  @Test
+  void followerServesListOffsetsOnlyToDebuggingReplicaId() throws Exception {
+    try (NoZooKeeperTestBroker broker = new NoZooKeeperTestBroker(dir);
+        RawKafkaClient client = new RawKafkaClient(broker.address())) {
+      broker.createTopic("t", 1, Map.of());
+      broker.becomeFollower("t", 9);
+      assertEquals(
+          ErrorCode.NOT_LEADER_OR_FOLLOWER.code(), listLatestOffset(client, -1).errorCode());
+      assertEquals(0, listLatestOffset(client, -2).offset());
+    }
+  }
+
+  private static ListOffsets.Response.PartitionResponse listLatestOffset(
+      RawKafkaClient client, int replica) throws Exception {
+    ListOffsets.Request.Topic topic =
+        new ListOffsets.Request.Topic(
+            "t", List.of(new ListOffsets.Request.Partition(0, -1, -1, 1)));
+    ListOffsets.Request request = new ListOffsets.Request(replica, (byte) 0, List.of(topic), 1000);
+    return client
+        .sendAndReceive(ListOffsets.Response.class, ApiKey.LIST_OFFSETS, 5, request)
+        .topics()
+        .get(0)
+        .partitions()
+        .get(0);
+  }
+}

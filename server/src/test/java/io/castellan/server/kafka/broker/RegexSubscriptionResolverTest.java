@@ -1,0 +1,176 @@
+package io.castellan.server.kafka.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.cluster.ClusterDelta;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.TopicImage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class RegexSubscriptionResolverTest {
+  private static final int LANE_STACK_BYTES = 512 * 1024;
+
+  private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+  private final Map<String, List<String>> found = new HashMap<>();
+  private long stepNanos;
+  private long jumpNanos;
+
+  private RegexSubscriptionResolver resolverFor(String... topics) {
+    ClusterDelta delta = new ClusterDelta();
+    for (String topic : topics) {
+      delta.putTopic(new TopicImage(topic, new Uuid(1, topic.hashCode()), List.of()));
+    }
+    ClusterImage image = ClusterImage.empty("c").apply(delta);
+    return new RegexSubscriptionResolver(
+        tasks::add, () -> image, (group, result) -> found.putAll(result), this::nanos);
+  }
+
+  /** A clock that advances by {@code stepNanos} on every call, to simulate slow matching. */
+  private long nanos() {
+    jumpNanos += stepNanos;
+    return System.nanoTime() + jumpNanos;
+  }
+
+  @Test
+  void matchesWholeNamesOfAuthorizedTopics() {
+    resolverFor("a1", "a2", "ba1", "a-secret")
+        .resolve("g", Set.of("a.*", "b"), topic -> !topic.equals("a-secret"));
+    while (!tasks.isEmpty()) {
+      tasks.remove().run();
+    }
+
+    assertEquals(Map.of("a.*", List.of("a1", "a2"), "b", List.of()), found);
+  }
+
+  @Test
+  void rejectsInvalidAndOversizedRegexes() {
+    RegexSubscriptionResolver resolver = resolverFor();
+    assertTrue(resolver.isValid("orders-(eu|us)-\\d{1,4}"));
+    assertFalse(resolver.isValid("(["));
+    assertFalse(resolver.isValid("(((a{100}){100}){100}){100}"));
+    assertFalse(resolver.isValid("a{99999999999999999999}"));
+    assertFalse(resolver.isValid("a".repeat(40_000)));
+  }
+
+  /** Lanes have small stacks, and an uncaught error on a lane stops the process. */
+  @Test
+  void rejectsDeeplyNestedGroups() throws InterruptedException {
+    RegexSubscriptionResolver resolver = resolverFor();
+    List<Boolean> valid = new ArrayList<>();
+    Thread lane =
+        new Thread(
+            null,
+            () -> {
+              for (int depth : new int[] {100, 200, 16_000}) {
+                valid.add(resolver.isValid("(".repeat(depth) + "a" + ")".repeat(depth)));
+              }
+              valid.add(resolver.isValid("(".repeat(40) + "a{0,249}" + ")".repeat(40)));
+              valid.add(resolver.isValid("a{0,900}"));
+            },
+            "lane",
+            LANE_STACK_BYTES);
+    lane.start();
+    lane.join();
+    assertEquals(List.of(true, true, false, true, false), valid);
+  }
+
+  /** Each optional element adds a stack frame while a name is matched. */
+  @Test
+  void matchingDoesNotOverflowSmallStack() throws InterruptedException {
+    RegexSubscriptionResolver resolver = resolverFor("a".repeat(249), "orders-7");
+    List<String> regexes =
+        List.of(
+            "a?".repeat(16_000),
+            "a" + "a?".repeat(10_000),
+            "(a?){249}(a?){60}",
+            "((((a?)))){900}",
+            "^".repeat(30_000),
+            "\\b".repeat(16_000),
+            "(?:a|b?|)".repeat(199),
+            "b|".repeat(16_000) + "a*",
+            IntStream.range(0, 900).mapToObj(i -> "orders-" + i).collect(Collectors.joining("|")));
+    List<String> valid = new ArrayList<>();
+    AtomicReference<Throwable> thrown = new AtomicReference<>();
+    Thread lane =
+        new Thread(
+            null,
+            () -> {
+              regexes.stream().filter(resolver::isValid).forEach(valid::add);
+              resolver.resolve("g", Set.copyOf(valid), topic -> true);
+              while (!tasks.isEmpty()) {
+                tasks.remove().run();
+              }
+            },
+            "lane",
+            LANE_STACK_BYTES);
+    lane.setUncaughtExceptionHandler((thread, error) -> thrown.set(error));
+    lane.start();
+    lane.join();
+    assertNull(thrown.get());
+    assertEquals(List.of("orders-7"), found.get(regexes.get(regexes.size() - 1)));
+  }
+
+  /** The executor is shared, and there may be many expressions and topics. */
+  @Test
+  void yieldsExecutorDuringLongSearch() {
+    String[] topics = IntStream.range(0, 2_000).mapToObj(i -> "topic-" + i).toArray(String[]::new);
+    Set<String> regexes = new HashSet<>();
+    for (int i = 0; i < 50; i++) {
+      regexes.add("(topic-(a|b|" + i + "|[0-9]{1,20}x){1,20})*" + i);
+    }
+    resolverFor(topics).resolve("g", regexes, topic -> true);
+    int slices = 0;
+    for (; !tasks.isEmpty(); slices++) {
+      tasks.remove().run();
+    }
+    assertTrue(slices > 1, "slices: " + slices);
+    assertEquals(regexes, found.keySet());
+  }
+
+  /** A partial result would make the group revoke the topics that were not checked yet. */
+  @Test
+  void omitsUnfinishedRegexesFromResult() {
+    stepNanos = TimeUnit.MILLISECONDS.toNanos(100);
+    String[] topics = IntStream.range(0, 150).mapToObj(i -> "t" + i).toArray(String[]::new);
+    resolverFor(topics).resolve("g", List.of("t1", "t.*", "t2"), topic -> true);
+    while (!tasks.isEmpty()) {
+      tasks.remove().run();
+    }
+
+    assertEquals(Map.of("t1", List.of("t1")), found);
+  }
+
+  @Test
+  void processPauseDoesNotExhaustTimeBudget() {
+    resolverFor("t1", "t2").resolve("g", List.of("t.*"), topic -> true);
+    stepNanos = TimeUnit.SECONDS.toNanos(11);
+    while (!tasks.isEmpty()) {
+      tasks.remove().run();
+    }
+
+    assertEquals(Map.of("t.*", List.of("t1", "t2")), found);
+  }
+
+  @Test
+  void matchesInLinearTime() {
+    resolverFor("a".repeat(200) + "b").resolve("g", Set.of("(a*)*c", "(a|aa)+$"), topic -> true);
+    tasks.remove().run();
+
+    assertEquals(Set.of(List.of()), Set.copyOf(found.values()));
+  }
+}

@@ -1,0 +1,47 @@
+package io.castellan.server.kafka.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.DeadLetterSettings;
+import io.castellan.server.config.GroupConfig;
+import io.castellan.server.config.Settings;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class ShareGroupConfigProviderTest {
+  private Settings broker = broker(Map.of());
+  private final ShareGroupConfigProvider provider =
+      new ShareGroupConfigProvider(() -> broker, () -> ClusterImage.empty("c"));
+
+  private static Settings broker(Map<String, String> overrides) {
+    Map<String, String> all = new TreeMap<>(overrides);
+    all.put("zookeeper.connect", "z:2181");
+    return BrokerConfig.of(all).settings();
+  }
+
+  @Test
+  void maxRecordLocksDefaultsTo2000UnlessBrokerSetsIt() {
+    assertEquals(2000, maxRecordLocks(Map.of()));
+    assertEquals(2000, maxRecordLocks(Map.of("group.share.min.partition.max.record.locks", "500")));
+    assertEquals(200, maxRecordLocks(Map.of("group.share.partition.max.record.locks", "200")));
+  }
+
+  private static int maxRecordLocks(Map<String, String> overrides) {
+    return GroupConfig.settings(Map.of(), broker(overrides))
+        .getInt("share.partition.max.record.locks");
+  }
+
+  @Test
+  void deadLetterTopicConfigIsDynamic() {
+    assertEquals(new DeadLetterSettings("dlq.", false), provider.deadLetterTopics());
+    broker =
+        broker(
+            Map.of(
+                "errors.deadletterqueue.topic.name.prefix", "lost.",
+                "errors.deadletterqueue.auto.create.topics.enable", "true"));
+    assertEquals(new DeadLetterSettings("lost.", true), provider.deadLetterTopics());
+  }
+}

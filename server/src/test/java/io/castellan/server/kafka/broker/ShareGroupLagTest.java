@@ -1,0 +1,81 @@
+package io.castellan.server.kafka.broker;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.FreePorts;
+import io.castellan.server.kafka.metrics.BrokerMetricsHttpServer;
+import io.castellan.server.kafka.tool.ConsumerLagTool;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that share group lag is reported in the same places as consumer group lag. */
+class ShareGroupLagTest {
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final Map<String, String> BROKER_CONFIG =
+      Map.of(
+          "share.coordinator.state.topic.replication.factor", "1",
+          "share.coordinator.state.topic.min.isr", "1",
+          "share.coordinator.state.topic.num.partitions", "1");
+
+  @Test
+  void lagToolAndPrometheusReportShareGroupLag(@TempDir Path dir) throws Exception {
+    int metricsPort = FreePorts.free();
+    System.setProperty(BrokerMetricsHttpServer.PORT_PROPERTY, String.valueOf(metricsPort));
+    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir, BROKER_CONFIG)) {
+      Properties settings = new Properties();
+      settings.put("bootstrap.servers", broker.bootstrap());
+      settings.put("group.id", "sharing");
+      try (KafkaProducer<byte[], byte[]> producer =
+          new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
+        producer.send(new ProducerRecord<>("t", new byte[] {1})).get();
+        try (KafkaShareConsumer<byte[], byte[]> member =
+            new KafkaShareConsumer<>(
+                settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+          member.subscribe(List.of("t"));
+          long startNanos = System.nanoTime();
+          while (!lag(broker).contains("sharing t 0")) {
+            // the group starts at the log end offset
+            member.poll(Duration.ofMillis(100));
+            assertTrue(System.nanoTime() - startNanos < TIMEOUT_NANOS, lag(broker));
+          }
+        }
+        for (int i = 0; i < 5; i++) {
+          producer.send(new ProducerRecord<>("t", new byte[] {1})).get();
+        }
+      }
+
+      assertTrue(lag(broker).contains("sharing t 5"), () -> lag(broker));
+      String metrics = PrometheusScraper.scrape(metricsPort);
+      String line =
+          "kafka_consumergroup_lag{consumergroup=\"sharing\",topic=\"t\",partition=\"0\",}";
+      assertTrue(metrics.contains(line + " 5.0"), metrics);
+    } finally {
+      System.clearProperty(BrokerMetricsHttpServer.PORT_PROPERTY);
+    }
+  }
+
+  private static String lag(SingleBrokerCluster broker) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
+    try {
+      ConsumerLagTool.run(List.of("--bootstrap-server", broker.bootstrap()), out, out);
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+    return bytes.toString(StandardCharsets.UTF_8).replaceAll(" +", " ");
+  }
+}

@@ -1,0 +1,249 @@
+package io.castellan.server.kafka.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.LogSettings;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.FileOperation;
+import io.castellan.server.simulation.files.FileOperation.Kind;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that a three-broker cluster keeps working when a disk, a broker or ZooKeeper fails. */
+class ThreeBrokerFaultsTest {
+  @TempDir Path dir;
+
+  @Test
+  void followerWithHungDiskLeavesAndRejoinsIsr() throws Exception {
+    Set<Integer> acked = new TreeSet<>();
+    try (ThreeBrokerCluster cluster =
+        new ThreeBrokerCluster(dir, Map.of("replica.lag.time.max.ms", "2000"))) {
+      cluster.stop(2);
+      FaultyDisk disk = FaultyDisk.over(Files.createDirectories(cluster.directory(2)));
+      cluster.start(2, config -> withLogsIn(config, List.of(disk.root())));
+      try (Admin admin = cluster.admin();
+          KafkaProducer<Integer, Integer> producer = cluster.producer()) {
+        Map<Integer, List<Integer>> replicas =
+            Map.of(0, List.of(0, 1, 2), 1, List.of(1, 0, 2), 2, List.of(0, 2, 1));
+        admin.createTopics(List.of(new NewTopic("t", replicas))).all().get();
+        int sent = ThreeBrokerCluster.produce(producer, 0, acked);
+        disk.hangWhen(FileOperation.of(Kind.WRITE, ".log"));
+        sent = ThreeBrokerCluster.produce(producer, sent, acked);
+        ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 2);
+        sent = ThreeBrokerCluster.produce(producer, sent, acked);
+        disk.heal();
+        ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 3);
+        ThreeBrokerCluster.produce(producer, sent, acked);
+      } finally {
+        disk.heal();
+      }
+      cluster.assertTopicContains(acked);
+    }
+  }
+
+  @Test
+  void followerBehindLeaderLogStartOffsetRestartsFromIt() throws Exception {
+    Set<Integer> kept = new TreeSet<>();
+    try (ThreeBrokerCluster cluster = new ThreeBrokerCluster(dir, Map.of());
+        Admin admin = cluster.admin();
+        KafkaProducer<Integer, Integer> producer = cluster.producer()) {
+      List<Integer> all = List.of(1, 2, 0);
+      admin.createTopics(List.of(new NewTopic("t", Map.of(0, all, 1, all, 2, all)))).all().get();
+      int sent = ThreeBrokerCluster.produce(producer, 0, new TreeSet<>());
+      cluster.stop(2);
+      sent = ThreeBrokerCluster.produce(producer, sent, new TreeSet<>());
+      for (int partition = 0; partition < ThreeBrokerCluster.PARTITIONS; partition++) {
+        RecordsToDelete everything = RecordsToDelete.beforeOffset(-1);
+        admin.deleteRecords(Map.of(new TopicPartition("t", partition), everything)).all().get();
+      }
+      sent = ThreeBrokerCluster.produce(producer, sent, kept);
+      cluster.start(2);
+      await(admin, info -> info.isr().size() == 3);
+      cluster.stop(1);
+      await(admin, info -> info.leader().id() == 2);
+      ThreeBrokerCluster.produce(producer, sent, kept);
+      cluster.assertTopicContains(kept);
+    }
+  }
+
+  @Test
+  void restartedBrokerRegainsPreferredLeadership() throws Exception {
+    Map<String, String> fastRebalance = Map.of("leader.imbalance.check.interval.seconds", "1");
+    try (ThreeBrokerCluster cluster = new ThreeBrokerCluster(dir, fastRebalance);
+        Admin admin = cluster.admin()) {
+      Map<Integer, List<Integer>> replicas =
+          Map.of(0, List.of(0, 1, 2), 1, List.of(1, 2, 0), 2, List.of(2, 0, 1));
+      admin.createTopics(List.of(new NewTopic("t", replicas))).all().get();
+      await(admin, info -> info.leader().id() == info.partition());
+      cluster.stop(1);
+      await(admin, info -> info.leader().id() != 1);
+      cluster.start(1);
+      await(admin, info -> info.leader().id() == info.partition());
+    }
+  }
+
+  @Test
+  void followerWithFullDiskLeavesIsrAndRejoinsWhenSpaceIsFreed() throws Exception {
+    Set<Integer> acked = new TreeSet<>();
+    try (ThreeBrokerCluster cluster =
+        new ThreeBrokerCluster(dir, Map.of("replica.lag.time.max.ms", "2000"))) {
+      FaultyDisk disk = faultyDisk(cluster);
+      try (Admin admin = cluster.admin();
+          KafkaProducer<Integer, Integer> producer = cluster.producer()) {
+        Map<Integer, List<Integer>> replicas =
+            Map.of(0, List.of(0, 1, 2), 1, List.of(1, 0, 2), 2, List.of(0, 1, 2));
+        admin.createTopics(List.of(new NewTopic("t", replicas))).all().get();
+        int sent = ThreeBrokerCluster.produce(producer, 0, acked);
+        disk.setFreeSpace(100);
+        sent = ThreeBrokerCluster.produce(producer, sent, acked);
+        ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 2);
+        sent = ThreeBrokerCluster.produce(producer, sent, acked);
+        disk.heal();
+        ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 3);
+        ThreeBrokerCluster.produce(producer, sent, acked);
+      }
+      cluster.assertTopicContains(acked);
+    }
+  }
+
+  @Test
+  void movesLeadershipOffFailedLogDirectory() throws Exception {
+    Set<Integer> acked = new TreeSet<>();
+    try (ThreeBrokerCluster cluster = new ThreeBrokerCluster(dir, Map.of())) {
+      FaultyDisk disk = faultyDisk(cluster);
+      try (Admin admin = cluster.admin();
+          KafkaProducer<Integer, Integer> producer = cluster.producer()) {
+        Map<Integer, List<Integer>> replicas =
+            Map.of(0, List.of(2, 1, 0), 1, List.of(2, 0, 1), 2, List.of(2, 1, 0));
+        admin.createTopics(List.of(new NewTopic("t", replicas))).all().get();
+        int sent = ThreeBrokerCluster.produce(producer, 0, acked);
+        disk.failWhen(
+            FileOperation.below(disk.root().resolve("a")).and(FileOperation.changes()),
+            FaultyDisk.INPUT_OUTPUT_ERROR);
+        sent = ThreeBrokerCluster.produce(producer, sent, acked);
+        Set<Integer> healthy = new TreeSet<>();
+        Set<Integer> failed = new TreeSet<>();
+        for (int partition = 0; partition < ThreeBrokerCluster.PARTITIONS; partition++) {
+          (Files.exists(cluster.directory(2).resolve("a/t-" + partition)) ? failed : healthy)
+              .add(partition);
+        }
+        assertFalse(failed.isEmpty() || healthy.isEmpty());
+        await(admin, info -> failed.contains(info.partition()) == (info.leader().id() != 2));
+        await(admin, info -> failed.contains(info.partition()) == (info.isr().size() == 2));
+        cluster.stop(2);
+        disk.heal();
+        sent = ThreeBrokerCluster.produce(producer, sent, acked);
+        startOn(cluster, disk);
+        ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 3);
+        ThreeBrokerCluster.produce(producer, sent, acked);
+      }
+      cluster.assertTopicContains(acked);
+    }
+  }
+
+  private static void await(Admin admin, Predicate<TopicPartitionInfo> expected) throws Exception {
+    long startNanos = System.nanoTime();
+    while (true) {
+      TopicDescription topic = admin.describeTopics(List.of("t")).allTopicNames().get().get("t");
+      if (topic != null && topic.partitions().stream().allMatch(expected)) {
+        return;
+      }
+      assertTrue(
+          System.nanoTime() - startNanos < ThreeBrokerCluster.TIMEOUT_NANOS,
+          () -> "partitions did not reach the expected state: " + topic);
+    }
+  }
+
+  /** Restarts broker 2 with two log directories on a faulty disk. */
+  private static FaultyDisk faultyDisk(ThreeBrokerCluster cluster) throws Exception {
+    cluster.stop(2);
+    FaultyDisk disk = FaultyDisk.over(Files.createDirectories(cluster.directory(2)));
+    startOn(cluster, disk);
+    return disk;
+  }
+
+  private static void startOn(ThreeBrokerCluster cluster, FaultyDisk disk) throws Exception {
+    cluster.start(
+        2,
+        config -> withLogsIn(config, List.of(disk.root().resolve("a"), disk.root().resolve("b"))));
+  }
+
+  /** Simulates an ensemble that has lost its quorum. */
+  @Test
+  void brokersKeepServingWhileZooKeeperIsDown() throws Exception {
+    Set<Integer> acked = new TreeSet<>();
+    try (ThreeBrokerCluster cluster = new ThreeBrokerCluster(dir, Map.of());
+        Admin admin = cluster.admin();
+        KafkaProducer<Integer, Integer> producer = cluster.producer()) {
+      admin
+          .createTopics(List.of(new NewTopic("t", ThreeBrokerCluster.PARTITIONS, (short) 3)))
+          .all()
+          .get();
+      int sent = ThreeBrokerCluster.produce(producer, 0, acked);
+      cluster.zooKeeper().close();
+      sent = ThreeBrokerCluster.produce(producer, sent, acked);
+      cluster.assertTopicContains(acked);
+      cluster.zooKeeper().start();
+      cluster.stop(1);
+      sent = ThreeBrokerCluster.produce(producer, sent, acked);
+      cluster.start(1);
+      ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 3);
+      admin.createTopics(List.of(new NewTopic("u", 1, (short) 3))).all().get();
+      assertEquals(Set.of("t", "u"), admin.listTopics().names().get());
+      ThreeBrokerCluster.produce(producer, sent, acked);
+      cluster.assertTopicContains(acked);
+    }
+  }
+
+  private static BrokerConfig withLogsIn(BrokerConfig config, List<Path> directories) {
+    LogSettings logs = config.logs();
+    return new BrokerConfig(
+        config.settings(),
+        config.identity(),
+        config.listeners(),
+        config.authorizer(),
+        config.sockets(),
+        config.zooKeeper(),
+        new LogSettings(
+            directories,
+            logs.flushSchedulerIntervalMs(),
+            logs.recoveryPointCheckpointMs(),
+            logs.logStartCheckpointMs(),
+            logs.highWatermarkCheckpointMs(),
+            logs.retentionCheckMs(),
+            logs.initialTaskDelayMs(),
+            logs.recoveryThreadsPerDir()),
+        config.cleaner(),
+        config.topicDefaults(),
+        config.topicCreation(),
+        config.controller(),
+        config.fetch(),
+        config.replication(),
+        config.producers(),
+        config.groups(),
+        config.consumerGroups(),
+        config.streamsGroups(),
+        config.offsets(),
+        config.transactions(),
+        config.shareGroups(),
+        config.shareState(),
+        config.clients());
+  }
+}

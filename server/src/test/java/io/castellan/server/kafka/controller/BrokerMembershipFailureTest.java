@@ -1,0 +1,220 @@
+package io.castellan.server.kafka.controller;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.zk.protocol.KeeperError;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that a broker's cluster membership survives lost sessions, connections, elections and
+ * znodes.
+ */
+final class BrokerMembershipFailureTest extends ClusterMemberTestBase {
+  @Test
+  void registersAgainAfterSessionExpiry() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(member, now -> leads(now, "t", 0));
+    long before = member.controllerClient().brokerEpoch();
+    zookeeper.expire(owner("/brokers/ids/3"));
+    awaitImage(
+        member,
+        now -> now.broker(BROKER) != null && requireNonNull(now.broker(BROKER)).epoch() != before);
+    assertNotEquals(before, member.controllerClient().brokerEpoch());
+    assertEquals("2", read("/controller_epoch"));
+    assertEquals(ErrorCode.NONE, createTopic(member, "u", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(member, now -> leads(now, "t", 0) && leads(now, "u", 0));
+  }
+
+  @Test
+  void isReelectedAfterControllerZnodeIsDeleted() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    delete("/controller");
+    awaitExistsResult("/controller", KeeperError.OK);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+    while (!read("/controller_epoch").equals("2") && System.nanoTime() < deadline) {
+      Thread.onSpinWait();
+    }
+    assertEquals("2", read("/controller_epoch"));
+    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(member, now -> leads(now, "t", 0));
+    assertTrue(read("/brokers/topics/t/partitions/0/state").contains("\"controller_epoch\":2"));
+  }
+
+  @Test
+  void resignsAndIsReelectedWhenWriteIsFenced() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    CompletableFuture<KeeperError> raised = new CompletableFuture<>();
+    tool.setData("/controller_epoch", bytes("41"), -1, result -> raised.complete(result.error()));
+    assertEquals(KeeperError.OK, raised.get(10, TimeUnit.SECONDS));
+    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    // The write is fenced. The broker still owns /controller, but must win a new epoch.
+    awaitImage(member, now -> leads(now, "t", 0));
+    assertTrue(read("/brokers/topics/t/partitions/0/state").contains("\"controller_epoch\":42"));
+  }
+
+  @Test
+  void recreatesDeletedPartitionState() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    // The fake broker must accept connections, or the controller would consider it down.
+    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      put("/brokers/ids/9", registration(silent));
+      awaitImage(member, now -> now.broker(9) != null);
+      assertEquals(
+          ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3, 9)))));
+      awaitImage(member, now -> leads(now, "t", 0));
+      delete("/brokers/topics/t/partitions/0/state");
+      delete("/brokers/ids/9");
+      awaitImage(member, now -> isr(now, "t", 0).equals(List.of(3)));
+      assertTrue(read("/brokers/topics/t/partitions/0/state").contains("\"leader_epoch\":1,"));
+    }
+  }
+
+  /** Old tools do not check that the assigned brokers exist. */
+  @Test
+  void partitionAssignedToUnknownBrokerWaitsForIt() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    put("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"0\":[99,3],\"1\":[99],\"2\":[3]}}");
+    awaitImage(member, now -> leads(now, "t", 0) && leads(now, "t", 2));
+    assertEquals(List.of(3), isr(member.metadataCache().image(), "t", 0));
+    assertEquals(List.of(), isr(member.metadataCache().image(), "t", 1));
+    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      put("/brokers/ids/99", registration(silent));
+      awaitImage(member, now -> isr(now, "t", 1).equals(List.of(99)));
+    }
+  }
+
+  /**
+   * Its port is closed by then, and each elected controller has to load the whole cluster state
+   * first.
+   */
+  @Test
+  void shuttingDownBrokerDoesNotRunForController() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      put("/brokers/ids/99", registration(silent));
+      awaitImage(member, now -> now.brokers().containsKey(99));
+      member.controlledShutdown().get(10, TimeUnit.SECONDS);
+      awaitExistsResult("/controller", KeeperError.NO_NODE);
+      for (int other = 99; other < 102; other++) {
+        put("/controller", "{\"version\":1,\"brokerid\":" + other + ",\"timestamp\":\"1\"}");
+        int now = other;
+        awaitImage(member, image -> image.controllerId() == now);
+        delete("/controller");
+      }
+      assertEquals("1", read("/controller_epoch"));
+    }
+  }
+
+  private static String registration(ServerSocket listener) {
+    return "{\"listener_security_protocol_map\":{\"PLAINTEXT\":\"PLAINTEXT\"},"
+        + "\"endpoints\":[\"PLAINTEXT://127.0.0.1:"
+        + listener.getLocalPort()
+        + "\"],\"jmx_port\":-1,\"port\":9,"
+        + "\"host\":\"127.0.0.1\",\"version\":4,\"timestamp\":\"1\"}";
+  }
+
+  /** A watch fires only once, so an event during the initial load must not be dropped. */
+  @Test
+  void detectsBrokersThatRegisterDuringControllerLoad() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    TreeMap<Integer, List<Integer>> replicas = new TreeMap<>();
+    for (int partition = 0; partition < 200; partition++) {
+      replicas.put(partition, List.of(BROKER));
+    }
+    assertEquals(ErrorCode.NONE, createTopic(member, "t", replicas));
+    awaitImage(member, now -> leads(now, "t", 199));
+    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      delete("/controller");
+      for (int id = 10; id < 50; id++) {
+        // These register before, during and after the load.
+        put("/brokers/ids/" + id, registration(silent));
+      }
+      awaitImage(member, now -> now.brokers().size() == 41);
+    }
+  }
+
+  @Test
+  void resentLeaderAndIsrDoesNotBlockMetadataUpdates() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(member, now -> leads(now, "t", 0));
+    delete("/controller");
+    assertEquals(ErrorCode.NONE, host.nextResult());
+    assertEquals(ErrorCode.STALE_CONTROLLER_EPOCH, host.nextResult());
+    assertEquals(ErrorCode.NONE, createTopic(member, "u", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(member, now -> leads(now, "t", 0) && leads(now, "u", 0));
+  }
+
+  @Test
+  void recoversFromSessionExpiryDuringLeaderAndIsr() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    host.hold();
+    CompletableFuture<ErrorCode> created = new CompletableFuture<>();
+    member
+        .zkStores()
+        .topicAdmin()
+        .createTopic("t", new TreeMap<>(Map.of(0, List.of(3))), Map.of(), created::complete);
+    host.nextLeaderAndIsr();
+    long before = member.controllerClient().brokerEpoch();
+    zookeeper.expire(owner("/brokers/ids/3"));
+    // The re-elected controller resends the state, and both requests are pending.
+    host.nextLeaderAndIsr();
+    host.release();
+    awaitImage(
+        member,
+        now ->
+            leads(now, "t", 0)
+                && now.broker(BROKER) != null
+                && requireNonNull(now.broker(BROKER)).epoch() != before);
+    assertEquals(ErrorCode.NONE, created.get(10, TimeUnit.SECONDS));
+  }
+
+  @Test
+  void recoversFromSessionExpiryWithWritesInFlight() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    TreeMap<Integer, List<Integer>> replicas = new TreeMap<>();
+    for (int partition = 0; partition < 200; partition++) {
+      replicas.put(partition, List.of(BROKER));
+    }
+    CompletableFuture<ErrorCode> created = new CompletableFuture<>();
+    long session = owner("/brokers/ids/3");
+    long before = member.controllerClient().brokerEpoch();
+    member.zkStores().topicAdmin().createTopic("t", replicas, Map.of(), created::complete);
+    zookeeper.expire(session);
+    ErrorCode result = created.get(10, TimeUnit.SECONDS);
+    awaitImage(
+        member,
+        now -> now.broker(BROKER) != null && requireNonNull(now.broker(BROKER)).epoch() != before);
+    assertEquals(
+        ErrorCode.NONE, createTopic(member, "after", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(member, now -> leads(now, "after", 0));
+    if (result == ErrorCode.NONE || exists("/brokers/topics/t") == KeeperError.OK) {
+      awaitImage(member, now -> leads(now, "t", 0) && leads(now, "t", 199));
+    }
+  }
+
+  @Test
+  void survivesLostConnections() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    for (int i = 0; i < 10; i++) {
+      zookeeper.dropConnections();
+      String topic = "t" + i;
+      assertEquals(
+          ErrorCode.NONE, createTopic(member, topic, new TreeMap<>(Map.of(0, List.of(3)))));
+      zookeeper.dropConnections();
+      awaitImage(member, now -> leads(now, topic, 0));
+    }
+  }
+}

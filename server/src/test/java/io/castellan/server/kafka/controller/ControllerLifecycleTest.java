@@ -1,0 +1,71 @@
+package io.castellan.server.kafka.controller;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.partition.ReplicationStats;
+import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientSettings;
+import io.castellan.server.zkclient.ZkEndpoints;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** Tests a broker that is re-elected as controller. */
+final class ControllerLifecycleTest extends ClusterMemberTestBase {
+  /**
+   * Writes from an earlier epoch can still be in flight, for example while a large topic is
+   * deleted.
+   */
+  @Test
+  void fencedWriteFromEarlierEpochDoesNotCauseResignation() throws Exception {
+    put("/controller_epoch", "2");
+    BlockingQueue<String> fenced = new LinkedBlockingQueue<>();
+    try (ZkClient client =
+        ZkClient.start(
+            ZkEndpoints.tcp(transport, List.of(zookeeper.address())),
+            new ZkClientSettings("", 5000),
+            lane,
+            new NoOpSessionListener())) {
+      RetryingZkClient znodes = new RetryingZkClient(client, new ZnodeAclPolicy(false));
+      lane.execute(() -> elect(newLifecycle(znodes, fenced), fenced));
+      assertEquals("current epoch write succeeded", fenced.poll(60, TimeUnit.SECONDS));
+      assertEquals("resigns", fenced.poll(60, TimeUnit.SECONDS));
+    }
+  }
+
+  private static void elect(ControllerLifecycle lifecycle, BlockingQueue<String> fenced) {
+    int staleEpochVersion = 9;
+    lifecycle.onElected(1, staleEpochVersion);
+    FencedZkWriter firstEpochWriter = lifecycle.fencedWriter(1, staleEpochVersion);
+    lifecycle.onElected(2, 0);
+    firstEpochWriter.write(List.of(), unfenced -> fenced.add("not fenced"));
+    lifecycle
+        .fencedWriter(2, 0)
+        .write(List.of(), unfenced -> fenced.add("current epoch write succeeded"));
+    lifecycle
+        .fencedWriter(2, staleEpochVersion)
+        .write(List.of(), unfenced -> fenced.add("not fenced"));
+  }
+
+  private ControllerLifecycle newLifecycle(RetryingZkClient znodes, BlockingQueue<String> fenced) {
+    BrokerMembershipConfig settings = settings("");
+    return new ControllerLifecycle(
+        BROKER,
+        settings,
+        settings.format(),
+        znodes,
+        new LocalLeaderAndIsrApplier(host, () -> ClusterImage.empty("c"), delta -> {}, lane),
+        host,
+        new ReplicationStats(),
+        new InterBrokerClientFactory(transport, Codecs.interpreted()),
+        lane,
+        () -> ClusterImage.empty("c"),
+        delta -> {},
+        () -> fenced.add("resigns"));
+  }
+}

@@ -1,0 +1,36 @@
+package io.castellan.server.kafka.controller;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.cluster.StalledOperation;
+import io.castellan.server.kafka.log.BrokerLogCapture;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class StalledOperationReporterTest {
+  @Test
+  void logsOneLineForManyPartitionsAndRateLimitsRepeats() {
+    List<StalledOperation> stalls =
+        List.of(
+            new StalledOperation(
+                StalledOperation.Kind.NO_LEADER,
+                Set.of(1001),
+                IntStream.range(0, 10_000).mapToObj(i -> new TopicPartition("t", i)).toList()));
+    StalledOperationReporter reporter = new StalledOperationReporter();
+    try (BrokerLogCapture lines = new BrokerLogCapture()) {
+      reporter.report(List.of(), Set.of(1002), 0);
+      reporter.report(stalls, Set.of(1002), 1);
+      reporter.report(stalls, Set.of(1002), StalledOperationReporter.REPEAT_MS);
+      lines.assertOne(
+          "WARN Partitions have no leader",
+          "waitingFor=[1001] liveBrokers=[1002] count=10000 partitions=[t-0, ");
+      reporter.report(stalls, Set.of(1002), StalledOperationReporter.REPEAT_MS + 1);
+      reporter.report(List.of(), Set.of(1002), StalledOperationReporter.REPEAT_MS + 2);
+      assertEquals(2, lines.containing("WARN").size());
+      lines.assertOne("INFO No partition is waiting");
+    }
+  }
+}

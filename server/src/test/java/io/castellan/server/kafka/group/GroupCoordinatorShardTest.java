@@ -1,0 +1,513 @@
+package io.castellan.server.kafka.group;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.LoggerCapture;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
+import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.classic.ClassicGroup;
+import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
+import io.castellan.server.kafka.group.classic.ClassicGroupState;
+import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinResult;
+import io.castellan.server.kafka.group.classic.ClassicSyncRequest;
+import io.castellan.server.kafka.group.classic.ClassicSyncResult;
+import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.shard.CoordinatorRecord;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+
+class GroupCoordinatorShardTest {
+  private static final long RETENTION_MS = 1_000;
+  private static final long CHECK_MS = 150;
+  private static final GroupCoordinatorOptions SETTINGS =
+      new GroupCoordinatorOptions(10, 60_000, 0, 5, 8, RETENTION_MS);
+
+  /** A version 1 consumer subscription: topic t, empty user data, no owned partitions. */
+  private static final Bytes SUBSCRIBED_TO_T =
+      Bytes.wrap(new byte[] {0, 1, 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 0, 0, 0, 0, 0});
+
+  private static final TopicPartition T0 = new TopicPartition("t", 0);
+
+  private long nowMs = 50_000;
+  private int suffix;
+  private ErrorCode appendResult = ErrorCode.NONE;
+  private final List<CoordinatorRecord> log = new ArrayList<>();
+
+  /** The keys written by open transactions. */
+  private final Set<Bytes> pending = new HashSet<>();
+
+  private GroupCoordinatorShard shard = loadShard();
+
+  private GroupCoordinatorShard loadShard() {
+    GroupCoordinatorShard fresh =
+        new GroupCoordinatorShard(
+            new ClassicGroupFactory(SETTINGS, () -> "uuid" + suffix++), CHECK_MS, Map.of());
+    for (CoordinatorRecord record : log) {
+      byte[] value = record.value();
+      fresh.replay(
+          ByteBuffer.wrap(record.key()), value == null ? null : ByteBuffer.wrap(value), nowMs);
+    }
+    fresh.onLoaded(0, () -> pending, nowMs, new CoordinatorEffects());
+    return fresh;
+  }
+
+  private void applyEffects(CoordinatorEffects out) {
+    out.responses().forEach(Runnable::run);
+    for (CoordinatorEffects.Append append : out.appends()) {
+      if (appendResult == ErrorCode.NONE) {
+        log.addAll(append.records());
+      }
+      CoordinatorEffects next = new CoordinatorEffects();
+      append.whenCommitted().onCommitted(appendResult, nowMs, next);
+      applyEffects(next);
+    }
+  }
+
+  private List<ErrorCode> commit(String groupId, int generation, long offset, String metadata) {
+    AtomicReference<List<ErrorCode>> response = new AtomicReference<>();
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.commit(
+        groupId,
+        new CommitOffsetsRequest(
+            new CommitterIdentity("", null, generation, false, true),
+            null,
+            List.of(
+                new CommitOffsetsRequest.Offset(
+                    T0, new CommittedOffset(offset, 3, metadata, nowMs, -1)))),
+        response::set,
+        nowMs,
+        out);
+    applyEffects(out);
+    return requireNonNull(response.get());
+  }
+
+  private void advanceTime(long ms) {
+    nowMs += ms;
+    if (shard.wakeAtMs() <= nowMs) {
+      CoordinatorEffects out = new CoordinatorEffects();
+      shard.onTime(nowMs, out);
+      applyEffects(out);
+    }
+  }
+
+  private ClassicJoinResult join(String groupId) {
+    AtomicReference<ClassicJoinResult> response = new AtomicReference<>();
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard
+        .classic()
+        .join(
+            groupId,
+            new ClassicJoinRequest(
+                "",
+                "instance",
+                "client",
+                "/127.0.0.1",
+                100,
+                300,
+                "consumer",
+                List.of(new JoinGroupProtocol("range", SUBSCRIBED_TO_T)),
+                true,
+                true),
+            response::set,
+            nowMs,
+            out);
+    applyEffects(out);
+    return requireNonNull(response.get());
+  }
+
+  private ClassicSyncResult sync(String groupId, ClassicJoinResult joined) {
+    AtomicReference<ClassicSyncResult> response = new AtomicReference<>();
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard
+        .classic()
+        .sync(
+            groupId,
+            new ClassicSyncRequest(
+                joined.memberId(),
+                "instance",
+                joined.generation(),
+                null,
+                null,
+                Map.of(joined.memberId(), Bytes.wrap(new byte[] {7}))),
+            response::set,
+            nowMs,
+            out);
+    applyEffects(out);
+    return requireNonNull(response.get());
+  }
+
+  @Test
+  void transactionalOffsetsTakeEffectOnCommitMarker() {
+    commit("g", -1, 5, "");
+    CoordinatorRecord commit = log.remove(0);
+    shard = loadShard();
+    shard.replay(
+        ByteBuffer.wrap(commit.key()), ByteBuffer.wrap(requireNonNull(commit.value())), nowMs);
+    assertNull(shard.offset("g", T0));
+    shard.onTransactionCommitted(nowMs);
+    assertEquals(5, requireNonNull(shard.offset("g", T0)).offset());
+  }
+
+  @Test
+  void acceptsCommitsForGroupsWithoutMembers() {
+    assertEquals(List.of(ErrorCode.NONE), commit("g", -1, 42, "note"));
+    CommittedOffset committed = shard.offset("g", T0);
+    assertNotNull(committed);
+    assertEquals(42, committed.offset());
+    assertEquals(List.of(ErrorCode.ILLEGAL_GENERATION), commit("other", 1, 42, ""));
+  }
+
+  @Test
+  void doesNotExposeOffsetWhenAppendFails() {
+    appendResult = ErrorCode.NOT_ENOUGH_REPLICAS;
+    assertEquals(List.of(ErrorCode.COORDINATOR_NOT_AVAILABLE), commit("g", -1, 42, ""));
+    assertNull(shard.offset("g", T0));
+  }
+
+  @Test
+  void rejectsOversizedOffsetMetadata() {
+    assertEquals(List.of(ErrorCode.OFFSET_METADATA_TOO_LARGE), commit("g", -1, 1, "123456789"));
+    assertTrue(log.isEmpty());
+  }
+
+  @Test
+  void restoresGroupsAndOffsetsAfterReload() {
+    commit("simple", -1, 7, "note");
+    ClassicJoinResult joined = join("g");
+    assertEquals(ErrorCode.NONE, sync("g", joined).error());
+
+    shard = loadShard();
+
+    assertEquals(new CommittedOffset(7, 3, "note", nowMs, -1), shard.offset("simple", T0));
+    ClassicGroup group = (ClassicGroup) shard.group("g");
+    assertNotNull(group);
+    assertEquals(ClassicGroupState.STABLE, group.state());
+    assertEquals(1, group.describe().members().size());
+    assertEquals(
+        ErrorCode.NONE, shard.classic().heartbeat("g", joined.memberId(), "instance", 1, nowMs));
+    assertEquals("client", group.describe().members().get(0).clientId());
+  }
+
+  @Test
+  void expiresOffsetsAndThenDeletesEmptyGroup() {
+    commit("g", -1, 7, "");
+    advanceTime(RETENTION_MS - 1);
+    assertNotNull(shard.offset("g", T0));
+    advanceTime(CHECK_MS + 1);
+    assertNull(shard.offset("g", T0));
+    assertNull(shard.group("g"));
+    assertTrue(loadShard().groups().isEmpty(), "the group stays deleted after a reload");
+  }
+
+  @Test
+  void deletionsAreLoggedWithTheirReason() {
+    try (LoggerCapture log = new LoggerCapture(GroupDeletionManager.class)) {
+      commit("deleted", -1, 7, "");
+      delete("deleted");
+      commit("emptied", -1, 7, "");
+      deleteOffset("emptied", T0);
+      commit("idle", -1, 7, "");
+      advanceTime(RETENTION_MS + CHECK_MS);
+      assertEquals(
+          List.of(
+              "Deleted a group and its offsets on a DeleteGroups request group=deleted offsets=1",
+              "Deleted committed offsets on an OffsetDelete request group=emptied offsets=1"
+                  + " topics=[t]",
+              "Deleted expired offsets; consumers of these partitions will start at"
+                  + " auto.offset.reset. Raise offsets.retention.minutes to keep offsets longer"
+                  + " group=idle offsets=1 retentionMs="
+                  + RETENTION_MS
+                  + " topics=[t]"),
+          log.lines());
+    }
+  }
+
+  @Test
+  void expiresOnlyOffsetsOfUnsubscribedTopics() {
+    ClassicJoinResult joined = join("g");
+    sync("g", joined);
+    AtomicReference<List<ErrorCode>> response = new AtomicReference<>();
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.commit(
+        "g",
+        new CommitOffsetsRequest(
+            new CommitterIdentity(joined.memberId(), "instance", 1, false, true),
+            null,
+            List.of(
+                new CommitOffsetsRequest.Offset(T0, new CommittedOffset(1, -1, "", nowMs, -1)),
+                new CommitOffsetsRequest.Offset(
+                    new TopicPartition("unread", 0), new CommittedOffset(1, -1, "", nowMs, -1)))),
+        response::set,
+        nowMs,
+        out);
+    applyEffects(out);
+    assertEquals(List.of(ErrorCode.NONE, ErrorCode.NONE), response.get());
+    for (int i = 0; i < 30; i++) {
+      advanceTime(50);
+      shard.classic().heartbeat("g", joined.memberId(), "instance", 1, nowMs);
+    }
+    assertNotNull(shard.offset("g", T0));
+    assertNull(shard.offset("g", new TopicPartition("unread", 0)));
+  }
+
+  @Test
+  void expiresMembersWhenShardTimerFires() {
+    ClassicJoinResult joined = join("g");
+    sync("g", joined);
+    advanceTime(101);
+    ClassicGroup group = (ClassicGroup) shard.group("g");
+    assertNotNull(group);
+    assertEquals(ClassicGroupState.EMPTY, group.state());
+  }
+
+  @Test
+  void failsWaitingJoinsWithNotCoordinatorOnUnload() {
+    sync("g", join("g"));
+    AtomicReference<ClassicJoinResult> waiting = new AtomicReference<>();
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard
+        .classic()
+        .join(
+            "g",
+            new ClassicJoinRequest(
+                "",
+                "another",
+                "client",
+                "/127.0.0.1",
+                100,
+                300,
+                "consumer",
+                List.of(new JoinGroupProtocol("range", Bytes.EMPTY)),
+                true,
+                true),
+            waiting::set,
+            nowMs,
+            out);
+    applyEffects(out);
+    assertNull(waiting.get());
+
+    CoordinatorEffects unloadEffects = new CoordinatorEffects();
+    shard.onUnloaded(nowMs, unloadEffects);
+    applyEffects(unloadEffects);
+
+    assertEquals(ErrorCode.NOT_COORDINATOR, requireNonNull(waiting.get()).error());
+    assertTrue(shard.groups().isEmpty());
+    assertEquals(Long.MAX_VALUE, shard.wakeAtMs());
+  }
+
+  @Test
+  void doesNotCreateGroupWhenFirstMemberIsRejected() {
+    AtomicReference<ClassicJoinResult> response = new AtomicReference<>();
+    CoordinatorEffects out = new CoordinatorEffects();
+    int tooShortMs = 1;
+    shard
+        .classic()
+        .join(
+            "g",
+            new ClassicJoinRequest(
+                "",
+                null,
+                "client",
+                "/127.0.0.1",
+                tooShortMs,
+                300,
+                "consumer",
+                List.of(new JoinGroupProtocol("range", Bytes.EMPTY)),
+                true,
+                true),
+            response::set,
+            nowMs,
+            out);
+    applyEffects(out);
+    assertEquals(ErrorCode.INVALID_SESSION_TIMEOUT, requireNonNull(response.get()).error());
+    assertNull(shard.group("g"));
+  }
+
+  @Test
+  void deletedGroupStaysDeletedAfterReload() {
+    join("read");
+    commit("g", -1, 7, "");
+    assertEquals(ErrorCode.NON_EMPTY_GROUP, delete("read"));
+    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, delete("unknown"));
+    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, delete(""));
+
+    assertEquals(ErrorCode.NONE, delete("g"));
+
+    assertNull(shard.group("g"));
+    shard = loadShard();
+    assertNull(shard.group("g"));
+  }
+
+  @Test
+  void deletesEmptyGroupWithItsLastOffset() {
+    TopicPartition other = new TopicPartition("t", 1);
+    commit("g", -1, 42, "");
+    assertEquals(ErrorCode.NONE, deleteOffset("g", T0));
+    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, deleteOffset("g", other));
+    shard = loadShard();
+    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, deleteOffset("g", other));
+
+    commit("kept", -1, 42, "");
+    assertEquals(ErrorCode.NONE, deleteOffset("kept", other));
+    assertEquals(42, requireNonNull(shard.offset("kept", T0)).offset());
+  }
+
+  private ErrorCode deleteOffset(String groupId, TopicPartition partition) {
+    AtomicReference<OffsetDeleteResult> response = new AtomicReference<>();
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.deleteOffsets(groupId, List.of(partition), response::set, nowMs, out);
+    applyEffects(out);
+    return requireNonNull(response.get()).error();
+  }
+
+  @Test
+  void keepsGroupWhenTombstoneAppendFails() {
+    commit("g", -1, 7, "");
+    appendResult = ErrorCode.NOT_ENOUGH_REPLICAS;
+    assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, delete("g"));
+    assertNotNull(shard.offset("g", T0));
+  }
+
+  @Test
+  void keepsOffsetCommittedAfterGroupDeletion() {
+    commit("g", -1, 7, "");
+    AtomicReference<ErrorCode> deleted = new AtomicReference<>();
+    CoordinatorEffects deletion = new CoordinatorEffects();
+    shard.deleteGroup("g", deleted::set, nowMs, deletion);
+    AtomicReference<List<ErrorCode>> committed = new AtomicReference<>();
+    CoordinatorEffects later = new CoordinatorEffects();
+    CommittedOffset eight = new CommittedOffset(8, 3, "", nowMs, -1);
+    shard.commit(
+        "g",
+        new CommitOffsetsRequest(
+            new CommitterIdentity("", null, -1, false, true),
+            null,
+            List.of(new CommitOffsetsRequest.Offset(T0, eight))),
+        committed::set,
+        nowMs,
+        later);
+
+    applyEffects(deletion);
+    applyEffects(later);
+
+    assertEquals(ErrorCode.NONE, deleted.get());
+    assertEquals(List.of(ErrorCode.NONE), committed.get());
+    assertEquals(eight, shard.offset("g", T0));
+    shard = loadShard();
+    assertEquals(eight, shard.offset("g", T0));
+  }
+
+  @Test
+  void deletesOffsetCommittedJustBeforeDeletion() {
+    commit("g", -1, 7, "");
+    for (boolean byTopic : new boolean[] {false, true}) {
+      CoordinatorEffects earlier = beginCommit(8);
+      CoordinatorEffects deletion = new CoordinatorEffects();
+      if (byTopic) {
+        shard.onPartitionsDeleted(List.of(T0), deletion);
+      } else {
+        shard.deleteGroup("g", error -> {}, nowMs, deletion);
+      }
+
+      applyEffects(earlier);
+      applyEffects(deletion);
+
+      assertNull(shard.offset("g", T0));
+      assertNull(loadShard().offset("g", T0));
+      commit("g", -1, 7, "");
+    }
+  }
+
+  @Test
+  void groupAndTopicDeletionTombstonePendingTransactionalOffsets() {
+    TopicPartition other = new TopicPartition("other", 0);
+    commit("g", -1, 7, "");
+    pending.add(Bytes.wrap(OffsetRecords.key("g", other)));
+    pending.add(Bytes.wrap(OffsetRecords.key("unborn", other)));
+    pending.add(Bytes.wrap(new byte[] {0}));
+    assertTrue(shard.hasPendingOffset("g", other));
+
+    log.clear();
+    delete("g");
+    assertEquals(
+        Set.of(OffsetRecords.deletedOffset("g", T0), OffsetRecords.deletedOffset("g", other)),
+        Set.copyOf(log));
+
+    log.clear();
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.onPartitionsDeleted(List.of(other), out);
+    applyEffects(out);
+    assertEquals(
+        Set.of(
+            OffsetRecords.deletedOffset("g", other), OffsetRecords.deletedOffset("unborn", other)),
+        Set.copyOf(log));
+  }
+
+  @Test
+  void offsetWithPendingTransactionalCommitDoesNotExpire() {
+    commit("g", -1, 7, "");
+    pending.add(Bytes.wrap(OffsetRecords.key("g", T0)));
+    advanceTime(RETENTION_MS + CHECK_MS);
+    assertNotNull(shard.offset("g", T0));
+    pending.clear();
+    advanceTime(CHECK_MS);
+    assertNull(shard.offset("g", T0));
+  }
+
+  @Test
+  void offsetWithInFlightCommitDoesNotExpire() {
+    commit("g", -1, 7, "");
+    nowMs += RETENTION_MS + CHECK_MS;
+    CoordinatorEffects commit = beginCommit(8);
+    CoordinatorEffects expiry = new CoordinatorEffects();
+    shard.onTime(nowMs, expiry);
+    applyEffects(commit);
+    applyEffects(expiry);
+    assertEquals(8, requireNonNull(loadShard().offset("g", T0)).offset());
+    advanceTime(RETENTION_MS + CHECK_MS);
+    assertNull(shard.group("g"));
+  }
+
+  /**
+   * Starts an offset commit for group g. It reaches the log only when the returned effects are
+   * applied.
+   */
+  private CoordinatorEffects beginCommit(long offset) {
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.commit(
+        "g",
+        new CommitOffsetsRequest(
+            new CommitterIdentity("", null, -1, false, true),
+            null,
+            List.of(
+                new CommitOffsetsRequest.Offset(
+                    T0, new CommittedOffset(offset, 3, "", nowMs, -1)))),
+        codes -> {},
+        nowMs,
+        out);
+    return out;
+  }
+
+  private ErrorCode delete(String groupId) {
+    AtomicReference<ErrorCode> response = new AtomicReference<>();
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.deleteGroup(groupId, response::set, nowMs, out);
+    applyEffects(out);
+    return requireNonNull(response.get());
+  }
+}

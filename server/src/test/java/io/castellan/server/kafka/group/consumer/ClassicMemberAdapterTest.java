@@ -1,0 +1,95 @@
+package io.castellan.server.kafka.group.consumer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.ConsumerProtocol;
+import io.castellan.server.kafka.group.base.GroupRecordSerde;
+import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinResult;
+import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Tests classic protocol members in a consumer group. */
+class ClassicMemberAdapterTest {
+  private final ConsumerGroupSimulator world =
+      new ConsumerGroupSimulator(1, ConsumerGroupInjectedBug.NONE);
+
+  @Test
+  void rejectsClientIdTooLongForMemberId() {
+    world.faultsDisabled = true;
+    SimulatedModernConsumer modern = new SimulatedModernConsumer(world, "m", List.of("a"), "");
+    while (modern.ownedPartitions().isEmpty()) {
+      modern.step();
+      world.step();
+    }
+    assertNotNull(world.group());
+
+    assertEquals(List.of(ErrorCode.INVALID_REQUEST), join("c".repeat(Short.MAX_VALUE)));
+    assertEquals(List.of(ErrorCode.NONE), join("c"));
+  }
+
+  /**
+   * Under KIP-429, a member that has joined learns which partitions to revoke only from its
+   * SyncGroup response.
+   */
+  @Test
+  void upgradeDoesNotReassignPartitionsOwnedByCooperativeMember() {
+    world.faultsDisabled = true;
+    assertEquals(List.of(ErrorCode.NONE), join("c", 0, 1, 2, 3));
+
+    SimulatedModernConsumer modern = new SimulatedModernConsumer(world, "m", List.of("a"), "");
+    long untilMs = world.nowMs + ConsumerGroupSimulator.SESSION_MS / 2;
+    while (world.nowMs < untilMs) {
+      modern.step();
+      world.step();
+    }
+    assertNotNull(world.group());
+    assertEquals(Set.of(), modern.ownedPartitions());
+  }
+
+  /**
+   * Sends a JoinGroup request and returns the response errors.
+   *
+   * @param owned the partitions of topic a that the member reports owning
+   */
+  private List<ErrorCode> join(String clientId, Integer... owned) {
+    Bytes subscription =
+        Bytes.wrap(
+            GroupRecordSerde.serialize(
+                1,
+                new ConsumerProtocol.Subscription(
+                    List.of("a"),
+                    null,
+                    List.of(new ConsumerProtocol.TopicPartitions("a", List.of(owned))),
+                    -1,
+                    null)));
+    ClassicJoinRequest request =
+        new ClassicJoinRequest(
+            "",
+            null,
+            clientId,
+            "/127.0.0.1",
+            ConsumerGroupSimulator.SESSION_MS,
+            ConsumerGroupSimulator.SESSION_MS,
+            "consumer",
+            List.of(new JoinGroupProtocol("range", subscription)),
+            false,
+            false);
+    List<ClassicJoinResult> responses = new ArrayList<>();
+    world.withShard(
+        (shard, out) ->
+            shard
+                .classic()
+                .join(ConsumerGroupSimulator.GROUP, request, responses::add, world.nowMs, out));
+    while (!world.isIdle()) {
+      world.step();
+    }
+    return responses.stream().map(ClassicJoinResult::error).toList();
+  }
+}

@@ -1,0 +1,276 @@
+package io.castellan.server.kafka.group.consumer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.management.ThreadMXBean;
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.cluster.ClusterDelta;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.PartitionImage;
+import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.group.assignor.UniformAssignor;
+import io.castellan.server.kafka.group.base.Group;
+import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.base.MemberHeartbeatConfig;
+import io.castellan.server.kafka.group.base.ModernGroup;
+import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.group.classic.ClassicGroup;
+import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
+import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
+import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import java.lang.management.ManagementFactory;
+import java.util.AbstractList;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the cost of a heartbeat or join does not grow with the group size. */
+class ConsumerGroupScalabilityTest {
+  private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+  private static final int LARGE_GROUP_SIZE = 10_000;
+  private static final int HEARTBEATS = 2_000;
+
+  @Test
+  void steadyStateHeartbeatAllocationIsIndependentOfGroupSize() {
+    long small = new StableGroupFixture(10, 10).bytesPerHeartbeat();
+    long manyMembers =
+        new StableGroupFixture(LARGE_GROUP_SIZE, LARGE_GROUP_SIZE).bytesPerHeartbeat();
+    long manyPartitions = new StableGroupFixture(10, LARGE_GROUP_SIZE).bytesPerHeartbeat();
+    assertTrue(
+        manyMembers < 2 * small,
+        "bytes allocated per heartbeat with "
+            + LARGE_GROUP_SIZE
+            + " members: "
+            + manyMembers
+            + ", baseline: "
+            + small);
+    assertTrue(
+        manyPartitions < 2 * small,
+        "bytes allocated per heartbeat with 1000 partitions per member: "
+            + manyPartitions
+            + ", baseline: "
+            + small);
+  }
+
+  /**
+   * A hundred members are replaced every second, and one assignor run covers all of them. The test
+   * bounds the amortized cost per heartbeat.
+   */
+  @Test
+  void heartbeatAllocationIsBoundedWithTenThousandChurningMembers() {
+    StableGroupFixture fixture = new StableGroupFixture(LARGE_GROUP_SIZE, LARGE_GROUP_SIZE);
+    long bytes = fixture.bytesPerHeartbeatUnderChurn(5);
+    assertTrue(bytes < 30_000, "bytes allocated per heartbeat: " + bytes);
+  }
+
+  @Test
+  void classicJoinDoesNotScanAllMembers() {
+    GroupCoordinatorOptions settings =
+        new GroupCoordinatorOptions(10, 600_000, 0, LARGE_GROUP_SIZE, 100, 1_000_000_000);
+    ClassicGroup group = new ClassicGroupFactory(settings, () -> "").create("g", 1);
+    int[] protocolReads = {0};
+    List<JoinGroupProtocol> protocols =
+        new AbstractList<>() {
+          @Override
+          public JoinGroupProtocol get(int index) {
+            protocolReads[0]++;
+            return new JoinGroupProtocol("range", Bytes.EMPTY);
+          }
+
+          @Override
+          public int size() {
+            return 1;
+          }
+        };
+    int[] joined = {0};
+    for (int i = 0; i < LARGE_GROUP_SIZE; i++) {
+      group.join(
+          new ClassicJoinRequest(
+              "", null, "c" + i, "/h", 60_000, 60_000, "consumer", protocols, false, false),
+          response -> joined[0]++,
+          1,
+          new CoordinatorEffects());
+    }
+    assertTrue(
+        protocolReads[0] < 20 * LARGE_GROUP_SIZE, "protocol list reads: " + protocolReads[0]);
+  }
+
+  /** A consumer group whose members are all reconciled. */
+  private static final class StableGroupFixture {
+    private final ClusterImage cluster;
+    private final ConsumerGroup group;
+    private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+    private final Map<String, Integer> epochs = new HashMap<>();
+    private final Map<String, Set<TopicIdPartition>> assignments = new HashMap<>();
+    private final List<String> members;
+
+    /**
+     * The members whose assignment changed, so their next heartbeat must report their owned
+     * partitions.
+     */
+    private final Set<String> changed = new HashSet<>();
+
+    private int heartbeats;
+    private long nowMs = 1;
+
+    StableGroupFixture(int memberCount, int partitionCount) {
+      ClusterDelta delta = new ClusterDelta();
+      delta.putTopic(
+          new TopicImage(
+              "t",
+              new Uuid(1, 2),
+              IntStream.range(0, partitionCount)
+                  .mapToObj(i -> new PartitionImage(i, 1, 0, List.of(1), List.of(1), 0))
+                  .toList()));
+      cluster = ClusterImage.empty("c").apply(delta);
+      group = new ConsumerGroup("g", context(), new NoOpShardHandle());
+      members =
+          new ArrayList<>(IntStream.range(0, memberCount).mapToObj(i -> "member-" + i).toList());
+      for (int round = 0; round < 10 && !group.stateAsString().equals("Stable"); round++) {
+        members.forEach(member -> heartbeat(member, false));
+        write();
+        nowMs += 11_000;
+      }
+      assertEquals("Stable", group.stateAsString());
+    }
+
+    private ConsumerGroupContext context() {
+      GroupCoordinatorOptions settings =
+          new GroupCoordinatorOptions(10, 60_000, 0, 10, 100, 1_000_000_000);
+      return new ConsumerGroupContext(
+          new ConsumerGroupOptions(
+              LARGE_GROUP_SIZE,
+              groupId -> 1000,
+              600_000,
+              List.of(new UniformAssignor()),
+              ConsumerGroupOptions.MigrationPolicy.BIDIRECTIONAL),
+          groupId -> new MemberHeartbeatConfig(600_000, 5_000),
+          () -> cluster,
+          new NoOpRegexResolver(),
+          new ClassicGroupFactory(settings, () -> ""));
+    }
+
+    private void heartbeat(String member, boolean minimal) {
+      int epoch = epochs.getOrDefault(member, 0);
+      ConsumerHeartbeatRequest request =
+          new ConsumerHeartbeatRequest(
+              member,
+              epoch,
+              null,
+              null,
+              "c",
+              "/h",
+              minimal ? -1 : 60_000,
+              minimal ? null : List.of("t"),
+              null,
+              null,
+              minimal ? null : assignments.getOrDefault(member, Set.of()),
+              topic -> true);
+      CoordinatorEffects out = new CoordinatorEffects();
+      group.heartbeat(request, response -> onResponse(member, response), nowMs, out);
+      applyEffects(out);
+    }
+
+    private void onResponse(String member, ConsumerHeartbeatResult response) {
+      heartbeats++;
+      assertEquals(ErrorCode.NONE, response.error());
+      epochs.put(member, response.epoch());
+      if (response.assignment() != null) {
+        assignments.put(member, response.assignment());
+        changed.add(member);
+      }
+    }
+
+    private void applyEffects(CoordinatorEffects out) {
+      out.responses().forEach(Runnable::run);
+      appends.addAll(out.appends());
+    }
+
+    private void write() {
+      while (!appends.isEmpty()) {
+        CoordinatorEffects next = new CoordinatorEffects();
+        appends.remove().whenCommitted().onCommitted(ErrorCode.NONE, nowMs, next);
+        applyEffects(next);
+      }
+    }
+
+    /**
+     * Returns the bytes allocated per heartbeat under churn. Each member sends a heartbeat every
+     * five seconds, a fifth of them in each second.
+     */
+    long bytesPerHeartbeatUnderChurn(int seconds) {
+      long thread = Thread.currentThread().getId();
+      long before = THREADS.getThreadAllocatedBytes(thread);
+      heartbeats = 0;
+      for (int second = 0; second < seconds; second++) {
+        for (int i = second % 5; i < members.size(); i += 5) {
+          if (i % 100 == second % 5) {
+            leave(members.get(i));
+            members.set(i, "member-" + i + "-" + second);
+          }
+          String member = members.get(i);
+          heartbeat(member, epochs.containsKey(member) && !changed.remove(member));
+        }
+        write();
+        nowMs += 1_000;
+      }
+      return (THREADS.getThreadAllocatedBytes(thread) - before) / heartbeats;
+    }
+
+    private void leave(String member) {
+      CoordinatorEffects out = new CoordinatorEffects();
+      group.heartbeat(
+          new ConsumerHeartbeatRequest(
+              member, -1, null, null, "c", "/h", -1, null, null, null, null, topic -> true),
+          response -> assertEquals(ErrorCode.NONE, response.error()),
+          nowMs,
+          out);
+      applyEffects(out);
+    }
+
+    long bytesPerHeartbeat() {
+      for (int i = 0; i < HEARTBEATS; i++) {
+        heartbeat(members.get(i % members.size()), true);
+      }
+      long thread = Thread.currentThread().getId();
+      long before = THREADS.getThreadAllocatedBytes(thread);
+      for (int i = 0; i < HEARTBEATS; i++) {
+        heartbeat(members.get(i % members.size()), true);
+      }
+      long bytes = THREADS.getThreadAllocatedBytes(thread) - before;
+      assertEquals(
+          List.of(), new ArrayList<>(appends), "steady-state heartbeats append no records");
+      return bytes / HEARTBEATS;
+    }
+  }
+
+  private static final class NoOpShardHandle implements ModernGroup.ShardHandle {
+    @Override
+    public void rescheduleTimer() {}
+
+    @Override
+    public void replaceWith(Group successor) {}
+  }
+
+  private static final class NoOpRegexResolver implements TopicRegexResolver {
+    @Override
+    public boolean isValid(String regex) {
+      return false;
+    }
+
+    @Override
+    public void resolve(String groupId, Collection<String> regexes, Predicate<String> visible) {}
+  }
+}

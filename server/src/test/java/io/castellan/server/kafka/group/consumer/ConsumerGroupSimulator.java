@@ -1,0 +1,455 @@
+package io.castellan.server.kafka.group.consumer;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.ConsumerGroupCurrentMemberAssignmentRecord;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.cluster.ClusterDelta;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.PartitionImage;
+import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.group.CommitOffsetsRequest;
+import io.castellan.server.kafka.group.CommittedOffset;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.assignor.RangeAssignor;
+import io.castellan.server.kafka.group.assignor.UniformAssignor;
+import io.castellan.server.kafka.group.base.CommitterIdentity;
+import io.castellan.server.kafka.group.base.Group;
+import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.base.GroupKind;
+import io.castellan.server.kafka.group.base.GroupRecordSerde;
+import io.castellan.server.kafka.group.base.MemberHeartbeatConfig;
+import io.castellan.server.kafka.group.classic.ClassicGroup;
+import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
+import io.castellan.server.kafka.group.classic.ClassicGroupRecords;
+import io.castellan.server.kafka.group.classic.ClassicGroupSnapshot;
+import io.castellan.server.kafka.group.classic.ClassicGroupState;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.castellan.server.kafka.shard.PendingTransactionalKeys;
+import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Simulates a group coordinator with its log and topic metadata. A seed determines the order of
+ * events and the injected faults: failovers between any two appends, failed appends, and appends
+ * that time out after succeeding.
+ */
+final class ConsumerGroupSimulator {
+  static final String GROUP = "g";
+  static final int SESSION_MS = 45_000;
+  static final int HEARTBEAT_MS = 5_000;
+
+  final Random random;
+  final ConsumerGroupInjectedBug mutation;
+  long nowMs = 1_000_000;
+
+  /** The number of expressions that one resolution handles before it times out. */
+  int regexResolutionLimit = Integer.MAX_VALUE;
+
+  /** An expression on which every resolution times out. */
+  String stuckRegex = "-";
+
+  int assignmentIntervalMs = ConsumerGroupOptions.INTERVAL_BY_GROUP_SIZE;
+
+  /** The maximum group size. Takes effect at the next {@link #failOver}. */
+  int maxMembers = 100;
+
+  /** The migration policy. Takes effect at the next {@link #failOver}. */
+  ConsumerGroupOptions.MigrationPolicy migration =
+      ConsumerGroupOptions.MigrationPolicy.BIDIRECTIONAL;
+
+  /** Disables fault injection, so that everything in flight succeeds. */
+  boolean faultsDisabled;
+
+  /** The compacted log: the last record of each key, in log order. */
+  private final Map<Bytes, CoordinatorRecord> log = new LinkedHashMap<>();
+
+  private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+  private final List<Runnable> pendingResolutions = new ArrayList<>();
+  private ClusterImage image = ClusterImage.empty("c");
+
+  /** The metadata that the broker sees; null if it is up to date. */
+  private @Nullable ClusterImage brokerImage;
+
+  private int suffix;
+  private boolean written;
+  private long lastOffset;
+
+  /** The offset commits that were acknowledged to members. */
+  private final Map<TopicPartition, Long> committed = new HashMap<>();
+
+  /** Whether the log has offsets whose append was reported to the coordinator as failed. */
+  private boolean hasUnacknowledgedOffsets;
+
+  private GroupCoordinatorShard shard;
+
+  ConsumerGroupSimulator(long seed, ConsumerGroupInjectedBug mutation) {
+    this.random = new Random(seed);
+    this.mutation = mutation;
+    setPartitionCount("a", 4);
+    setPartitionCount("b", 3);
+    this.shard = load(new CoordinatorEffects());
+  }
+
+  /** Restarts the coordinator on a broker that has not yet received topic metadata. */
+  void restartWithoutTopics() {
+    brokerImage = ClusterImage.empty("c");
+    failOver();
+  }
+
+  /** Gives the broker the current topic metadata. */
+  void deliverMetadata() {
+    brokerImage = null;
+  }
+
+  ClusterImage image() {
+    return image;
+  }
+
+  void setPartitionCount(String topic, int partitionCount) {
+    ClusterDelta delta = new ClusterDelta();
+    delta.putTopic(
+        new TopicImage(
+            topic,
+            new Uuid(1, topic.hashCode()),
+            IntStream.range(0, partitionCount)
+                .mapToObj(i -> new PartitionImage(i, 1, 0, List.of(1), List.of(1), 0))
+                .toList()));
+    image = image.apply(delta);
+  }
+
+  private GroupCoordinatorShard load(CoordinatorEffects out) {
+    GroupCoordinatorShard fresh = newShard();
+    for (CoordinatorRecord record : log.values()) {
+      byte[] value = record.value();
+      fresh.replay(
+          ByteBuffer.wrap(record.key()), value == null ? null : ByteBuffer.wrap(value), nowMs);
+    }
+    fresh.onLoaded(0, PendingTransactionalKeys.NONE, nowMs, out);
+    return fresh;
+  }
+
+  /** Returns all records of the compacted log. */
+  List<CoordinatorRecord> records() {
+    return List.copyOf(log.values());
+  }
+
+  /** Creates a shard that has not loaded any records. */
+  GroupCoordinatorShard newShard() {
+    ClassicGroupFactory classics =
+        new ClassicGroupFactory(
+            new GroupCoordinatorOptions(10, 60_000, 0, 100, 100, 1_000_000_000),
+            () -> "id" + suffix++);
+    ConsumerGroupContext context =
+        new ConsumerGroupContext(
+            new ConsumerGroupOptions(
+                maxMembers,
+                groupId -> assignmentIntervalMs,
+                600_000,
+                List.of(new UniformAssignor(), new RangeAssignor()),
+                migration),
+            groupId -> new MemberHeartbeatConfig(SESSION_MS, HEARTBEAT_MS),
+            () -> brokerImage == null ? image : brokerImage,
+            new FakeRegexResolver(),
+            classics);
+    return new GroupCoordinatorShard(
+        classics,
+        1_000_000_000,
+        Map.of(GroupKind.CONSUMER, (id, seat) -> new ConsumerGroup(id, context, seat)));
+  }
+
+  /** Resolves an expression to the topics whose names are substrings of it. */
+  private final class FakeRegexResolver implements TopicRegexResolver {
+    @Override
+    public boolean isValid(String regex) {
+      return true;
+    }
+
+    @Override
+    public void resolve(String groupId, Collection<String> regexes, Predicate<String> visible) {
+      Map<String, List<String>> found = new HashMap<>();
+      regexes.stream()
+          .limit(regexResolutionLimit)
+          .takeWhile(regex -> !regex.equals(stuckRegex))
+          .forEach(
+              regex ->
+                  found.put(
+                      regex,
+                      image.topics().keySet().stream().filter(regex::contains).sorted().toList()));
+      pendingResolutions.add(
+          () -> withGroup((group, out) -> group.onRegexesResolved(found, nowMs, out), false));
+    }
+  }
+
+  /** An action on the consumer group. */
+  interface GroupAction {
+    void run(ConsumerGroup group, CoordinatorEffects out);
+  }
+
+  void withGroup(GroupAction request, boolean createIfAbsent) {
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.withGroup(
+        GROUP,
+        GroupKind.CONSUMER,
+        ConsumerGroup.class,
+        createIfAbsent,
+        group -> request.run(group, out),
+        error -> {},
+        nowMs,
+        out);
+    applyEffects(out);
+  }
+
+  /** Runs an action directly on the shard, for example a classic protocol request. */
+  void withShard(BiConsumer<GroupCoordinatorShard, CoordinatorEffects> request) {
+    CoordinatorEffects out = new CoordinatorEffects();
+    request.accept(shard, out);
+    applyEffects(out);
+  }
+
+  /**
+   * Commits an offset with the given member id and epoch. Each offset is greater than all earlier
+   * ones.
+   */
+  void commit(String memberId, int epoch) {
+    TopicPartition partition = new TopicPartition("a", random.nextInt(2));
+    long offset = ++lastOffset;
+    CommitOffsetsRequest request =
+        new CommitOffsetsRequest(
+            new CommitterIdentity(memberId, null, epoch, false, true),
+            null,
+            List.of(
+                new CommitOffsetsRequest.Offset(
+                    partition, new CommittedOffset(offset, -1, "", nowMs, -1))));
+    withShard(
+        (target, out) ->
+            target.commit(
+                GROUP,
+                request,
+                codes -> {
+                  if (codes.get(0) == ErrorCode.NONE) {
+                    committed.put(partition, offset);
+                  }
+                },
+                nowMs,
+                out));
+  }
+
+  private void applyEffects(CoordinatorEffects out) {
+    out.responses().forEach(Runnable::run);
+    for (CoordinatorEffects.Append append : out.appends()) {
+      if (mutation == ConsumerGroupInjectedBug.RESPOND_BEFORE_COMMIT) {
+        appends.add(
+            new CoordinatorEffects.Append(append.records(), null, (error, atMs, next) -> {}));
+        completeAppend(append, ErrorCode.NONE);
+      } else {
+        appends.add(append);
+      }
+    }
+  }
+
+  private void completeAppend(CoordinatorEffects.Append append, ErrorCode error) {
+    CoordinatorEffects next = new CoordinatorEffects();
+    append.whenCommitted().onCommitted(error, nowMs, next);
+    applyEffects(next);
+  }
+
+  /**
+   * Advances time and runs one random event: an append, a regex resolution, a failover or a topic
+   * change.
+   */
+  void step() {
+    nowMs += random.nextInt(300);
+    int roll =
+        random.nextInt(faultsDisabled ? 90 : mutation == ConsumerGroupInjectedBug.NONE ? 100 : 120);
+    if (roll < 60) {
+      write();
+    } else if (roll < 80) {
+      if (!pendingResolutions.isEmpty()) {
+        pendingResolutions.remove(0).run();
+      }
+    } else if (roll >= 97) {
+      failOver();
+    } else if (roll == 96) {
+      String topic = random.nextBoolean() ? "a" : "c";
+      TopicImage before = image.topic(topic);
+      setPartitionCount(topic, before == null ? 2 : Math.min(before.partitions().size() + 1, 10));
+    }
+    if (shard.wakeAtMs() <= nowMs) {
+      withShard((now, out) -> now.onTime(nowMs, out));
+    }
+  }
+
+  /** Advances time and completes all pending appends. */
+  void advanceTime(int ms) {
+    nowMs += ms;
+    withShard((now, out) -> now.onTime(nowMs, out));
+    while (!appends.isEmpty()) {
+      write();
+    }
+  }
+
+  private void write() {
+    CoordinatorEffects.Append append = appends.poll();
+    if (append == null) {
+      return;
+    }
+    int roll = faultsDisabled ? 99 : random.nextInt(100);
+    if (roll < 5) {
+      completeAppend(append, ErrorCode.NOT_ENOUGH_REPLICAS);
+      return;
+    }
+    append.records().forEach(this::store);
+    written = true;
+    hasUnacknowledgedOffsets |=
+        roll < 10 && append.records().stream().anyMatch(ConsumerGroupSimulator::isOffset);
+    completeAppend(append, roll < 10 ? ErrorCode.REQUEST_TIMED_OUT : ErrorCode.NONE);
+  }
+
+  private static boolean isOffset(CoordinatorRecord record) {
+    return ByteBuffer.wrap(record.key()).getShort() < ClassicGroupRecords.KEY_VERSION;
+  }
+
+  private void store(CoordinatorRecord record) {
+    CoordinatorRecord stored =
+        mutation == ConsumerGroupInjectedBug.DROP_PENDING_REVOCATIONS
+            ? withoutRevocations(record)
+            : record;
+    Bytes key = Bytes.wrap(stored.key());
+    log.remove(key);
+    if (stored.value() != null) {
+      log.put(key, stored);
+    }
+  }
+
+  private static CoordinatorRecord withoutRevocations(CoordinatorRecord record) {
+    byte[] value = record.value();
+    if (value == null || ByteBuffer.wrap(record.key()).getShort() != ConsumerGroupRecords.CURRENT) {
+      return record;
+    }
+    ConsumerMemberAssignment current =
+        ConsumerGroupRecords.current(
+            GroupRecordSerde.read(
+                ConsumerGroupCurrentMemberAssignmentRecord.Value.class,
+                Unpooled.wrappedBuffer(value)));
+    ConsumerMemberAssignment mutated =
+        new ConsumerMemberAssignment(
+            current.epoch(),
+            current.previousEpoch(),
+            current.state(),
+            current.assigned(),
+            Map.of());
+    return new CoordinatorRecord(
+        record.key(), ConsumerGroupRecords.current("", "", mutated).value());
+  }
+
+  /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
+  void failOver() {
+    int stored = random.nextInt(appends.size() + 1);
+    List<CoordinatorEffects.Append> inFlight = new ArrayList<>(appends);
+    appends.clear();
+    inFlight.subList(0, stored).forEach(append -> append.records().forEach(this::store));
+    CoordinatorEffects unloadEffects = new CoordinatorEffects();
+    shard.onUnloaded(nowMs, unloadEffects);
+    unloadEffects.responses().forEach(Runnable::run);
+    for (CoordinatorEffects.Append append : inFlight) {
+      CoordinatorEffects next = new CoordinatorEffects();
+      append.whenCommitted().onCommitted(ErrorCode.NOT_LEADER_OR_FOLLOWER, nowMs, next);
+      next.responses().forEach(Runnable::run);
+    }
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard = load(out);
+    hasUnacknowledgedOffsets = false;
+    applyEffects(out);
+  }
+
+  @Nullable Group anyGroup() {
+    return shard.group(GROUP);
+  }
+
+  @Nullable ConsumerGroup group() {
+    return shard.group(GROUP) instanceof ConsumerGroup group ? group : null;
+  }
+
+  @Override
+  public String toString() {
+    ConsumerGroup group = group();
+    return group == null
+        ? "no group"
+        : group.stateAsString()
+            + " "
+            + DescribedConsumerGroup.of(group.tables, "", "")
+            + image.topics();
+  }
+
+  boolean isIdle() {
+    return appends.isEmpty() && pendingResolutions.isEmpty();
+  }
+
+  /**
+   * Checks that replaying the log yields the coordinator's current state. Called after each log
+   * change.
+   */
+  void checkReplay() {
+    if (!written || !appends.isEmpty() || mutation != ConsumerGroupInjectedBug.NONE) {
+      return;
+    }
+    written = false;
+    GroupCoordinatorShard reloaded = load(new CoordinatorEffects());
+    Group current = anyGroup();
+    if (current instanceof ConsumerGroup group && group.isConsistentWithLog()) {
+      assertEquals(
+          Set.copyOf(group.tables.records()),
+          reloaded.group(GROUP) instanceof ConsumerGroup stored
+              ? Set.copyOf(stored.tables.records())
+              : Set.of());
+    }
+    if (current instanceof ClassicGroup group && group.state() == ClassicGroupState.STABLE) {
+      assertEquals(
+          snapshotWithoutTimestamp(group), snapshotWithoutTimestamp(reloaded.group(GROUP)));
+    }
+    Map<TopicPartition, CommittedOffset> offsets = shard.offsets(GROUP);
+    if (!hasUnacknowledgedOffsets) {
+      assertEquals(reloaded.offsets(GROUP), offsets);
+    }
+    committed.forEach(
+        (partition, offset) ->
+            assertTrue(
+                requireNonNull(offsets.get(partition)).offset() >= offset,
+                "an acknowledged offset commit was lost"));
+  }
+
+  private static @Nullable ClassicGroupSnapshot snapshotWithoutTimestamp(@Nullable Group group) {
+    if (!(group instanceof ClassicGroup classic)) {
+      return null;
+    }
+    ClassicGroupSnapshot snapshot = classic.describe();
+    return new ClassicGroupSnapshot(
+        snapshot.groupId(),
+        snapshot.protocolType(),
+        snapshot.generation(),
+        snapshot.protocolName(),
+        snapshot.leaderId(),
+        0,
+        snapshot.members());
+  }
+}

@@ -1,0 +1,368 @@
+package io.castellan.server.kafka.group.share;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.cluster.ClusterDelta;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.PartitionImage;
+import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.group.base.Group;
+import io.castellan.server.kafka.group.base.MemberHeartbeatConfig;
+import io.castellan.server.kafka.group.base.ModernGroup;
+import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests share group membership and state initialization over a log whose appends can fail. */
+class ShareGroupCoordinatorTest {
+  private static final int SESSION_MS = 1_000;
+  private static final int PARTITIONS = 4;
+
+  private final List<CoordinatorRecord> log = new ArrayList<>();
+  private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<Set<TopicIdPartition>> initRequests = new ArrayDeque<>();
+  private final ArrayDeque<Set<TopicIdPartition>> deleteRequests = new ArrayDeque<>();
+  private ClusterImage cluster = cluster();
+  private final Map<String, ShareHeartbeatResult> lastResponses = new TreeMap<>();
+  private long nowMs = 1;
+  private ShareGroup group = newGroup();
+
+  private static ClusterImage cluster() {
+    ClusterDelta delta = new ClusterDelta();
+    delta.putTopic(
+        new TopicImage(
+            "t",
+            new Uuid(1, 2),
+            IntStream.range(0, PARTITIONS)
+                .mapToObj(i -> new PartitionImage(i, 1, 0, List.of(1), List.of(1), 0))
+                .toList()));
+    return ClusterImage.empty("c").apply(delta);
+  }
+
+  private ShareGroup newGroup() {
+    ShareGroupStateClient states =
+        new ShareGroupStateClient() {
+          @Override
+          public void initialize(
+              String groupId, int stateEpoch, Map<TopicIdPartition, Long> startOffsets) {
+            initRequests.add(Set.copyOf(startOffsets.keySet()));
+          }
+
+          @Override
+          public void delete(String groupId, Set<TopicIdPartition> partitions) {
+            deleteRequests.add(partitions);
+          }
+        };
+    ModernGroup.ShardHandle shardHandle =
+        new ModernGroup.ShardHandle() {
+          @Override
+          public void rescheduleTimer() {}
+
+          @Override
+          public void replaceWith(Group successor) {}
+        };
+    MemberHeartbeatConfig times = new MemberHeartbeatConfig(SESSION_MS, 100);
+    return new ShareGroup(
+        "g", new ShareGroupContext(10, id -> times, () -> cluster, states), shardHandle);
+  }
+
+  private void applyEffects(CoordinatorEffects out) {
+    out.responses().forEach(Runnable::run);
+    appends.addAll(out.appends());
+  }
+
+  private void heartbeat(String memberId, int epoch) {
+    CoordinatorEffects out = new CoordinatorEffects();
+    group.heartbeat(
+        new ShareHeartbeatRequest(
+            memberId, epoch, null, "c", "/h", epoch == 0 ? List.of("t") : null),
+        result -> lastResponses.put(memberId, result),
+        nowMs,
+        out);
+    applyEffects(out);
+  }
+
+  private void completeAppend(ErrorCode outcome) {
+    CoordinatorEffects.Append append = appends.poll();
+    if (append != null) {
+      if (outcome == ErrorCode.NONE) {
+        log.addAll(append.records());
+      }
+      CoordinatorEffects next = new CoordinatorEffects();
+      append.whenCommitted().onCommitted(outcome, nowMs, next);
+      applyEffects(next);
+    }
+  }
+
+  private void completeInitialization() {
+    Set<TopicIdPartition> partitions = initRequests.poll();
+    if (partitions != null) {
+      CoordinatorEffects out = new CoordinatorEffects();
+      group.onStateInitialized(partitions, nowMs, out);
+      applyEffects(out);
+    }
+  }
+
+  private void advanceTime(int ms) {
+    nowMs += ms;
+    if (group.wakeAtMs() <= nowMs) {
+      CoordinatorEffects out = new CoordinatorEffects();
+      group.onTime(nowMs, out);
+      applyEffects(out);
+    }
+  }
+
+  private ShareGroup replayed() {
+    ShareGroup read = newGroup();
+    for (CoordinatorRecord record : log) {
+      ByteBuf key = Unpooled.wrappedBuffer(record.key());
+      short kind = key.readShort();
+      assertEquals("g", readString(key));
+      byte[] value = record.value();
+      read.load(
+          kind,
+          key.isReadable() ? readString(key) : "",
+          value == null ? null : Unpooled.wrappedBuffer(value));
+    }
+    return read;
+  }
+
+  private static String readString(ByteBuf in) {
+    return in.readCharSequence(in.readUnsignedShort(), StandardCharsets.UTF_8).toString();
+  }
+
+  @Test
+  void assignsPartitionsOnlyAfterStateIsInitialized() {
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    ShareHeartbeatResult first = lastResponses.getOrDefault("a", ShareGroup.unknownMember("a"));
+    assertEquals(Set.of(), first.assignment());
+
+    completeInitialization();
+    completeAppend(ErrorCode.NONE);
+    heartbeat("a", first.epoch());
+    completeAppend(ErrorCode.NONE);
+
+    ShareHeartbeatResult second = lastResponses.getOrDefault("a", ShareGroup.unknownMember("a"));
+    assertTrue(second.epoch() > first.epoch());
+    assertEquals(PARTITIONS, Set.copyOf(group.describe().members().get(0).assignment()).size());
+  }
+
+  @Test
+  void keepsShareStateAfterLastMemberLeaves() {
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    completeInitialization();
+    completeAppend(ErrorCode.NONE);
+    heartbeat("a", -1);
+    completeAppend(ErrorCode.NONE);
+
+    assertTrue(group.isEmpty());
+    assertTrue(group.hasPendingMembers());
+  }
+
+  @Test
+  void doesNotRevokePartitionsBeforeMetadataArrives() {
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    completeInitialization();
+    completeAppend(ErrorCode.NONE);
+    heartbeat("b", 0);
+    completeAppend(ErrorCode.NONE);
+    cluster = ClusterImage.empty("c"); // as on a broker that has just started
+
+    heartbeat("b", -1);
+    completeAppend(ErrorCode.NONE);
+    assertFalse(group.tables.target("a").isEmpty());
+
+    cluster = cluster();
+    heartbeat("a", epochOf("a"));
+    completeAppend(ErrorCode.NONE);
+    assertEquals(PARTITIONS, group.tables.target("a").size());
+  }
+
+  @Test
+  void doesNotReinitializePartitionWhoseOffsetWasAltered() {
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    Set<TopicIdPartition> all = initRequests.remove();
+    CoordinatorEffects out = new CoordinatorEffects();
+    group.markInitialized(new Uuid(1, 2), "t", Set.of(0), error -> {}, nowMs, out);
+    applyEffects(out);
+    completeAppend(ErrorCode.NONE);
+    initRequests.clear();
+    nowMs += SESSION_MS;
+    heartbeat("a", -1);
+    completeAppend(ErrorCode.NONE);
+
+    Set<TopicIdPartition> rest = new HashSet<>(all);
+    rest.remove(new TopicIdPartition(new Uuid(1, 2), 0));
+    assertEquals(rest, initRequests.remove());
+  }
+
+  @Test
+  void tombstonesCoverRecordsOfTimedOutJoin() {
+    heartbeat("a", 0);
+    Set<Bytes> keys = keys(appends.element().records());
+    completeAppend(ErrorCode.REQUEST_TIMED_OUT);
+
+    assertTrue(group.isEmpty());
+    assertEquals(keys, keys(group.tombstones()));
+  }
+
+  /** Otherwise the shard's timer would spin and starve the append completion. */
+  @Test
+  void timerIsNotDueWhileWriteIsInFlight() {
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    heartbeat("b", 0);
+    advanceTime(SESSION_MS); // the initialization request gets no response
+    assertTrue(group.wakeAtMs() > nowMs);
+    completeAppend(ErrorCode.NONE);
+    completeAppend(ErrorCode.NONE);
+    assertEquals(2, initRequests.size(), "the initialization is retried");
+  }
+
+  /** Otherwise a new group with the same id would inherit the old progress. */
+  @Test
+  void deletesGroupOnlyAfterShareStateIsDeleted() {
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    completeInitialization();
+    completeAppend(ErrorCode.NONE);
+    heartbeat("a", -1);
+    completeAppend(ErrorCode.NONE);
+    List<ErrorCode> outcomes = new ArrayList<>();
+
+    prepareDeletion(outcomes);
+    assertEquals(
+        List.of(),
+        List.copyOf(deleteRequests),
+        "no delete request is sent before the change is committed");
+    completeAppend(ErrorCode.NONE);
+    Set<TopicIdPartition> all = deleteRequests.remove();
+    assertEquals(PARTITIONS, all.size());
+    assertEquals(group.tables.stateMetadata.get(), replayed().tables.stateMetadata.get());
+    completeDeletion(Set.of());
+    assertEquals(List.of(ErrorCode.COORDINATOR_NOT_AVAILABLE), outcomes);
+
+    advanceTime(SESSION_MS);
+    assertEquals(all, deleteRequests.remove(), "the deletion is retried");
+    prepareDeletion(outcomes);
+    completeAppend(ErrorCode.NONE);
+    completeDeletion(all);
+    completeAppend(ErrorCode.NONE);
+    assertEquals(List.of(ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NONE), outcomes);
+    assertFalse(group.hasPendingMembers());
+  }
+
+  @Test
+  void deletesShareStateOfDeletedTopic() {
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    completeInitialization();
+    completeAppend(ErrorCode.NONE);
+    CoordinatorEffects out = new CoordinatorEffects();
+    group.onTopicsDeleted(Set.of(new Uuid(1, 2)), nowMs, out);
+    applyEffects(out);
+    completeAppend(ErrorCode.NONE);
+    assertEquals(PARTITIONS, deleteRequests.element().size());
+    assertEquals(Map.of(), group.initializedPartitions());
+  }
+
+  private void prepareDeletion(List<ErrorCode> outcomes) {
+    CoordinatorEffects out = new CoordinatorEffects();
+    group.prepareDeletion((error, laterMs, next) -> outcomes.add(error), nowMs, out);
+    applyEffects(out);
+  }
+
+  private void completeDeletion(Set<TopicIdPartition> partitions) {
+    CoordinatorEffects out = new CoordinatorEffects();
+    group.onStateDeleted(partitions, nowMs, out);
+    applyEffects(out);
+  }
+
+  private static Set<Bytes> keys(List<CoordinatorRecord> records) {
+    return records.stream().map(record -> Bytes.wrap(record.key())).collect(Collectors.toSet());
+  }
+
+  @Test
+  void assignsEveryPartitionAndMemberDespiteAppendFailures() {
+    for (int seed = 0; seed < 50; seed++) {
+      Random random = new Random(seed);
+      log.clear();
+      appends.clear();
+      initRequests.clear();
+      lastResponses.clear();
+      group = newGroup();
+      Map<String, Integer> members = new HashMap<>();
+      for (int step = 0; step < 600; step++) {
+        boolean faultsDisabled = step > 400;
+        int roll = random.nextInt(10);
+        if (roll == 0 && !faultsDisabled && members.size() < 7) {
+          members.put("m" + step, 0);
+        } else if (roll == 1 && !faultsDisabled && members.size() > 1) {
+          String leaving = members.keySet().iterator().next();
+          members.remove(leaving);
+          heartbeat(leaving, -1);
+        } else if (roll < 5) {
+          completeAppend(
+              faultsDisabled || random.nextInt(5) > 0
+                  ? ErrorCode.NONE
+                  : ErrorCode.NOT_ENOUGH_REPLICAS);
+        } else if (roll == 5) {
+          completeInitialization();
+        } else {
+          members.replaceAll((id, epoch) -> lastResponses.containsKey(id) ? epochOf(id) : epoch);
+          members.forEach(this::heartbeat);
+        }
+        advanceTime(random.nextInt(30));
+        if (appends.isEmpty() && step % 20 == 0) {
+          assertEquals(group.describe(), replayed().describe(), "seed " + seed);
+        }
+      }
+      Set<TopicIdPartition> read = new HashSet<>();
+      for (DescribedShareGroup.Member member : group.describe().members()) {
+        assertFalse(member.assignment().isEmpty(), "seed " + seed);
+        read.addAll(member.assignment());
+      }
+      assertEquals(
+          members.isEmpty() ? 0 : PARTITIONS,
+          read.size(),
+          "seed "
+              + seed
+              + group.describe()
+              + group.initializedPartitions()
+              + group.tables.targetAssignments.rows()
+              + members
+              + initRequests
+              + appends);
+    }
+  }
+
+  /** Returns the member's last epoch, or 0 to rejoin after an error. */
+  private int epochOf(String memberId) {
+    ShareHeartbeatResult last = lastResponses.get(memberId);
+    return last == null || last.error() != ErrorCode.NONE ? 0 : last.epoch();
+  }
+}

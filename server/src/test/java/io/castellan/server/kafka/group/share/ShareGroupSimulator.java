@@ -1,0 +1,317 @@
+package io.castellan.server.kafka.group.share;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.cluster.ClusterDelta;
+import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.cluster.PartitionImage;
+import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.base.GroupKind;
+import io.castellan.server.kafka.group.base.MemberHeartbeatConfig;
+import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
+import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.castellan.server.kafka.shard.LogCorruptor;
+import io.castellan.server.kafka.shard.PendingTransactionalKeys;
+import io.castellan.server.kafka.sharehost.ShareStateInitializer;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Simulates the coordinator of a share group with its log and the share coordinators. A seed
+ * determines the order of events and the injected faults, including failovers between any two
+ * appends.
+ */
+final class ShareGroupSimulator {
+  static final String GROUP = "g";
+  static final int SESSION_MS = 10_000;
+  static final int HEARTBEAT_MS = 1_000;
+  private static final Uuid TOPIC = new Uuid(1, 2);
+
+  final Random random;
+  final SimulatedShareCoordinator states;
+  long nowMs = 1_000_000;
+
+  /** Disables fault injection, so that everything in flight succeeds. */
+  boolean faultsDisabled;
+
+  /** The compacted log: the last record of each key, in log order. */
+  private final Map<Bytes, CoordinatorRecord> log = new LinkedHashMap<>();
+
+  private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+  private ClusterImage image = ClusterImage.empty("c");
+  private int partitionCount;
+
+  /** Whether the log may have records whose append was reported as failed. */
+  private boolean logMayDiverge;
+
+  private boolean deleting;
+
+  /** Whether the log was corrupted. After that, only the absence of crashes is checked. */
+  private boolean corrupted;
+
+  private GroupCoordinatorShard shard;
+
+  ShareGroupSimulator(long seed) {
+    random = new Random(seed);
+    states = new SimulatedShareCoordinator(random);
+    addPartition();
+    shard = replayed(new CoordinatorEffects());
+  }
+
+  /** Adds a partition to the topic. */
+  void addPartition() {
+    partitionCount++;
+    ClusterDelta delta = new ClusterDelta();
+    delta.putTopic(
+        new TopicImage(
+            "t",
+            TOPIC,
+            IntStream.range(0, partitionCount)
+                .mapToObj(i -> new PartitionImage(i, 1, 0, List.of(1), List.of(1), 0))
+                .toList()));
+    image = image.apply(delta);
+  }
+
+  int partitionCount() {
+    return partitionCount;
+  }
+
+  // ---- group coordinator ----
+
+  /**
+   * The share coordinator client of one group coordinator. Responses are dropped after that
+   * coordinator is replaced.
+   */
+  private final class RecordingStateClient implements ShareGroupStateClient {
+    private final ShareStateInitializer real =
+        new ShareStateInitializer(
+            states,
+            (groupId, epochCallback) ->
+                deliver((group, out) -> epochCallback.accept(group.epoch())),
+            (groupId, begun) ->
+                deliver((group, out) -> group.onStateInitialized(begun, nowMs, out)),
+            (groupId, ended) -> deliver((group, out) -> group.onStateDeleted(ended, nowMs, out)));
+    private @Nullable GroupCoordinatorShard owner;
+
+    private void deliver(GroupAction request) {
+      if (shard.equals(owner)) {
+        withGroup(request, false);
+      }
+    }
+
+    @Override
+    public void initialize(
+        String groupId, int stateEpoch, Map<TopicIdPartition, Long> startOffsets) {
+      states.onInitializeRequested(startOffsets.keySet());
+      real.initialize(groupId, stateEpoch, startOffsets);
+    }
+
+    @Override
+    public void delete(String groupId, Set<TopicIdPartition> partitions) {
+      states.onDeleteRequested(partitions);
+      real.delete(groupId, partitions);
+    }
+  }
+
+  /** Returns a new coordinator loaded from the log. */
+  private GroupCoordinatorShard replayed(CoordinatorEffects out) {
+    RecordingStateClient stateClient = new RecordingStateClient();
+    MemberHeartbeatConfig times = new MemberHeartbeatConfig(SESSION_MS, HEARTBEAT_MS);
+    ShareGroupContext context = new ShareGroupContext(100, id -> times, () -> image, stateClient);
+    GroupCoordinatorShard fresh =
+        new GroupCoordinatorShard(
+            new ClassicGroupFactory(
+                new GroupCoordinatorOptions(10, 60_000, 0, 100, 100, 1_000_000_000), () -> "id"),
+            1_000_000_000,
+            Map.of(GroupKind.SHARE, (id, seat) -> new ShareGroup(id, context, seat)));
+    stateClient.owner = fresh;
+    for (CoordinatorRecord record : log.values()) {
+      byte[] value = record.value();
+      try {
+        fresh.replay(
+            ByteBuffer.wrap(record.key()), value == null ? null : ByteBuffer.wrap(value), nowMs);
+      } catch (RuntimeException e) {
+        if (!corrupted) {
+          throw e;
+        }
+      }
+    }
+    fresh.onLoaded(0, PendingTransactionalKeys.NONE, nowMs, out);
+    return fresh;
+  }
+
+  /** An action on the share group. */
+  interface GroupAction {
+    void run(ShareGroup group, CoordinatorEffects out);
+  }
+
+  void withGroup(GroupAction request, boolean createIfAbsent) {
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.withGroup(
+        GROUP,
+        GroupKind.SHARE,
+        ShareGroup.class,
+        createIfAbsent,
+        group -> request.run(group, out),
+        error -> {},
+        nowMs,
+        out);
+    applyEffects(out);
+  }
+
+  /** Deletes the group, as a DeleteGroups request does. */
+  void delete(Consumer<ErrorCode> callback) {
+    CoordinatorEffects out = new CoordinatorEffects();
+    deleting = true;
+    shard.deleteGroup(
+        GROUP,
+        error -> {
+          deleting = false;
+          callback.accept(error);
+        },
+        nowMs,
+        out);
+    applyEffects(out);
+  }
+
+  private void applyEffects(CoordinatorEffects out) {
+    appends.addAll(out.appends());
+    out.responses().forEach(Runnable::run);
+  }
+
+  // ---- simulated events ----
+
+  /**
+   * Advances time and runs one random event: an append, a share coordinator request or a failover.
+   */
+  void step() {
+    nowMs += random.nextInt(100);
+    int roll = random.nextInt(faultsDisabled ? 90 : 100);
+    if (roll < 60) {
+      write();
+    } else if (roll < 90) {
+      states.step();
+    } else if (roll >= 98) {
+      failOver();
+    }
+    if (shard.wakeAtMs() <= nowMs) {
+      CoordinatorEffects out = new CoordinatorEffects();
+      shard.onTime(nowMs, out);
+      applyEffects(out);
+    }
+    checkReplay();
+  }
+
+  private void write() {
+    CoordinatorEffects.Append append = appends.poll();
+    if (append == null) {
+      return;
+    }
+    ErrorCode outcome = ErrorCode.NONE;
+    if (!faultsDisabled && random.nextInt(12) == 0) {
+      outcome =
+          deleting || random.nextBoolean()
+              ? ErrorCode.NOT_ENOUGH_REPLICAS
+              : ErrorCode.REQUEST_TIMED_OUT;
+    }
+    if (outcome != ErrorCode.NOT_ENOUGH_REPLICAS) {
+      store(append);
+    }
+    logMayDiverge =
+        outcome == ErrorCode.REQUEST_TIMED_OUT || (logMayDiverge && outcome != ErrorCode.NONE);
+    CoordinatorEffects next = new CoordinatorEffects();
+    append.whenCommitted().onCommitted(outcome, nowMs, next);
+    applyEffects(next);
+  }
+
+  private void store(CoordinatorEffects.Append append) {
+    for (CoordinatorRecord record : append.records()) {
+      Bytes key = Bytes.wrap(record.key());
+      log.remove(key);
+      if (record.value() != null) {
+        log.put(key, record);
+      }
+    }
+  }
+
+  /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
+  private void failOver() {
+    int stored = random.nextInt(appends.size() + 1);
+    List<CoordinatorEffects.Append> inFlight = new ArrayList<>(appends);
+    appends.clear();
+    inFlight.subList(0, stored).forEach(this::store);
+    CoordinatorEffects unloadEffects = new CoordinatorEffects();
+    shard.onUnloaded(nowMs, unloadEffects);
+    unloadEffects.responses().forEach(Runnable::run);
+    for (CoordinatorEffects.Append append : inFlight) {
+      CoordinatorEffects next = new CoordinatorEffects();
+      append.whenCommitted().onCommitted(ErrorCode.NOT_LEADER_OR_FOLLOWER, nowMs, next);
+      next.responses().forEach(Runnable::run);
+    }
+    logMayDiverge = false;
+    deleting = false;
+    states.onFailOver();
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard = replayed(out);
+    applyEffects(out);
+  }
+
+  /** Corrupts the log and fails over to a coordinator that loads it. */
+  void corruptLog() {
+    corrupted = true;
+    states.checksDisabled = true;
+    List<CoordinatorRecord> left = LogCorruptor.corrupt(List.copyOf(log.values()), random);
+    log.clear();
+    left.forEach(record -> log.put(Bytes.wrap(record.key()), record));
+    failOver();
+  }
+
+  // ---- invariants ----
+
+  boolean isIdle() {
+    return appends.isEmpty() && states.isIdle();
+  }
+
+  /** Checks that replaying the log yields the coordinator's current state. */
+  private void checkReplay() {
+    if (appends.isEmpty() && !logMayDiverge && !corrupted) {
+      assertEquals(tables(shard), tables(replayed(new CoordinatorEffects())));
+    }
+  }
+
+  /** Returns the group's persistent state; empty if the group does not exist. */
+  private static List<Object> tables(GroupCoordinatorShard shard) {
+    if (!(shard.group(GROUP) instanceof ShareGroup group) || !group.hasRecords()) {
+      return List.of();
+    }
+    ShareGroupTables tables = group.tables;
+    return List.of(
+        tables.epoch.get(),
+        tables.targetEpoch.get(),
+        tables.stateMetadata.get(),
+        tables.members.rows(),
+        tables.targetAssignments.rows(),
+        tables.currentAssignments.rows());
+  }
+
+  @Override
+  public String toString() {
+    return tables(shard) + " appends: " + appends.size();
+  }
+}

@@ -1,0 +1,83 @@
+package io.castellan.server.kafka.group.share;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.group.base.TopicIdPartition;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** A simulated share group member whose requests and responses may be lost or repeated. */
+final class SimulatedShareConsumer {
+  private final ShareGroupSimulator world;
+  private final String id;
+  private final Set<TopicIdPartition> assignedPartitions = new HashSet<>();
+  private int epoch;
+  private boolean sendFullRequest = true;
+  private long nextMs;
+
+  SimulatedShareConsumer(ShareGroupSimulator world, String id) {
+    this.world = world;
+    this.id = id;
+  }
+
+  Set<TopicIdPartition> assignedPartitions() {
+    return assignedPartitions;
+  }
+
+  void step() {
+    if (world.nowMs < nextMs) {
+      return;
+    }
+    nextMs = world.nowMs + ShareGroupSimulator.HEARTBEAT_MS;
+    ShareHeartbeatRequest heartbeat =
+        new ShareHeartbeatRequest(id, epoch, null, id, "/h", sendFullRequest ? List.of("t") : null);
+    sendFullRequest = true;
+    if (isLost()) {
+      return;
+    }
+    if (isLost()) {
+      // the connection drops after the request is delivered, and the client retries
+      world.withGroup(
+          (group, out) -> group.heartbeat(heartbeat, lost -> {}, world.nowMs, out), epoch == 0);
+    }
+    world.withGroup(
+        (group, out) -> group.heartbeat(heartbeat, this::onResponse, world.nowMs, out), epoch == 0);
+  }
+
+  private boolean isLost() {
+    return !world.faultsDisabled && world.random.nextInt(20) == 0;
+  }
+
+  private void onResponse(ShareHeartbeatResult response) {
+    if (isLost()) {
+      return;
+    }
+    if (response.error() == ErrorCode.FENCED_MEMBER_EPOCH
+        || response.error() == ErrorCode.UNKNOWN_MEMBER_ID) {
+      assignedPartitions.clear();
+      epoch = 0;
+    } else if (response.error() == ErrorCode.NONE && response.epoch() >= 0) {
+      sendFullRequest = false;
+      epoch = response.epoch();
+      nextMs = Math.min(nextMs, world.nowMs + response.heartbeatIntervalMs());
+      Set<TopicIdPartition> assignment = response.assignment();
+      if (assignment != null) {
+        assignedPartitions.clear();
+        assignedPartitions.addAll(assignment);
+        assignedPartitions.forEach(world.states::read);
+      }
+    }
+  }
+
+  /** Sends a heartbeat that leaves the group. */
+  void leave() {
+    ShareHeartbeatRequest leaveRequest = new ShareHeartbeatRequest(id, -1, null, id, "/h", null);
+    world.withGroup(
+        (group, out) -> group.heartbeat(leaveRequest, response -> {}, world.nowMs, out), false);
+  }
+
+  @Override
+  public String toString() {
+    return id + "@" + epoch + assignedPartitions;
+  }
+}

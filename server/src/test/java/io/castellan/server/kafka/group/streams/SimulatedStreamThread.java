@@ -1,0 +1,164 @@
+package io.castellan.server.kafka.group.streams;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
+import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A simulated stream thread. It applies assignments after a random delay, and reports its owned
+ * tasks when they change or a response was lost.
+ */
+final class SimulatedStreamThread {
+  final String memberId;
+  private final String processId;
+  private final StreamsGroupSimulator world;
+
+  private int epoch;
+  private SortedMap<TaskId, TaskRole> ownedTasks = new TreeMap<>();
+  private @Nullable SortedMap<TaskId, TaskRole> pendingAssignment;
+  private boolean sendFullRequest = true;
+  private boolean awaitingResponse;
+
+  SimulatedStreamThread(StreamsGroupSimulator world, String memberId, String processId) {
+    this.world = world;
+    this.memberId = memberId;
+    this.processId = processId;
+  }
+
+  /** Returns the tasks that the thread is running. */
+  Map<TaskId, TaskRole> ownedTasks() {
+    return ownedTasks;
+  }
+
+  int epoch() {
+    return epoch;
+  }
+
+  /** Either applies a pending assignment or sends a heartbeat. */
+  void step() {
+    if (pendingAssignment != null && world.random.nextBoolean()) {
+      applyAssignment(pendingAssignment);
+    } else if (!awaitingResponse) {
+      heartbeat();
+    }
+  }
+
+  /** Revokes tasks first, and takes on new ones in a later step. */
+  private void applyAssignment(SortedMap<TaskId, TaskRole> target) {
+    SortedMap<TaskId, TaskRole> kept = new TreeMap<>(ownedTasks);
+    kept.entrySet().removeIf(task -> target.get(task.getKey()) != task.getValue());
+    if (kept.size() < ownedTasks.size()) {
+      ownedTasks = kept;
+    } else {
+      ownedTasks = target;
+      pendingAssignment = null;
+    }
+    sendFullRequest = true;
+  }
+
+  private void heartbeat() {
+    boolean joins = epoch == 0;
+    boolean full = joins || sendFullRequest;
+    Request request =
+        new Request(
+            StreamsGroupSimulator.GROUP,
+            memberId,
+            epoch,
+            0,
+            null,
+            null,
+            full ? 60_000 : -1,
+            joins ? TestTopologies.wordCount(1) : null,
+            full ? tasks(TaskRole.ACTIVE) : null,
+            full ? tasks(TaskRole.STANDBY) : null,
+            full ? tasks(TaskRole.WARMUP) : null,
+            joins ? processId : null,
+            null,
+            joins ? List.of() : null,
+            null,
+            null,
+            false);
+    boolean responseArrives = world.faultsDisabled || world.random.nextInt(10) > 0;
+    if (!world.faultsDisabled && world.random.nextInt(20) == 0) {
+      sendFullRequest = true; // the request is lost
+      return;
+    }
+    awaitingResponse = true;
+    sendFullRequest = false;
+    boolean twice = !world.faultsDisabled && !joins && world.random.nextInt(20) == 0;
+    world.send(request, outcome -> onResponse(outcome, responseArrives));
+    if (twice) {
+      world.send(request, outcome -> {});
+    }
+  }
+
+  private void onResponse(StreamsHeartbeatResult outcome, boolean arrives) {
+    awaitingResponse = false;
+    world.createTopics(outcome.topicsToCreate());
+    if (!arrives) {
+      sendFullRequest = true;
+      return;
+    }
+    Response response = outcome.response();
+    ErrorCode error = ErrorCode.forCode(response.errorCode());
+    switch (error) {
+      case NONE -> {
+        epoch = response.memberEpoch();
+        if (response.activeTasks() != null) {
+          SortedMap<TaskId, TaskRole> assigned = new TreeMap<>();
+          read(response.warmupTasks(), TaskRole.WARMUP, assigned);
+          read(response.standbyTasks(), TaskRole.STANDBY, assigned);
+          read(response.activeTasks(), TaskRole.ACTIVE, assigned);
+          pendingAssignment = assigned;
+        }
+      }
+      case UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, GROUP_ID_NOT_FOUND -> {
+        if (epoch == 0 && error == ErrorCode.FENCED_MEMBER_EPOCH) {
+          throw new AssertionError(memberId + " was fenced while rejoining: " + response);
+        }
+        epoch = 0;
+        ownedTasks = new TreeMap<>();
+        pendingAssignment = null;
+      }
+      case NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, REBALANCE_IN_PROGRESS ->
+          sendFullRequest = true;
+      default -> {
+        if (!world.isCorrupted()) {
+          throw new AssertionError(memberId + ": " + error + " " + response.errorMessage());
+        }
+      }
+    }
+  }
+
+  private static void read(
+      @Nullable List<Response.TaskIds> ids, TaskRole role, SortedMap<TaskId, TaskRole> assigned) {
+    Objects.requireNonNull(ids)
+        .forEach(
+            part ->
+                part.partitions()
+                    .forEach(p -> assigned.put(new TaskId(part.subtopologyId(), p), role)));
+  }
+
+  private List<Request.TaskIds> tasks(TaskRole role) {
+    List<Request.TaskIds> ids = new ArrayList<>();
+    StreamsGroupRecords.partitions(ownedTasks, role)
+        .forEach((part, partitions) -> ids.add(new Request.TaskIds(part, partitions)));
+    return ids;
+  }
+
+  @Override
+  public String toString() {
+    return memberId
+        + "@"
+        + epoch
+        + ownedTasks
+        + (pendingAssignment == null ? "" : " -> " + pendingAssignment);
+  }
+}

@@ -1,0 +1,280 @@
+package io.castellan.server.kafka.interbroker;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.StopReplica;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.auth.JdkPasswordLogin;
+import io.castellan.server.auth.SaslLogin;
+import io.castellan.server.net.NetworkTransport;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import javax.security.sasl.SaslException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the inter-broker client against a scripted socket. */
+class InterBrokerClientTest {
+  private static final int TIMEOUT_MS = 400;
+
+  private final NetworkTransport transport = NetworkTransport.open("link-test", 1);
+  private ServerSocket peer;
+  private InterBrokerClient client;
+
+  @BeforeEach
+  void start() throws IOException {
+    peer = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
+    client = newClient(transport, peer.getLocalPort(), TIMEOUT_MS);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    client.close();
+    peer.close();
+    transport.close();
+  }
+
+  @Test
+  void matchesResponsesToRequests() throws Exception {
+    CompletableFuture<Short> first = sendStopReplica(1);
+    CompletableFuture<Short> second = sendStopReplica(2);
+    try (Socket socket = peer.accept()) {
+      int one = readRequest(socket);
+      int two = readRequest(socket);
+      respond(socket, one, 11);
+      respond(socket, two, 77);
+      assertEquals((short) 11, await(first));
+      assertEquals((short) 77, await(second));
+    }
+  }
+
+  @Test
+  void failsInFlightRequestsOnDisconnectAndReconnects() throws Exception {
+    CompletableFuture<Short> lost = sendStopReplica(1);
+    try (Socket socket = peer.accept()) {
+      readRequest(socket);
+    }
+    assertTrue(failureReason(lost).contains("closed the connection"), failureReason(lost));
+
+    CompletableFuture<Short> next = sendStopReplica(2);
+    try (Socket socket = peer.accept()) {
+      respond(socket, readRequest(socket), 0);
+      assertEquals((short) 0, await(next));
+    }
+  }
+
+  /**
+   * Otherwise the other broker would close the connection on a request whose outcome is then
+   * unknown.
+   */
+  @Test
+  void reconnectsBeforeSaslSessionExpires() throws Exception {
+    client.close();
+    NetworkTransport secured =
+        transport.withSecurity(
+            new InterBrokerChannelSecurity(
+                null,
+                new JdkPasswordLogin("PLAIN", "kafka", "", "broker", "secret"),
+                1,
+                Codecs.interpreted()));
+    client = newClient(secured, peer.getLocalPort(), 60_000);
+    CompletableFuture<Boolean> disconnected = new CompletableFuture<>();
+    client.setDisconnectListener(() -> disconnected.complete(true));
+
+    CompletableFuture<Short> first = sendStopReplica(1);
+    try (Socket socket = peer.accept()) {
+      acceptLogin(socket);
+      int one = readRequest(socket);
+      // There is one event loop, so the session timer has fired once this later task has run.
+      secured.eventLoops().next().schedule(() -> {}, 1, TimeUnit.MILLISECONDS).get();
+      CompletableFuture<Short> second = sendStopReplica(2);
+      respond(socket, one, 11);
+      assertEquals((short) 11, await(first));
+      assertEquals(-1, socket.getInputStream().read());
+      try (Socket next = peer.accept()) {
+        acceptLogin(next);
+        respond(next, readRequest(next), 77);
+        assertEquals((short) 77, await(second));
+      }
+    }
+    assertTrue(disconnected.get(10, TimeUnit.SECONDS));
+  }
+
+  @Test
+  void slowLoginDoesNotBlockEventLoopAndReportsItsFailure() throws Exception {
+    CompletableFuture<Boolean> begun = new CompletableFuture<>();
+    CompletableFuture<String> kdc = new CompletableFuture<>();
+    SaslLogin waiting =
+        new SaslLogin() {
+          @Override
+          public String mechanism() {
+            return "GSSAPI";
+          }
+
+          @Override
+          public ClientExchange newExchange(String host) throws SaslException {
+            begun.complete(true);
+            throw new SaslException(kdc.join());
+          }
+        };
+    client.close();
+    NetworkTransport secured =
+        transport.withSecurity(
+            new InterBrokerChannelSecurity(null, waiting, 0, Codecs.interpreted()));
+    client = newClient(secured, peer.getLocalPort(), 60_000);
+    CompletableFuture<Short> response = sendStopReplica(1);
+    try (Socket socket = peer.accept()) {
+      acceptHandshake(socket);
+      assertTrue(begun.get(10, TimeUnit.SECONDS));
+      boolean free = transport.eventLoops().submit(() -> {}).await(10, TimeUnit.SECONDS);
+      kdc.complete("KDC is unreachable");
+      assertTrue(free);
+      assertTrue(failureReason(response).contains("KDC is unreachable"), failureReason(response));
+    }
+  }
+
+  /** Accepts a SaslHandshake request with any mechanism. */
+  private static void acceptHandshake(Socket socket) throws IOException {
+    int handshake = readRequest(socket, ApiKey.SASL_HANDSHAKE);
+    DataOutputStream out = new DataOutputStream(socket.getOutputStream());
+    out.writeInt(10);
+    out.writeInt(handshake);
+    out.writeShort(0);
+    out.writeInt(0); // Empty mechanism list.
+  }
+
+  /** Accepts a SASL login with any credentials. */
+  private static void acceptLogin(Socket socket) throws IOException {
+    acceptHandshake(socket);
+    DataOutputStream out = new DataOutputStream(socket.getOutputStream());
+    int token = readRequest(socket, ApiKey.SASL_AUTHENTICATE);
+    out.writeInt(12);
+    out.writeInt(token);
+    out.writeShort(0);
+    out.writeShort(-1); // Null error message.
+    out.writeInt(0); // Empty token.
+    out.flush();
+  }
+
+  @Test
+  void closesConnectionOnRequestTimeout() throws Exception {
+    CompletableFuture<Short> unanswered = sendStopReplica(1);
+    try (Socket socket = peer.accept()) {
+      readRequest(socket);
+      assertTrue(
+          failureReason(unanswered).contains("no response to StopReplica"),
+          failureReason(unanswered));
+      assertEquals(-1, socket.getInputStream().read());
+    }
+  }
+
+  @Test
+  void rejectsResponseWithWrongCorrelationId() throws Exception {
+    CompletableFuture<Short> response = sendStopReplica(1);
+    try (Socket socket = peer.accept()) {
+      respond(socket, readRequest(socket) + 5, 0);
+      assertTrue(
+          failureReason(response).contains("correlation id 5 (expected: 0)"),
+          failureReason(response));
+    }
+  }
+
+  @Test
+  void rejectsOversizedResponse() throws Exception {
+    CompletableFuture<Short> response = sendStopReplica(1);
+    try (Socket socket = peer.accept()) {
+      readRequest(socket);
+      new DataOutputStream(socket.getOutputStream()).writeInt(1 << 30);
+      assertTrue(
+          failureReason(response).contains("frame length: 1073741824"), failureReason(response));
+    }
+  }
+
+  @Test
+  void includesAddressWhenBrokerIsUnreachable() throws Exception {
+    int gone = peer.getLocalPort();
+    peer.close();
+    assertTrue(
+        failureReason(sendStopReplica(1)).contains("127.0.0.1:" + gone + ": cannot be reached"));
+  }
+
+  private static InterBrokerClient newClient(
+      NetworkTransport clientTransport, int port, int timeoutMs) {
+    return new InterBrokerClient(
+        clientTransport.eventLoops().next(),
+        clientTransport,
+        Codecs.interpreted(),
+        "127.0.0.1",
+        port,
+        new InterBrokerClientConfig("test", 2_000, timeoutMs, 1 << 20));
+  }
+
+  private CompletableFuture<Short> sendStopReplica(int controllerEpoch) {
+    CompletableFuture<Short> outcome = new CompletableFuture<>();
+    client.send(
+        ApiKey.STOP_REPLICA,
+        3,
+        new StopReplica.Request(
+            1, false, controllerEpoch, -1, false, List.of(), List.of(), List.of()),
+        StopReplica.Response.class,
+        new InterBrokerCallback<>() {
+          @Override
+          public void onResponse(StopReplica.Response response) {
+            outcome.complete(response.errorCode());
+          }
+
+          @Override
+          public void onFailure(String reason) {
+            outcome.completeExceptionally(new IOException(reason));
+          }
+        });
+    return outcome;
+  }
+
+  /** Reads a StopReplica request and returns its correlation ID. */
+  private static int readRequest(Socket socket) throws IOException {
+    return readRequest(socket, ApiKey.STOP_REPLICA);
+  }
+
+  private static int readRequest(Socket socket, ApiKey expected) throws IOException {
+    DataInputStream in = new DataInputStream(socket.getInputStream());
+    byte[] frame = in.readNBytes(in.readInt());
+    assertEquals(expected.id(), (short) (frame[0] << 8 | frame[1]));
+    return (frame[4] & 0xff) << 24 | (frame[5] & 0xff) << 16 | (frame[6] & 0xff) << 8 | frame[7];
+  }
+
+  private static void respond(Socket socket, int correlationId, int error) throws IOException {
+    DataOutputStream out = new DataOutputStream(socket.getOutputStream());
+    out.writeInt(9);
+    out.writeInt(correlationId);
+    out.writeByte(0); // No tagged fields in the header.
+    out.writeShort(error);
+    out.writeByte(1); // No partition errors.
+    out.writeByte(0);
+    out.flush();
+  }
+
+  private static short await(CompletableFuture<Short> outcome) throws Exception {
+    return outcome.get(10, TimeUnit.SECONDS);
+  }
+
+  private static String failureReason(CompletableFuture<Short> outcome) throws Exception {
+    try {
+      return "responded with " + await(outcome);
+    } catch (ExecutionException failed) {
+      return String.valueOf(requireNonNull(failed.getCause()).getMessage());
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package io.castellan.server.kafka.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.server.kafka.TopicPartition;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+class RetentionLoggingTest {
+  private static final long DAY_MS = 86_400_000;
+
+  @TempDir Path root;
+
+  @ParameterizedTest
+  @CsvSource({"retention.ms, 1000", "retention.bytes, 72"})
+  void retentionLogsPartitionReasonAndOffsets(String key, String value) throws Exception {
+    try (TestLog test = TestLog.create(root, key, value);
+        BrokerLogCapture lines = new BrokerLogCapture()) {
+      test.appendValues(TestLog.NOW - 2000, "a");
+      test.log.roll(TestLog.NOW);
+      test.appendValues(TestLog.NOW, "b");
+      test.log.applyRetention(TestLog.NOW);
+      test.log.applyRetention(TestLog.NOW);
+      assertEquals(
+          List.of(
+              "INFO Deleting segments partition=topic-0 reason=["
+                  + key
+                  + "="
+                  + value
+                  + "] segments=1 bytes=72 fromOffset=0 untilOffset=1"),
+          lines.containing());
+    }
+  }
+
+  @Test
+  void warnsOnceWhenFutureTimestampBlocksRetention() throws Exception {
+    try (TestLog test = TestLog.create(root, "retention.ms", Long.toString(DAY_MS));
+        BrokerLogCapture lines = new BrokerLogCapture()) {
+      test.appendValues(TestLog.NOW + 365 * DAY_MS, "a");
+      test.log.roll(TestLog.NOW);
+      test.log.view().segments()[0].setLastModifiedMs(TestLog.NOW);
+      test.log.applyRetention(TestLog.NOW + DAY_MS);
+      assertEquals(List.of(), lines.containing());
+      test.log.applyRetention(TestLog.NOW + DAY_MS + 1);
+      test.log.applyRetention(TestLog.NOW + DAY_MS + 2);
+      lines.assertOne(
+          "WARN Retention by time is blocked",
+          "partition=topic-0 timestamp=2024-11-13T22:13:20Z offset=0 nextSegmentOffset=1");
+    }
+  }
+
+  @Test
+  void limitsPerPartitionLinesTo100PlusSummary() {
+    List<Runnable> timers = new ArrayList<>();
+    RateLimitedPartitionLogger logger = new RateLimitedPartitionLogger(timers::add);
+    try (BrokerLogCapture lines = new BrokerLogCapture()) {
+      for (int i = 0; i < 10_000; i++) {
+        logger.log(
+            LoggerFactory.getLogger(getClass()),
+            Level.INFO,
+            "Deleted",
+            new TopicPartition("t", i),
+            "");
+      }
+      timers.forEach(Runnable::run);
+      assertEquals(101, lines.containing().size());
+      lines.assertOne("more=9900 examples=[t-100, ");
+    }
+  }
+}

@@ -1,0 +1,19 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.server.config.ConfigTable;
+import io.castellan.server.config.Settings;
+import io.castellan.server.config.TopicConfig;
+import java.util.Map;
+
+/** Creates log configs for tests, using the default broker config. */
+public final class TestLogConfigs {
+  /** The config of a topic with no overrides. */
+  public static final LogConfig DEFAULTS = with(Map.of());
+
+  private TestLogConfigs() {}
+
+  /** Returns the config of a topic with these overrides. */
+  public static LogConfig with(Map<String, String> topic) {
+    return LogConfig.of(TopicConfig.of(topic, Settings.of(ConfigTable.broker(), Map.of())));
+  }
+}

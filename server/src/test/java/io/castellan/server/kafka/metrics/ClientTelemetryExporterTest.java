@@ -1,0 +1,52 @@
+package io.castellan.server.kafka.metrics;
+
+import static io.castellan.server.kafka.telemetry.TelemetryTestUtils.counter;
+import static io.castellan.server.kafka.telemetry.TelemetryTestUtils.gauge;
+import static io.castellan.server.kafka.telemetry.TelemetryTestUtils.push;
+import static io.castellan.server.kafka.telemetry.TelemetryTestUtils.subscribe;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
+import io.castellan.server.lane.ManualClock;
+import io.castellan.server.metrics.PrometheusTextWriter;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ClientTelemetryExporterTest {
+  @Test
+  void collidingNamesAndLabelsGiveOneTypeLineAndOneSampleEach() {
+    ClientTelemetryManager telemetry = new ClientTelemetryManager(1 << 20, new ManualClock());
+    Uuid client = new Uuid(1, 2);
+    subscribe(telemetry, "*");
+    push(
+        telemetry,
+        client,
+        List.of(
+            gauge("x.total", 1),
+            counter("x", 2),
+            gauge("y.z", 3, "a.b", "1"),
+            gauge("y_z", 3, "a_b", "1"),
+            gauge("y-z", 3, "a-b", "1", "empty", "", "__name__", "up"),
+            gauge("castellan_client_telemetry_dropped_total", 4, "v", "\"\n\\")));
+    PrometheusTextWriter text = new PrometheusTextWriter();
+    ClientTelemetryExporter.addTo(text, telemetry);
+    assertEquals(
+        List.of(
+            "# TYPE client_castellan_client_telemetry_dropped_total gauge",
+            "client_castellan_client_telemetry_dropped_total{ID,v=\"\\\"\\n\\\\\",} 4.0",
+            "# TYPE client_x_total_gauge gauge",
+            "client_x_total_gauge{ID,} 1.0",
+            "# TYPE client_y_z gauge",
+            "client_y_z{a_b=\"1\",ID,} 3.0",
+            "# TYPE client_x_total counter",
+            "client_x_total{ID,} 2.0",
+            "# TYPE castellan_client_telemetry_dropped_total counter",
+            "castellan_client_telemetry_dropped_total 0.0"),
+        text.toString()
+            .replace("client_instance_id=\"" + client + "\"", "ID")
+            .lines()
+            .filter(line -> !line.startsWith("# HELP"))
+            .toList());
+  }
+}

@@ -1,0 +1,337 @@
+package io.castellan.server.kafka.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.config.InterBrokerVersion;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.fetcher.ReplicaFetcherConfig;
+import io.castellan.server.kafka.fetcher.ReplicaFetcherManager;
+import io.castellan.server.kafka.fetcher.ReplicationThrottle;
+import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
+import io.castellan.server.kafka.interbroker.ReplicaFetcherVersions;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.PartitionMetadataFile;
+import io.castellan.server.kafka.replica.FollowerSyncState;
+import io.castellan.server.kafka.replica.LeaderEpochEndOffset;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.FileOperation;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests a follower partition, with the test acting as its leader. */
+class FollowerPartitionTest {
+  private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+  private static final Uuid TOPIC_ID = new Uuid(3, 4);
+  private static final int SELF = ReplicaManagerFixture.BROKER;
+  private static final int LEADER = 8;
+
+  @TempDir Path root;
+
+  /** The leaders that the partition stopped following, in order. */
+  private final List<Integer> abandonedLeaders = Collections.synchronizedList(new ArrayList<>());
+
+  /** Two fsyncs for each of thousands of new logs would block the storage lanes. */
+  @Test
+  void topicIdFileIsAwaitedOnlyBeforeFirstRecord() throws Exception {
+    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    List<Runnable> diskTasks = Collections.synchronizedList(new ArrayList<>());
+    try (ReplicaManagerFixture broker =
+        new ReplicaManagerFixture(
+            List.of(root), Map.of(), contextWith(followers), diskTasks::add)) {
+      assertEquals(ErrorCode.NONE, follow(broker));
+      FollowerPartitionProxy follower = followers.take();
+      Path log = root.resolve("orders-0");
+      assertInstanceOf(FollowerAction.SendRequest.class, runStep(follower::resume));
+      assertInstanceOf(
+          FollowerAction.SendRequest.class,
+          runStep(callback -> follower.onFetched(Unpooled.EMPTY_BUFFER, 0, 0, callback)));
+      assertNull(PartitionMetadataFile.read(log));
+
+      ByteBuf records = Unpooled.buffer();
+      new RecordBatchBuilder(records).append(1000, null, new byte[] {1}).finish();
+      assertInstanceOf(
+          FollowerAction.SendRequest.class,
+          runStep(callback -> follower.onFetched(records, 1, 0, callback)));
+      assertEquals(TOPIC_ID, PartitionMetadataFile.read(log));
+      assertEquals(1, broker.find(ORDERS).view().logEndOffset());
+      assertEquals(1, diskTasks.size());
+    }
+  }
+
+  /** A fetcher scans its partitions for stale ones only after this notification. */
+  @Test
+  void notifiesFetcherWhenPartitionStopsFollowing() throws Exception {
+    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    try (ReplicaManagerFixture broker =
+        new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers), Runnable::run)) {
+      assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1));
+      FollowerPartitionProxy first = followers.take();
+      assertTrue(first.isCurrent());
+      assertEquals(List.of(), abandonedLeaders);
+
+      assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2));
+      FollowerPartitionProxy second = followers.take();
+      assertFalse(first.isCurrent());
+      assertTrue(second.isCurrent());
+      assertEquals(List.of(LEADER), abandonedLeaders);
+
+      assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, SELF, 3));
+      assertFalse(second.isCurrent());
+      assertEquals(List.of(LEADER, LEADER), abandonedLeaders);
+
+      assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 4));
+      FollowerPartitionProxy last = followers.take();
+      ReplicaManagerFixture.await(broker.replicaManager.stopReplica(ORDERS, 4, false));
+      assertFalse(last.isCurrent());
+      assertEquals(List.of(LEADER, LEADER, LEADER), abandonedLeaders);
+    }
+  }
+
+  /** num.replica.fetchers changes while a new leader epoch starts. */
+  @Test
+  void staleTransferredPartitionDoesNotReplaceCurrentOne() throws Exception {
+    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<Integer> connectAttempts = new LinkedBlockingQueue<>();
+    try (NetworkTransport transport = NetworkTransport.open("test-io", 1);
+        ReplicaManagerFixture broker =
+            new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers));
+        ReplicaFetcherManager fetchers =
+            new ReplicaFetcherManager(
+                new ReplicaFetcherConfig(
+                    SELF,
+                    1,
+                    500,
+                    1,
+                    1 << 20,
+                    1 << 20,
+                    1,
+                    ReplicaFetcherVersions.of(InterBrokerVersion.of("3.9")),
+                    new InterBrokerClientConfig("test", 2_000, 60_000, 1 << 20),
+                    ReplicationThrottle.NONE),
+                transport.eventLoops(),
+                (leader, loop) -> {
+                  connectAttempts.add(leader);
+                  return null;
+                },
+                () -> -1L)) {
+      assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1));
+      assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2));
+      FollowerPartitionProxy stale = followers.take();
+      fetchers.addPartition(followers.take());
+      fetchers.addPartition(stale);
+      transport.eventLoops().submit(connectAttempts::clear).get();
+      for (int i = 0; i < 10; i++) {
+        assertEquals(
+            LEADER,
+            connectAttempts.poll(60, TimeUnit.SECONDS),
+            "the fetcher must keep connecting to the leader");
+      }
+    }
+  }
+
+  /**
+   * DeleteRecords moved the leader's log start offset into a batch, and a fetch returns that whole
+   * batch.
+   */
+  @Test
+  void followsLeaderWhoseLogStartsInsideBatch() throws Exception {
+    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    try (ReplicaManagerFixture broker =
+        new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers))) {
+      assertEquals(ErrorCode.NONE, follow(broker));
+      FollowerPartitionProxy follower = followers.take();
+      assertFetchesFrom(0, runStep(follower::resume));
+      assertFetchesFrom(2, runStep(callback -> follower.onOutOfRange(2, 3, callback)));
+
+      ByteBuf records = Unpooled.buffer();
+      RecordBatchBuilder batch = new RecordBatchBuilder(records);
+      for (byte value = 0; value < 3; value++) {
+        batch.append(1000, null, new byte[] {value});
+      }
+      batch.finish();
+      assertFetchesFrom(3, runStep(callback -> follower.onFetched(records, 3, 2, callback)));
+      assertEquals(2, broker.find(ORDERS).view().logStartOffset());
+      assertEquals(3, broker.find(ORDERS).view().highWatermark());
+    }
+  }
+
+  /**
+   * Otherwise recovery would start above the truncation point and record too late a start offset
+   * for the new epoch. As leader, this replica would then let followers keep diverged records.
+   */
+  @Test
+  void crashAfterTruncationPreservesNewEpochStartOffset() throws Exception {
+    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    Map<String, String> config = Map.of("segment.bytes", "200");
+    try (ReplicaManagerFixture broker =
+        new ReplicaManagerFixture(List.of(root), config, contextWith(followers))) {
+      assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1, config));
+      FollowerPartitionProxy follower = followers.take();
+      assertFetchesFrom(0, runStep(follower::resume));
+      replicate(follower, 0, 10, 1);
+    }
+    assertEquals("0\n1\norders 0 10\n", recoveryPoints());
+
+    ReplicaManagerFixture broker =
+        new ReplicaManagerFixture(List.of(root), config, contextWith(followers));
+    assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2, config));
+    FollowerPartitionProxy follower = followers.take();
+    assertFetchesFrom(10, runStep(follower::resume));
+    assertFetchesFrom(
+        5, runStep(callback -> follower.onDiverging(new LeaderEpochEndOffset(1, 5), callback)));
+    assertEquals("0\n1\norders 0 5\n", recoveryPoints());
+    replicate(follower, 5, 10, 2);
+    broker.kill();
+
+    try (ReplicaManagerFixture next =
+        new ReplicaManagerFixture(List.of(root), config, contextWith(followers))) {
+      assertEquals(ErrorCode.NONE, applyLeaderAndIsr(next, LEADER, 3, config));
+      LogView log = next.find(ORDERS).view();
+      assertEquals(10, log.logEndOffset());
+      assertEquals(5, log.endOffsetForEpoch(1).startOffset());
+    }
+  }
+
+  @Test
+  void resumesFetchingOnceDiskHasSpace() throws Exception {
+    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    FaultyDisk disk = FaultyDisk.over(root);
+    try (ReplicaManagerFixture broker =
+        new ReplicaManagerFixture(List.of(disk.root()), Map.of(), contextWith(followers))) {
+      assertEquals(ErrorCode.NONE, follow(broker));
+      FollowerPartitionProxy follower = followers.take();
+      assertFetchesFrom(0, runStep(follower::resume));
+      replicate(follower, 0, 1, 1);
+      disk.setFreeSpace(10);
+      assertInstanceOf(FollowerAction.BackOff.class, send(follower, 1, 1));
+      disk.heal();
+      // The disk-full check must pass both before the fetch and when its records arrive.
+      ReplicaManagerFixture.await(
+          () ->
+              runStep(follower::resume) instanceof FollowerAction.SendRequest
+                  && send(follower, 1, 1) instanceof FollowerAction.SendRequest);
+      assertEquals(2, broker.find(ORDERS).view().logEndOffset());
+    }
+  }
+
+  /** All partitions of a fetcher wait for each one's callback, whichever disk they are on. */
+  @Test
+  void backsOffInsteadOfBlockingFetcherOnFullDisk() throws Exception {
+    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    FaultyDisk disk = FaultyDisk.over(root);
+    try (ReplicaManagerFixture broker =
+        new ReplicaManagerFixture(List.of(disk.root()), Map.of(), contextWith(followers))) {
+      assertEquals(ErrorCode.NONE, follow(broker));
+      FollowerPartitionProxy follower = followers.take();
+      assertFetchesFrom(0, runStep(follower::resume));
+      replicate(follower, 0, 10, 1);
+      disk.failWhen(
+          FileOperation.of(FileOperation.Kind.WRITE, "offset-checkpoint.tmp"), FaultyDisk.NO_SPACE);
+      LeaderEpochEndOffset earlier = new LeaderEpochEndOffset(1, 5);
+      assertInstanceOf(
+          FollowerAction.BackOff.class,
+          runStep(callback -> follower.onDiverging(earlier, callback)));
+      disk.heal();
+      ReplicaManagerFixture.await(
+          () -> runStep(follower::resume) instanceof FollowerAction.SendRequest);
+      assertEquals("0\n1\norders 0 0\n", recoveryPoints());
+      replicate(follower, 5, 10, 2);
+    }
+  }
+
+  private String recoveryPoints() throws IOException {
+    return Files.readString(root.resolve("recovery-point-offset-checkpoint"));
+  }
+
+  /** Delivers records of one leader epoch, one per fetch. */
+  private static void replicate(FollowerPartitionProxy follower, long from, long until, int epoch) {
+    for (long offset = from; offset < until; offset++) {
+      assertFetchesFrom(offset + 1, send(follower, offset, epoch));
+    }
+  }
+
+  private static FollowerAction send(FollowerPartitionProxy follower, long offset, int epoch) {
+    ByteBuf records = Unpooled.buffer();
+    new RecordBatchBuilder(records)
+        .baseOffset(offset)
+        .leaderEpoch(epoch)
+        .append(1000, null, new byte[] {1})
+        .finish();
+    return runStep(callback -> follower.onFetched(records, 0, 0, callback));
+  }
+
+  private static void assertFetchesFrom(long offset, FollowerAction action) {
+    FollowerAction.SendRequest request = assertInstanceOf(FollowerAction.SendRequest.class, action);
+    assertEquals(offset, assertInstanceOf(FollowerSyncState.Fetch.class, request.step()).offset());
+  }
+
+  private static ErrorCode follow(ReplicaManagerFixture broker) {
+    return applyLeaderAndIsr(broker, LEADER, 1);
+  }
+
+  private static ErrorCode applyLeaderAndIsr(ReplicaManagerFixture broker, int leader, int epoch) {
+    return applyLeaderAndIsr(broker, leader, epoch, Map.of());
+  }
+
+  private static ErrorCode applyLeaderAndIsr(
+      ReplicaManagerFixture broker, int leader, int epoch, Map<String, String> config) {
+    List<Integer> both = List.of(LEADER, SELF);
+    return ReplicaManagerFixture.await(
+        broker.replicaManager.becomeLeaderOrFollower(
+            new LeaderAndIsrState(
+                ORDERS, TOPIC_ID, leader, epoch, both, both, 0, epoch == 1, config)));
+  }
+
+  private static FollowerAction runStep(Consumer<Consumer<FollowerAction>> step) {
+    CompletableFuture<FollowerAction> next = new CompletableFuture<>();
+    step.accept(next::complete);
+    return ReplicaManagerFixture.await(next);
+  }
+
+  private ReplicationContext contextWith(BlockingQueue<FollowerPartitionProxy> followers) {
+    ReplicationContext standalone = ReplicationContext.STANDALONE;
+    return new ReplicationContext(
+        standalone.maxLagMs(),
+        standalone.isrEligibility(),
+        standalone.isrChangeSubmitter(),
+        new ReplicaFetcherService() {
+          @Override
+          public boolean truncateOnFetch() {
+            return true;
+          }
+
+          @Override
+          public void addPartition(FollowerPartitionProxy follower) {
+            followers.add(follower);
+          }
+
+          @Override
+          public void onPartitionRemoved(TopicPartition partition, int leader) {
+            abandonedLeaders.add(leader);
+          }
+        },
+        standalone.stats());
+  }
+}

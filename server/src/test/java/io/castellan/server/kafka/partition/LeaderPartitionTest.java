@@ -1,0 +1,320 @@
+package io.castellan.server.kafka.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.log.AppendResult;
+import io.castellan.server.kafka.log.TestLogConfigs;
+import io.castellan.server.kafka.replica.IsrChange;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** Tests a leader partition, with the test acting as its followers. */
+class LeaderPartitionTest {
+  private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+  private static final int SELF = ReplicaManagerFixture.BROKER;
+  private static final short ACKS_ALL = -1;
+
+  private record SubmittedChange(IsrChange change, Consumer<AlterPartitionResult> callback) {}
+
+  private final ReplicationStats stats = new ReplicationStats();
+
+  @TempDir Path root;
+  private final LinkedBlockingQueue<SubmittedChange> submitted = new LinkedBlockingQueue<>();
+  private ReplicaManagerFixture broker;
+
+  @BeforeEach
+  void start() {
+    broker =
+        new ReplicaManagerFixture(
+            List.of(root),
+            Map.of(),
+            new ReplicationContext(
+                1,
+                (brokerId, brokerEpoch) -> true,
+                (partition, topicId, change, callback) ->
+                    submitted.add(new SubmittedChange(change, callback)),
+                ReplicationContext.STANDALONE.fetchers(),
+                stats));
+  }
+
+  @AfterEach
+  void stop() {
+    broker.close();
+  }
+
+  @Test
+  void acksAllCompletesOnceWholeIsrHasFetched() {
+    broker.becomeLeader(ORDERS, 1, List.of(SELF, 8, 9), List.of(SELF, 8, 9));
+    CompletableFuture<AppendResult> first = broker.send(ORDERS, ACKS_ALL, "one");
+    CompletableFuture<AppendResult> second = broker.send(ORDERS, ACKS_ALL, "two");
+
+    fetch(8, 2);
+    fetch(9, 0);
+    assertFalse(first.isDone());
+    fetch(9, 1);
+    assertEquals(ErrorCode.NONE, ReplicaManagerFixture.await(first).error());
+    assertFalse(second.isDone());
+    fetch(9, 2);
+    assertEquals(ErrorCode.NONE, ReplicaManagerFixture.await(second).error());
+    assertEquals(2, broker.find(ORDERS).view().highWatermark());
+  }
+
+  @Test
+  void loweringMinIsrAdvancesHighWatermark() {
+    broker.becomeLeader(ORDERS, 1, List.of(SELF), List.of(SELF, 8));
+    broker.find(ORDERS).updateConfig(TestLogConfigs.with(Map.of("min.insync.replicas", "2")));
+    broker.append(ORDERS, "one");
+    assertEquals(0, broker.find(ORDERS).view().highWatermark());
+    broker.find(ORDERS).updateConfig(TestLogConfigs.with(Map.of("min.insync.replicas", "1")));
+    ReplicaManagerFixture.await(() -> broker.find(ORDERS).view().highWatermark() == 1);
+  }
+
+  @Test
+  void ignoresFollowerFetchFromOtherLeaderEpoch() {
+    broker.becomeLeader(ORDERS, 2, List.of(SELF, 8), List.of(SELF, 8));
+    broker.send(ORDERS, ACKS_ALL, "one");
+    broker.onLaneOf(ORDERS, () -> broker.find(ORDERS).onFollowerFetch(fetchInfo(8, 1, 1)));
+    assertEquals(0, broker.find(ORDERS).view().highWatermark());
+  }
+
+  @Test
+  void laggingFollowerLeavesIsrAndRejoinsWhenCaughtUp() throws Exception {
+    broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
+    CompletableFuture<AppendResult> waiting = broker.send(ORDERS, ACKS_ALL, "one");
+    ReplicaManagerFixture.await(
+        () -> {
+          broker.onLaneOf(ORDERS, () -> broker.hosted(ORDERS).maybeShrinkIsr());
+          return !submitted.isEmpty();
+        });
+    SubmittedChange shrink = nextSubmitted();
+    assertEquals(List.of(SELF), shrink.change().isr());
+    assertFalse(waiting.isDone());
+    shrink.callback().accept(new AlterPartitionResult.Committed(SELF, 1, List.of(SELF), false, 1));
+    assertEquals(ErrorCode.NONE, ReplicaManagerFixture.await(waiting).error());
+    assertEquals(List.of(SELF), broker.find(ORDERS).role().isr());
+
+    fetch(8, 1);
+    SubmittedChange expand = nextSubmitted();
+    assertEquals(List.of(SELF, 8), expand.change().isr());
+    assertEquals(1, expand.change().partitionEpoch());
+    expand.callback().accept(new AlterPartitionResult.Unknown());
+    SubmittedChange retry = nextSubmitted();
+    assertEquals(expand.change(), retry.change());
+    retry
+        .callback()
+        .accept(new AlterPartitionResult.Committed(SELF, 1, List.of(SELF, 8), false, 2));
+    ReplicaManagerFixture.await(() -> broker.find(ORDERS).role().isr().size() == 2);
+  }
+
+  /** A follower rejoins the ISR only by fetching the partition. */
+  @Test
+  void isrShrinkWakesParkedFollower() throws Exception {
+    broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
+    broker.append(ORDERS, "one");
+    ReplicaManagerFixture.await(
+        () -> {
+          broker.onLaneOf(ORDERS, () -> broker.hosted(ORDERS).maybeShrinkIsr());
+          return !submitted.isEmpty();
+        });
+    SubmittedChange shrink = nextSubmitted();
+    fetch(8, 1);
+    ReplicaManagerFixture.await(() -> broker.find(ORDERS).view().highWatermark() == 1);
+    AtomicInteger woken = new AtomicInteger();
+    park(8, woken);
+    assertEquals(0, woken.get());
+
+    shrink.callback().accept(new AlterPartitionResult.Committed(SELF, 1, List.of(SELF), false, 1));
+    ReplicaManagerFixture.await(() -> woken.get() == 1);
+    park(8, woken); // a follower outside the ISR is woken again at once
+    assertEquals(2, woken.get());
+  }
+
+  /** Otherwise an acks=all append would wait for the follower's fetch to time out. */
+  @Test
+  void parkedFollowerIsWokenByAppendAfterLogStartOffsetMoves() throws Exception {
+    broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
+    broker.append(ORDERS, "one");
+    fetch(8, 1);
+    ReplicaManagerFixture.await(() -> broker.find(ORDERS).view().highWatermark() == 1);
+    AtomicInteger woken = new AtomicInteger();
+    AtomicInteger wokenForRecords = new AtomicInteger();
+    park(8, woken, wokenForRecords);
+    broker.find(ORDERS).deleteRecords(1, 0, (error, start) -> {});
+    ReplicaManagerFixture.await(() -> woken.get() == 1);
+    assertEquals(0, wokenForRecords.get());
+
+    broker.append(ORDERS, "two");
+    ReplicaManagerFixture.await(() -> wokenForRecords.get() == 1);
+    assertEquals(2, woken.get());
+  }
+
+  private void park(int follower, AtomicInteger woken) {
+    park(follower, woken, new AtomicInteger());
+  }
+
+  private void park(int follower, AtomicInteger woken, AtomicInteger wokenForRecords) {
+    ParkedFollower parked =
+        new ParkedFollower() {
+          @Override
+          public int brokerId() {
+            return follower;
+          }
+
+          @Override
+          public long lastFetchMs() {
+            return Long.MIN_VALUE;
+          }
+
+          @Override
+          public void wake(boolean hasRecords) {
+            woken.incrementAndGet();
+            if (hasRecords) {
+              wokenForRecords.incrementAndGet();
+            }
+          }
+        };
+    PartitionProxy partition = broker.find(ORDERS);
+    broker.onLaneOf(ORDERS, () -> partition.parkFollower(parked, 1, partition.view()));
+  }
+
+  @Test
+  void replicaOnReplacedDiskDoesNotLeadWithEmptyLog() throws Exception {
+    broker.directories.verifyAndWriteMetaProperties(SELF, "cluster", List.of(ORDERS), 0);
+    List<Integer> both = List.of(SELF, 8);
+    // A new partition may arrive without isNew after a controller failover.
+    assertEquals(ErrorCode.NONE, broker.becomeLeader(new TopicPartition("made", 0), 4, both, both));
+    assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(ORDERS, 4, both, both));
+    // The controller then leaves the partition leaderless. Creating the log now would let it become
+    // leader next.
+    assertEquals(
+        ErrorCode.KAFKA_STORAGE_ERROR, broker.applyLeaderAndIsr(ORDERS, -1, 5, both, both));
+    assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(ORDERS, 6, both, both));
+    assertEquals(ErrorCode.NONE, broker.becomeLeader(new TopicPartition("alone", 0), 4));
+    assertEquals(ErrorCode.NONE, broker.becomeLeader(new TopicPartition("new", 0), 1, both, both));
+    assertEquals(2, stats.lossesPrevented());
+    Files.delete(root.resolve(".castellan_new_disk"));
+    assertEquals(ErrorCode.NONE, broker.becomeLeader(ORDERS, 4, both, both));
+  }
+
+  /**
+   * An error would prompt the operator to force a leader, which would lose the other replica's
+   * records.
+   */
+  @Test
+  void logsOnlyWarningWhileReplacedDiskWaitsForIsrMember() {
+    broker.directories.verifyAndWriteMetaProperties(SELF, "cluster", List.of(ORDERS), 0);
+    Logger logger = (Logger) LoggerFactory.getLogger(ReplicaManager.class);
+    ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    lines.start();
+    logger.addAppender(lines);
+    try {
+      broker.applyLeaderAndIsr(ORDERS, -1, 5, List.of(SELF, 8), List.of(SELF, 8));
+      broker.applyLeaderAndIsr(ORDERS, -1, 6, List.of(SELF), List.of(SELF, 8));
+    } finally {
+      logger.detachAppender(lines);
+    }
+    assertEquals(
+        List.of(Level.WARN, Level.ERROR),
+        lines.list.stream().map(ILoggingEvent::getLevel).toList());
+  }
+
+  @Test
+  void replicaOnReplacedDiskMayLeadAfterFollowing() {
+    broker.directories.verifyAndWriteMetaProperties(SELF, "cluster", List.of(ORDERS), 0);
+    List<Integer> both = List.of(SELF, 8);
+    assertEquals(ErrorCode.NONE, broker.applyLeaderAndIsr(ORDERS, 8, 4, List.of(8), both));
+    assertEquals(ErrorCode.NONE, broker.becomeLeader(ORDERS, 5, both, both));
+  }
+
+  @Test
+  void deleteRecordsCompletesOnceAllReplicasAdvanceLogStart() {
+    broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
+    broker.send(ORDERS, ACKS_ALL, "one");
+    broker.send(ORDERS, ACKS_ALL, "two");
+    fetch(8, 2);
+    CompletableFuture<String> deleted = new CompletableFuture<>();
+    broker
+        .find(ORDERS)
+        .deleteRecords(1, 60_000, (error, start) -> deleted.complete(error + " " + start));
+    fetch(8, 2);
+    assertFalse(deleted.isDone());
+    broker.onLaneOf(
+        ORDERS, () -> broker.find(ORDERS).onFollowerFetch(new FollowerFetchInfo(8, -1, 1, 2, 1)));
+    assertEquals("NONE 1", ReplicaManagerFixture.await(deleted));
+  }
+
+  /**
+   * Otherwise a consumer would be redirected back and forth between replicas and never reset its
+   * offset.
+   */
+  @Test
+  void offsetIsReadableOnAllIsrOnlyWithinCommonRange() {
+    broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
+    broker.send(ORDERS, ACKS_ALL, "one");
+    broker.send(ORDERS, ACKS_ALL, "two");
+    PartitionProxy partition = broker.find(ORDERS);
+    assertFalse(partition.isReadableOnAllIsr(0));
+    fetch(8, 2);
+    ReplicaManagerFixture.await(() -> partition.isReadableOnAllIsr(2));
+    assertTrue(partition.isReadableOnAllIsr(0));
+    assertFalse(partition.isReadableOnAllIsr(3));
+    broker.onLaneOf(ORDERS, () -> partition.onFollowerFetch(new FollowerFetchInfo(8, -1, 1, 2, 1)));
+    assertFalse(partition.isReadableOnAllIsr(0));
+    assertTrue(partition.isReadableOnAllIsr(1));
+  }
+
+  private SubmittedChange nextSubmitted() throws InterruptedException {
+    SubmittedChange next = submitted.poll(20, TimeUnit.SECONDS);
+    if (next == null) {
+      throw new AssertionError("no ISR change was submitted within 20 s");
+    }
+    return next;
+  }
+
+  private void fetch(int follower, long offset) {
+    broker.onLaneOf(
+        ORDERS, () -> broker.find(ORDERS).onFollowerFetch(fetchInfo(follower, 1, offset)));
+  }
+
+  private static FollowerFetchInfo fetchInfo(int follower, int leaderEpoch, long offset) {
+    return new FollowerFetchInfo(follower, -1, leaderEpoch, offset, 0);
+  }
+
+  /** Otherwise a former leader would retry its ISR changes forever. */
+  @Test
+  void formerLeaderStopsRetryingIsrChange() throws Exception {
+    List<Integer> both = List.of(SELF, 8);
+    broker.becomeLeader(ORDERS, 1, List.of(SELF), both);
+    fetch(8, 0);
+    nextSubmitted()
+        .callback()
+        .accept(new AlterPartitionResult.Rejected(ErrorCode.FENCED_LEADER_EPOCH));
+    nextSubmitted()
+        .callback()
+        .accept(new AlterPartitionResult.Rejected(ErrorCode.FENCED_LEADER_EPOCH));
+    assertEquals(ErrorCode.NONE, broker.applyLeaderAndIsr(ORDERS, 8, 2, both, both));
+    submitted.clear();
+    assertNull(submitted.poll(1200, TimeUnit.MILLISECONDS));
+  }
+}

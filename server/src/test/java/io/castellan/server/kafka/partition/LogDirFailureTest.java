@@ -1,0 +1,387 @@
+package io.castellan.server.kafka.partition;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.log.AppendResult;
+import io.castellan.server.kafka.log.CleanerWorkspace;
+import io.castellan.server.kafka.log.LogDirectory;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.TestLogConfigs;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.FileOperation;
+import io.castellan.server.simulation.files.FileOperation.Kind;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests partitions whose disk fails or fills up. */
+class LogDirFailureTest {
+  private static final TopicPartition PARTITION = new TopicPartition("one", 0);
+  private static final TopicPartition OTHER = new TopicPartition("other", 0);
+
+  @TempDir Path root;
+
+  @Test
+  void failedDirectoryGoesOfflineWhileOthersKeepServing() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    Path a = disk.root().resolve("a");
+    Path b = disk.root().resolve("b");
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a, b), Map.of())) {
+      broker.becomeLeader(PARTITION, 1);
+      broker.becomeLeader(OTHER, 1);
+      broker.assertAppends(PARTITION, "1");
+      broker.assertAppends(OTHER, "2");
+      Path failing = broker.find(PARTITION).logDirectory();
+      disk.failWhen(
+          FileOperation.below(failing).and(FileOperation.changes()), FaultyDisk.INPUT_OUTPUT_ERROR);
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.append(PARTITION, "lost").error());
+      ReplicaManagerFixture.await(
+          () -> broker.find(PARTITION).role().error() == ErrorCode.KAFKA_STORAGE_ERROR);
+      assertEquals(List.of(failing), broker.offline);
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 2));
+      broker.assertAppends(OTHER, "3");
+      disk.heal();
+    }
+    // After the disk is repaired, all acknowledged records are still there.
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a, b), Map.of())) {
+      broker.becomeLeader(PARTITION, 3);
+      broker.becomeLeader(OTHER, 3);
+      assertEquals(List.of("1"), broker.values(PARTITION));
+      assertEquals(List.of("2", "3"), broker.values(OTHER));
+    }
+  }
+
+  @Test
+  void fullDiskRejectsProduceServesFetchAndRecovers() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    Path a = disk.root().resolve("a");
+    List<String> accepted = new ArrayList<>();
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), Map.of())) {
+      broker.becomeLeader(PARTITION, 1);
+      broker.assertAppends(PARTITION, "first");
+      accepted.add("first");
+      disk.setFreeSpace(100);
+      for (int i = 0; i < 20; i++) {
+        if (broker.append(PARTITION, "while full " + i).error() == ErrorCode.NONE) {
+          accepted.add("while full " + i);
+        }
+      }
+      assertTrue(accepted.size() < 4, "accepted: " + accepted);
+      assertEquals(accepted, broker.values(PARTITION));
+      assertTrue(broker.offline.isEmpty(), "the directory stays online");
+      long writes = disk.count(FileOperation.of(Kind.WRITE, ".log"));
+      assertTrue(writes < 10, "rejected appends must not reach the disk, writes: " + writes);
+      disk.heal();
+      ReplicaManagerFixture.await(
+          () -> broker.append(PARTITION, "again").error() == ErrorCode.NONE);
+      accepted.add("again");
+      broker.assertAppends(PARTITION, "last");
+      accepted.add("last");
+      assertEquals(accepted, broker.values(PARTITION));
+    }
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), Map.of())) {
+      broker.becomeLeader(PARTITION, 2);
+      assertEquals(accepted, broker.values(PARTITION));
+    }
+  }
+
+  @Test
+  void fullDiskDoesNotTakeDirectoryOffline() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    Path a = disk.root().resolve("a");
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), Map.of())) {
+      broker.becomeLeader(PARTITION, 1);
+      broker.assertAppends(PARTITION, "first");
+      disk.setFreeSpace(0);
+      assertEquals(
+          ErrorCode.NONE, broker.becomeLeader(OTHER, 1), "an empty log needs no disk space");
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.append(OTHER, "refused").error());
+      assertTrue(broker.offline.isEmpty());
+      assertEquals(List.of("first"), broker.values(PARTITION));
+      disk.heal();
+      ReplicaManagerFixture.await(() -> broker.append(OTHER, "taken").error() == ErrorCode.NONE);
+      assertEquals(List.of("taken"), broker.values(OTHER));
+    }
+  }
+
+  @Test
+  void stagedAppendFailsIfMaintenanceCommitHitsFullDisk() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    Path a = disk.root().resolve("a");
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), Map.of())) {
+      broker.becomeLeader(PARTITION, 1);
+      broker.assertAppends(PARTITION, "first");
+      Lane lane = broker.find(PARTITION).lane();
+      CountDownLatch gate = new CountDownLatch(1);
+      lane.execute(() -> assertDoesNotThrow(() -> gate.await(20, TimeUnit.SECONDS)));
+      CompletableFuture<AppendResult> lost = broker.send(PARTITION, "staged when upkeep comes");
+      CompletableFuture<Void> maintenance = new CompletableFuture<>();
+      lane.execute(
+          () -> {
+            broker
+                .hosted(PARTITION)
+                .runMaintenance(log -> log.applyRetention(System.currentTimeMillis()));
+            maintenance.complete(null);
+          });
+      disk.setFreeSpace(10);
+      gate.countDown();
+      ReplicaManagerFixture.await(maintenance);
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, ReplicaManagerFixture.await(lost).error());
+      assertEquals(List.of("first"), broker.values(PARTITION));
+      disk.heal();
+    }
+  }
+
+  @Test
+  void topicCreatedOnFullDiskIsServedOnceSpaceIsFreed() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    Path a = disk.root().resolve("a");
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), Map.of())) {
+      AtomicInteger reports = broker.roleRequests;
+      disk.failWhen(FileOperation.of(Kind.CREATE_DIRECTORY), FaultyDisk.NO_SPACE);
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 1));
+      disk.heal();
+      // The controller considers the replica offline and must be notified that it is back.
+      ReplicaManagerFixture.await(() -> reports.get() == 1);
+      ReplicaManagerFixture.await(() -> broker.replicaManager.table().find(PARTITION) != null);
+      ReplicaManagerFixture.await(
+          () -> broker.append(PARTITION, "first").error() == ErrorCode.NONE);
+      assertEquals(List.of("first"), broker.values(PARTITION));
+    }
+  }
+
+  @Test
+  void shutdownAndRecoveryOnFullDiskKeepDirectoryOnline() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    Path a = disk.root().resolve("a");
+    Map<String, String> small = Map.of("segment.bytes", "300");
+    List<String> accepted = new ArrayList<>();
+    ReplicaManagerFixture first = new ReplicaManagerFixture(List.of(a), small);
+    first.becomeLeader(PARTITION, 1);
+    for (int i = 0; i < 5; i++) {
+      accepted.add(i + "x".repeat(200));
+      first.assertAppends(PARTITION, accepted.get(i));
+    }
+    disk.setFreeSpace(0);
+    first.close();
+    assertEquals(List.of(), first.offline);
+    assertFalse(Files.exists(a.resolve(".kafka_cleanshutdown")));
+
+    disk.failWhen(FileOperation.of(Kind.WRITE, "index"), FaultyDisk.NO_SPACE);
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), small)) {
+      assertEquals(1, broker.directories.online().size());
+      broker.becomeLeader(PARTITION, 2);
+      disk.heal();
+      ReplicaManagerFixture.await(() -> broker.replicaManager.table().find(PARTITION) != null);
+      assertEquals(accepted, broker.values(PARTITION));
+      ReplicaManagerFixture.await(() -> broker.append(PARTITION, "more").error() == ErrorCode.NONE);
+    }
+    assertTrue(Files.exists(a.resolve(".kafka_cleanshutdown")));
+  }
+
+  /** An empty replacement log would become leader and truncate the other replicas. */
+  @Test
+  void doesNotRecreateLogWhileDirectoryIsOfflineSinceStartup() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    List<Path> dirs = List.of(disk.root().resolve("a"), disk.root().resolve("b"));
+    Path lost;
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs, Map.of())) {
+      broker.becomeLeader(PARTITION, 1);
+      broker.becomeLeader(OTHER, 1);
+      broker.assertAppends(PARTITION, "1");
+      broker.assertAppends(OTHER, "2");
+      lost = broker.find(PARTITION).logDirectory();
+    }
+    disk.failWhen(FileOperation.below(lost), FaultyDisk.INPUT_OUTPUT_ERROR);
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs, Map.of())) {
+      List<Integer> both = List.of(ReplicaManagerFixture.BROKER, 8);
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 2));
+      assertEquals(
+          ErrorCode.KAFKA_STORAGE_ERROR, broker.applyLeaderAndIsr(PARTITION, 8, 3, both, both));
+      assertEquals(ErrorCode.NONE, broker.becomeLeader(OTHER, 2));
+      assertEquals(ErrorCode.NONE, broker.becomeLeader(new TopicPartition("new", 0), 1));
+      broker.assertAppends(OTHER, "3");
+    }
+    disk.heal();
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs, Map.of())) {
+      broker.becomeLeader(PARTITION, 4);
+      assertEquals(lost, broker.find(PARTITION).logDirectory());
+      assertEquals(List.of("1"), broker.values(PARTITION));
+    }
+  }
+
+  /** A roll writes the staged appends and then fails to create the next segment. */
+  @Test
+  void acknowledgesAppendsWrittenBeforeRollHitsFullDisk() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    Map<String, String> small = Map.of("segment.bytes", "500");
+    try (ReplicaManagerFixture broker =
+        new ReplicaManagerFixture(List.of(disk.root().resolve("a")), small)) {
+      broker.becomeLeader(PARTITION, 1);
+      broker.assertAppends(PARTITION, "first");
+      CountDownLatch gate = new CountDownLatch(1);
+      broker
+          .find(PARTITION)
+          .lane()
+          .execute(() -> assertDoesNotThrow(() -> gate.await(20, TimeUnit.SECONDS)));
+      List<CompletableFuture<AppendResult>> burst = new ArrayList<>();
+      List<String> values = List.of("second", "third", "large".repeat(80));
+      values.forEach(value -> burst.add(broker.send(PARTITION, value)));
+      disk.failWhen(FileOperation.of(Kind.CREATE), FaultyDisk.NO_SPACE);
+      gate.countDown();
+      List<String> acknowledged = new ArrayList<>(List.of("first"));
+      for (int i = 0; i < burst.size(); i++) {
+        if (ReplicaManagerFixture.await(burst.get(i)).error() == ErrorCode.NONE) {
+          acknowledged.add(values.get(i));
+        }
+      }
+      assertEquals(List.of("first", "second", "third"), acknowledged);
+      assertEquals(acknowledged, broker.values(PARTITION));
+      assertEquals(3, broker.find(PARTITION).view().highWatermark());
+      disk.heal();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "b"})
+  void fullDirectoryDoesNotBlockCompactionInAnother(String full) throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    List<Path> dirs = List.of(disk.root().resolve("a"), disk.root().resolve("b"));
+    Map<String, String> small = Map.of("segment.bytes", "300");
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs, small);
+        Lane maintenance = lane("upkeep")) {
+      maintenance.start();
+      PartitionProxy healthy = null;
+      for (TopicPartition partition : List.of(PARTITION, OTHER)) {
+        broker.becomeLeader(partition, 1);
+        for (int i = 0; i < 10; i++) {
+          broker.assertAppends(partition, "x".repeat(100));
+        }
+        PartitionProxy proxy = broker.find(partition);
+        proxy.updateConfig(
+            TestLogConfigs.with(Map.of("segment.bytes", "300", "cleanup.policy", "compact")));
+        healthy = proxy.logDirectory().endsWith(full) ? healthy : proxy;
+      }
+      assertNotNull(healthy);
+      LogView log = healthy.view();
+      disk.failWhen(
+          FileOperation.below(root.resolve(full))
+              .and(FileOperation.of(Kind.WRITE, "offset-checkpoint.tmp")),
+          FaultyDisk.NO_SPACE);
+      try (LogCleaner cleaner =
+          new LogCleaner(
+              broker.logManager,
+              broker.replicaManager.table(),
+              maintenance,
+              threads -> new LaneGroup("cleaner", threads, 100, Clock.SYSTEM, this::fail),
+              directory -> {})) {
+        cleaner.update(
+            new LogCleaner.Config(
+                1, 50, new CleanerWorkspace.Limits(1 << 20, 0.9, 1 << 16), Double.MAX_VALUE));
+        PartitionProxy compacted = healthy;
+        ReplicaManagerFixture.await(() -> compacted.view().sizeInBytes() < log.sizeInBytes());
+      }
+      disk.heal();
+    }
+  }
+
+  /** The controller and truncating followers both wait for checkpoint writes. */
+  @Test
+  void slowSegmentFsyncDoesNotBlockPartitionDeletion() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    List<Path> dirs = List.of(disk.root().resolve("a"), disk.root().resolve("b"));
+    long never = Long.MAX_VALUE;
+    try (ReplicaManagerFixture broker =
+            new ReplicaManagerFixture(dirs, Map.of("segment.bytes", "300"));
+        Lane lane = lane("upkeep");
+        LaneGroup flushLanes = new LaneGroup("force", 2, 100, Clock.SYSTEM, this::fail)) {
+      lane.start();
+      flushLanes.start();
+      broker.becomeLeader(PARTITION, 1);
+      broker.becomeLeader(OTHER, 1);
+      for (int i = 0; i < 5; i++) {
+        broker.assertAppends(PARTITION, "x".repeat(200));
+      }
+      Predicate<FileOperation> segmentFsync =
+          FileOperation.below(broker.find(PARTITION).logDirectory())
+              .and(FileOperation.of(Kind.FSYNC, ".log"));
+      disk.hangWhen(segmentFsync);
+      new LogMaintenance(
+              new LogMaintenance.Config(never, never, never, 10, never, never, never),
+              () -> never,
+              broker.logManager,
+              lane,
+              flushLanes)
+          .start();
+      ReplicaManagerFixture.await(() -> disk.count(segmentFsync) > 0);
+      assertEquals(
+          ErrorCode.NONE,
+          ReplicaManagerFixture.await(broker.replicaManager.stopReplica(OTHER, -2, true)));
+      disk.heal();
+    }
+  }
+
+  /** One unreadable block must not take the whole directory offline. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void readErrorTakesDirectoryOfflineOnlyIfWritesFailToo(boolean writesFail) throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    List<Path> dirs = List.of(disk.root().resolve("a"), disk.root().resolve("b"));
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs, Map.of())) {
+      broker.becomeLeader(PARTITION, 1);
+      broker.assertAppends(PARTITION, "1");
+      Path failing = broker.find(PARTITION).logDirectory();
+      LogDirectory directory = broker.directories.online(failing);
+      assertNotNull(directory);
+      refreshCheckpoints(broker, directory);
+      disk.failWhen(
+          FileOperation.below(failing)
+              .and(operation -> writesFail || operation.kind() == Kind.READ),
+          FaultyDisk.INPUT_OUTPUT_ERROR);
+      refreshCheckpoints(broker, directory);
+      assertEquals(
+          List.of(),
+          broker.offline,
+          "unchanged checkpoints are not rewritten, so the failure is not detected yet");
+      broker.find(PARTITION).onReadFailure();
+      broker.onLaneOf(PARTITION, () -> {});
+      refreshCheckpoints(broker, directory);
+      assertEquals(writesFail ? List.of(failing) : List.of(), broker.offline);
+      disk.heal();
+    }
+  }
+
+  private static void refreshCheckpoints(ReplicaManagerFixture broker, LogDirectory directory) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    broker.checkpoints.refresh(directory, () -> done.complete(null), null);
+    ReplicaManagerFixture.await(done);
+  }
+
+  private Lane lane(String name) {
+    return new Lane(name, 100, Clock.SYSTEM, this::fail);
+  }
+
+  private void fail(Lane lane, Throwable error) {
+    throw new AssertionError(lane.name(), error);
+  }
+}

@@ -1,0 +1,77 @@
+package io.castellan.server.kafka.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.log.PartitionMetadataFile;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.FileOperation;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PendingTopicIdWriteTest {
+  private static final Uuid ID = new Uuid(7, 8);
+
+  private final Path directory;
+
+  PendingTopicIdWriteTest(@TempDir Path directory) {
+    this.directory = directory;
+  }
+
+  @Test
+  void writesFileOnlyOnce() throws Exception {
+    PendingTopicIdWrite file = new PendingTopicIdWrite(directory, ID);
+    file.write();
+    assertEquals(ID, PartitionMetadataFile.read(directory));
+    Path written = directory.resolve("partition.metadata");
+    Files.delete(written);
+    file.write();
+    assertFalse(Files.exists(written));
+  }
+
+  @Test
+  void doesNotRecreateDeletedLogDirectory() {
+    Path gone = directory.resolve("orders-3");
+    new PendingTopicIdWrite(gone, ID).write();
+    assertFalse(Files.exists(gone));
+  }
+
+  /**
+   * A topic is deleted on a full disk and recreated while the old topic id's write is still
+   * pending.
+   */
+  @Test
+  void failedWriteIsNotRetriedAfterCancel() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(directory);
+    disk.setFreeSpace(0);
+    PendingTopicIdWrite file = new PendingTopicIdWrite(disk.root(), ID);
+    assertThrows(StorageException.class, file::write);
+    file.cancelAndAwait();
+    disk.heal();
+    file.write();
+    assertNull(PartitionMetadataFile.read(directory));
+  }
+
+  @Test
+  void cancelBeforeWriteDoesNoDiskIo() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(directory);
+    PendingTopicIdWrite file = new PendingTopicIdWrite(disk.root(), ID);
+    file.cancelAndAwait();
+    file.write();
+    assertEquals(0, disk.count(FileOperation.changes()));
+  }
+
+  @Test
+  void reportsWriteFailureToEveryCaller() throws Exception {
+    Files.createDirectories(directory.resolve("partition.metadata.tmp"));
+    PendingTopicIdWrite file = new PendingTopicIdWrite(directory, ID);
+    assertThrows(StorageException.class, file::write);
+    assertThrows(StorageException.class, file::write);
+  }
+}

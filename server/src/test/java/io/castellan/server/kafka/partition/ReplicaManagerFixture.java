@@ -1,0 +1,236 @@
+package io.castellan.server.kafka.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.log.AppendOrigin;
+import io.castellan.server.kafka.log.AppendResult;
+import io.castellan.server.kafka.log.LogContents;
+import io.castellan.server.kafka.log.TestLogConfigs;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneGroup;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/**
+ * A test fixture with a replica manager, its log directories, storage lanes and log mover, but no
+ * broker. Checkpoints are written only on demand and at shutdown.
+ */
+public final class ReplicaManagerFixture implements AutoCloseable {
+  static final int BROKER = 7;
+  private static final Uuid TOPIC_ID = new Uuid(1, 2);
+
+  final LogDirectories directories;
+  public final ReplicaManager replicaManager;
+  final LogManager logManager;
+  final AtomicInteger roleRequests = new AtomicInteger();
+  final ReplicaAlterLogDirsManager mover;
+  final CheckpointWriter checkpoints;
+  final AtomicLong moveBytesPerSecond = new AtomicLong(Long.MAX_VALUE);
+  final List<Path> offline = new CopyOnWriteArrayList<>();
+  private final Map<String, String> topicConfig;
+  private final AtomicReference<Throwable> laneFailure = new AtomicReference<>();
+  private final Lane moverLane;
+
+  public ReplicaManagerFixture(List<Path> dirs, Map<String, String> topicConfig) {
+    this(dirs, topicConfig, ReplicationContext.STANDALONE);
+  }
+
+  ReplicaManagerFixture(
+      List<Path> dirs, Map<String, String> topicConfig, ReplicationContext context) {
+    this(dirs, topicConfig, context, Runnable::run);
+  }
+
+  ReplicaManagerFixture(
+      List<Path> dirs,
+      Map<String, String> topicConfig,
+      ReplicationContext context,
+      Executor diskExecutor) {
+    this.topicConfig = topicConfig;
+    directories = LogDirectories.open(dirs);
+    LaneGroup lanes =
+        new LaneGroup("storage", 2, 1000, Clock.SYSTEM, (lane, error) -> laneFailure.set(error));
+    moverLane = new Lane("mover", 1000, Clock.SYSTEM, (lane, error) -> laneFailure.set(error));
+    moverLane.start();
+    logManager = new LogManager(directories, lanes, moverLane, diskExecutor);
+    checkpoints = logManager.checkpoints();
+    PartitionTable table = new PartitionTable();
+    mover = new ReplicaAlterLogDirsManager(logManager, table, moverLane, moveBytesPerSecond::get);
+    replicaManager =
+        ReplicaManager.open(
+            new ReplicaManager.Config(
+                BROKER,
+                2,
+                TestLogConfigs.with(topicConfig),
+                (topic, overrides) -> TestLogConfigs.with(overrides)),
+            logManager,
+            table,
+            context,
+            mover,
+            roleRequests::incrementAndGet);
+    directories.onOffline(offline::add);
+  }
+
+  public ErrorCode becomeLeader(TopicPartition partition, int epoch) {
+    return becomeLeader(partition, epoch, List.of(BROKER), List.of(BROKER));
+  }
+
+  ErrorCode becomeLeader(
+      TopicPartition partition, int epoch, List<Integer> isr, List<Integer> replicas) {
+    return applyLeaderAndIsr(partition, BROKER, epoch, isr, replicas);
+  }
+
+  /** Applies a LeaderAndIsr partition state and returns the result. */
+  ErrorCode applyLeaderAndIsr(
+      TopicPartition partition, int leader, int epoch, List<Integer> isr, List<Integer> replicas) {
+    return await(
+        replicaManager.becomeLeaderOrFollower(
+            new LeaderAndIsrState(
+                partition, TOPIC_ID, leader, epoch, isr, replicas, 0, epoch == 1, topicConfig)));
+  }
+
+  PartitionProxy find(TopicPartition partition) {
+    PartitionProxy found = replicaManager.table().find(partition);
+    assertNotNull(found);
+    return found;
+  }
+
+  /** Returns the partition object. Must be called on its lane. */
+  Partition hosted(TopicPartition partition) {
+    for (StorageLane owner : logManager.storageLanes()) {
+      if (owner.lane() == find(partition).lane()) {
+        StorageLane.HostedPartition hosted = owner.get(partition);
+        assertNotNull(hosted);
+        return hosted.partition();
+      }
+    }
+    throw new AssertionError("no storage lane hosts " + partition);
+  }
+
+  public AppendResult append(TopicPartition partition, String... values) {
+    return await(send(partition, values));
+  }
+
+  CompletableFuture<AppendResult> send(TopicPartition partition, String... values) {
+    return send(partition, (short) 1, values);
+  }
+
+  /** Runs a task on a partition's lane and waits for it. */
+  void onLaneOf(TopicPartition partition, Runnable task) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    find(partition)
+        .lane()
+        .execute(
+            () -> {
+              task.run();
+              done.complete(null);
+            });
+    await(done);
+  }
+
+  CompletableFuture<AppendResult> send(TopicPartition partition, short acks, String... values) {
+    ByteBuf records = Unpooled.directBuffer();
+    RecordBatchBuilder builder = new RecordBatchBuilder(records);
+    for (String value : values) {
+      builder.append(1000, null, value.getBytes(StandardCharsets.UTF_8));
+    }
+    builder.finish();
+    CompletableFuture<AppendResult> outcome = new CompletableFuture<>();
+    find(partition)
+        .append(
+            new AppendRequest(
+                records,
+                AppendOrigin.CLIENT,
+                acks,
+                10_000,
+                result -> {
+                  records.release();
+                  outcome.complete(result);
+                }));
+    return outcome;
+  }
+
+  /** Returns all record values of a partition in offset order. */
+  List<String> values(TopicPartition partition) {
+    return LogContents.values(find(partition).view());
+  }
+
+  /** Runs a task on the lane that owns {@link #checkpoints}. */
+  void onCheckpointLane(Runnable task) {
+    moverLane.execute(task);
+  }
+
+  /** Waits for the mover's lane to run its queued tasks the given number of times. */
+  void awaitMover(int rounds) {
+    for (int i = 0; i < rounds; i++) {
+      CompletableFuture<Void> round = new CompletableFuture<>();
+      moverLane.execute(() -> round.complete(null));
+      await(round);
+    }
+  }
+
+  void awaitMoved(TopicPartition partition, Path to) {
+    await(() -> find(partition).logDirectory().equals(to) && mover.moves().isEmpty());
+  }
+
+  static void await(BooleanSupplier condition) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+    while (!condition.getAsBoolean()) {
+      assertTrue(System.nanoTime() < deadline, "condition was not met within 20 s");
+      LockSupport.parkNanos(1_000_000);
+    }
+  }
+
+  static <T> T await(CompletionStage<T> stage) {
+    try {
+      return stage.toCompletableFuture().get(20, TimeUnit.SECONDS);
+    } catch (Exception e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  /**
+   * Simulates a process crash: stops the lanes and releases the directory locks without closing the
+   * logs.
+   */
+  void kill() {
+    moverLane.close();
+    logManager.storageLanes().forEach(owner -> owner.lane().close());
+    directories.close();
+  }
+
+  @Override
+  public void close() {
+    mover.close();
+    moverLane.close();
+    logManager.close();
+    directories.close();
+    assertNull(laneFailure.get(), () -> "a lane failed: " + laneFailure.get());
+  }
+
+  void assertAppends(TopicPartition partition, String value) {
+    AppendResult result = append(partition, value);
+    assertEquals(ErrorCode.NONE, result.error(), () -> "append was rejected: " + result.message());
+  }
+}

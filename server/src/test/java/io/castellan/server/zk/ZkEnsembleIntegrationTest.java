@@ -1,0 +1,349 @@
+package io.castellan.server.zk;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.jute.JuteWriter;
+import io.castellan.zk.protocol.message.Connect;
+import io.castellan.zk.protocol.message.Create;
+import io.castellan.zk.protocol.message.Multi;
+import io.castellan.zk.protocol.message.MultiOp;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.Watcher.Event.EventType;
+import org.apache.zookeeper.ZooDefs.Ids;
+import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests an ensemble of Castellan servers over real sockets with the Apache ZooKeeper client. */
+// close() throws InterruptedException; each test sets the field
+@SuppressWarnings({"try", "NullAway.Init"})
+class ZkEnsembleIntegrationTest {
+  @TempDir Path directory;
+  private TestEnsemble ensemble;
+
+  @AfterEach
+  void closeAndAssertNoLaneFailed() {
+    if (ensemble != null) {
+      ensemble.close();
+      assertNull(ensemble.failure.get(), "a lane has failed");
+    }
+  }
+
+  private TestEnsemble createEnsemble(int voters, int observers) throws IOException {
+    ensemble = new TestEnsemble(directory, voters, observers);
+    return ensemble;
+  }
+
+  @Test
+  void electsSecondOfThreeServersStartedInOrder() throws Exception {
+    createEnsemble(3, 0);
+    ensemble.start(1);
+    ensemble.start(2);
+    assertEquals(2, ensemble.awaitLeader());
+    ensemble.start(3);
+    assertEquals(2, ensemble.awaitLeader());
+    assertEquals("follower", ensemble.mode(1));
+    assertEquals("follower", ensemble.mode(3));
+  }
+
+  /**
+   * An orchestrator may publish a new container's host name only after the client port has
+   * responded.
+   */
+  @Test
+  void servesFourLetterWordsWhileRetryingElectionPortBind() throws Exception {
+    createEnsemble(2, 0).withProperty("zookeeper.electionPortBindRetry", "0");
+    CompletableFuture<Void> started;
+    try (ServerSocket taken =
+        new ServerSocket(ensemble.electionPort(1), 1, InetAddress.getLoopbackAddress())) {
+      started =
+          CompletableFuture.runAsync(
+              () -> {
+                try {
+                  ensemble.start(1);
+                } catch (IOException e) {
+                  throw new UncheckedIOException(e);
+                }
+              });
+      ensemble.await(
+          "a response to srvr",
+          () -> ensemble.fourLetterWord(1, "srvr").contains("not currently serving requests"));
+      assertFalse(started.isDone());
+    }
+    started.get(60, TimeUnit.SECONDS);
+    ensemble.start(2);
+    ensemble.awaitLeader();
+  }
+
+  @Test
+  void connectsToPeersWhenSomeOfTheirAddressesAreUnreachable() throws Exception {
+    createEnsemble(3, 1).withDeadAddresses().startAll();
+    ensemble.awaitLeader();
+  }
+
+  @Test
+  void writeThroughOneServerIsVisibleOnAllServers() throws Exception {
+    createEnsemble(3, 1).startAll();
+    ensemble.awaitLeader();
+    for (int id = 1; id <= 4; id++) {
+      try (ZooKeeper client = client(id)) {
+        client.create("/n" + id, bytes("of " + id), Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+      }
+    }
+    for (int id = 1; id <= 4; id++) {
+      try (ZooKeeper client = client(id)) {
+        client.sync("/", (code, path, context) -> {}, null);
+        for (int writerId = 1; writerId <= 4; writerId++) {
+          assertArrayEquals(bytes("of " + writerId), client.getData("/n" + writerId, false, null));
+        }
+      }
+    }
+  }
+
+  @Test
+  void sessionsEphemeralsAndWatchesSurviveLeaderFailover() throws Exception {
+    createEnsemble(3, 0).startAll();
+    long first = ensemble.awaitLeader();
+    try (ZooKeeper client = new ZooKeeper(ensemble.connectString(), 20_000, event -> {})) {
+      awaitConnected(client);
+      client.create("/mine", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+      CountDownLatch seen = new CountDownLatch(1);
+      client.exists(
+          "/later",
+          event -> {
+            if (event.getType() == EventType.NodeCreated) {
+              seen.countDown();
+            }
+          });
+      long session = client.getSessionId();
+      ensemble.stop(first);
+      assertNotEquals(first, ensemble.awaitLeader());
+      retryOnConnectionLoss(
+          () -> client.create("/later", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT));
+      assertEquals(session, client.getSessionId());
+      assertNotNull(client.exists("/mine", false));
+      assertTrue(seen.await(20, TimeUnit.SECONDS));
+      ensemble.start(first);
+      ensemble.awaitLeader();
+      try (ZooKeeper other = client(first)) {
+        assertNotNull(other.exists("/later", false));
+        assertEquals(session, other.exists("/mine", false).getEphemeralOwner());
+      }
+    }
+  }
+
+  /**
+   * A server that was paused may revalidate a session whose client has long since moved to another
+   * server.
+   */
+  @Test
+  void writeAfterSessionMovedClosesConnectionAndAllowsReconnect() throws Exception {
+    createEnsemble(3, 0).startAll();
+    ensemble.awaitLeader();
+    assertDisconnectedAfterSessionMoved(
+        OpCode.CREATE, new Create.Request("/a", null, Acl.OPEN, 0)::write);
+    MultiOp part = new Create.Request("/b", null, Acl.OPEN, 0);
+    assertDisconnectedAfterSessionMoved(
+        OpCode.MULTI, new Multi.Request(List.of(new Multi.Part(OpCode.CREATE, part)))::write);
+  }
+
+  private void assertDisconnectedAfterSessionMoved(OpCode op, Consumer<JuteWriter> write)
+      throws IOException {
+    try (RawZkClient client = new RawZkClient(ensemble.port(1));
+        RawZkClient movedTo = new RawZkClient(ensemble.port(2));
+        RawZkClient reconnected = new RawZkClient(ensemble.port(1))) {
+      Connect.Response session = client.connect(0, new byte[16], 10_000);
+      movedTo.connect(session.sessionId(), session.password(), 10_000);
+      client.send(1, op, write);
+      assertEquals(0, client.receiveAll().length, "the connection closes without a response");
+      reconnected.connect(session.sessionId(), session.password(), 10_000);
+      reconnected.send(1, op, write);
+      assertEquals(0, reconnected.receive().header().err());
+    }
+  }
+
+  /** Simulates a connection dropped by a firewall, where neither side sees it close. */
+  @Test
+  void closesAbandonedConnectionAfterSessionMovesToAnotherServer() throws Exception {
+    createEnsemble(2, 0).startAll();
+    ensemble.awaitLeader();
+    try (RawZkClient abandoned = new RawZkClient(ensemble.port(1));
+        RawZkClient current = new RawZkClient(ensemble.port(2))) {
+      Connect.Response session = abandoned.connect(0, new byte[16], 3000);
+      current.connect(session.sessionId(), session.password(), 3000);
+      CompletableFuture<Void> closed = CompletableFuture.runAsync(() -> awaitClose(abandoned));
+      while (!closed.isDone()) {
+        current.send(-2, OpCode.PING, nothing -> {});
+        assertEquals(-2, current.receive().header().xid());
+        TestEnsemble.pause(20);
+      }
+      closed.get();
+      current.send(1, OpCode.CREATE, new Create.Request("/alive", null, Acl.OPEN, 0)::write);
+      assertEquals(0, current.receive().header().err());
+    }
+  }
+
+  private static void awaitClose(RawZkClient client) {
+    try {
+      client.awaitClose();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Leaked outstanding requests would make a server stop reading from clients after a few leader
+   * changes.
+   */
+  @Test
+  void leaderLossReleasesOutstandingRequests() throws Exception {
+    createEnsemble(3, 0).startAll();
+    long first = ensemble.awaitLeader();
+    long follower = first == 1 ? 2 : 1;
+    try (ZooKeeper client = client(follower)) {
+      client.create("/n", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+      for (int i = 0; i < 500; i++) {
+        writeContinuously(client);
+      }
+      ensemble.stop(first);
+      assertNotEquals(first, ensemble.awaitLeader());
+    }
+    ensemble.await(
+        "no outstanding requests", () -> ensemble.metric(follower, "outstanding_requests") == 0);
+  }
+
+  /**
+   * Sends invalid bytes to the quorum and election ports and expects each connection to be closed.
+   */
+  @Test
+  void closesInvalidPeerConnectionsAndKeepsServing() throws Exception {
+    createEnsemble(3, 0).startAll();
+    long leader = ensemble.awaitLeader();
+    byte[] http = bytes("GET / HTTP/1.1\r\nHost: here.example.org\r\n\r\n");
+    byte[] longLength = {0, 0, 0, 11, 0, 0, 0, 0, 0, 0, 0, 0, 0x7f, 0, 0, 0};
+    // a server id that is not in the configuration
+    byte[] unknownServerId = {0, 0, 0, 0, 0, 0, 0, 99};
+    byte[] ownServerId = {0, 0, 0, 0, 0, 0, 0, (byte) leader};
+    byte[] oversizedHello = {-1, -1, -1, -1, -1, -1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 99, 0x7f, 0, 0, 0};
+    for (byte[] payload : List.of(http, longLength)) {
+      assertTrue(isDisconnected(ensemble.quorumPort(leader), payload));
+    }
+    for (byte[] payload : List.of(http, unknownServerId, ownServerId, oversizedHello)) {
+      assertTrue(isDisconnected(ensemble.electionPort(leader), payload));
+    }
+    assertEquals(leader, ensemble.awaitLeader());
+    try (ZooKeeper client = client(leader)) {
+      client.create("/on", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+    }
+  }
+
+  private static boolean isDisconnected(int port, byte[] payload) throws IOException {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.setSoTimeout(8_000);
+      socket.getOutputStream().write(payload);
+      return socket.getInputStream().read() < 0;
+    } catch (SocketException reset) {
+      return true;
+    }
+  }
+
+  /**
+   * A learner receives the transactions it missed (DIFF), or a snapshot (SNAP) if it is too far
+   * behind.
+   */
+  @Test
+  void syncsLaggingFollowerAfterFewOrManyMissedWrites() throws Exception {
+    createEnsemble(3, 0).startAll();
+    long leader = ensemble.awaitLeader();
+    long movedTo = leader == 1 ? 2 : 1;
+    try (ZooKeeper client = client(movedTo)) {
+      client.create("/first", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+    }
+    for (int missed : new int[] {3, 700}) {
+      ensemble.stop(movedTo);
+      try (ZooKeeper client = client(leader)) {
+        for (int i = 0; i < missed; i++) {
+          client.create("/" + missed + "-" + i, null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+        }
+        ensemble.start(movedTo);
+        ensemble.awaitLeader();
+        try (ZooKeeper lagging = client(movedTo)) {
+          assertEquals(
+              client.getChildren("/", false).stream().sorted().toList(),
+              lagging.getChildren("/", false).stream().sorted().toList());
+        }
+      }
+    }
+  }
+
+  private static void writeContinuously(ZooKeeper client) {
+    client.sync("/n", (code, path, context) -> {}, null);
+    client.setData(
+        "/n",
+        null,
+        -1,
+        (code, path, context, stat) -> {
+          if (code == KeeperException.Code.OK.intValue()) {
+            writeContinuously(client);
+          }
+        },
+        null);
+  }
+
+  private interface Call {
+    void run() throws KeeperException, InterruptedException;
+  }
+
+  private void retryOnConnectionLoss(Call call) throws Exception {
+    for (int abandoned = 200; ; abandoned--) {
+      try {
+        call.run();
+        return;
+      } catch (KeeperException.ConnectionLossException e) {
+        if (abandoned == 0) {
+          throw e;
+        }
+        TestEnsemble.pause(50);
+      } catch (KeeperException.NodeExistsException e) {
+        return; // an earlier attempt succeeded
+      }
+    }
+  }
+
+  private ZooKeeper client(long id) throws Exception {
+    ZooKeeper client = new ZooKeeper("127.0.0.1:" + ensemble.port(id), 20_000, event -> {});
+    awaitConnected(client);
+    return client;
+  }
+
+  private void awaitConnected(ZooKeeper client) throws InterruptedException {
+    ensemble.await("the client to connect", () -> client.getState().isConnected());
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+}

@@ -1,0 +1,193 @@
+package io.castellan.server.zk.request;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.ZooDisk;
+import io.castellan.server.lane.ManualClock;
+import io.castellan.server.simulation.files.CrashReplay;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.FileOperation;
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.metrics.ZooKeeperMetrics;
+import io.castellan.server.zk.store.ZkDataDirectories;
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.Znode;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.message.Create;
+import io.castellan.zk.protocol.message.SetData;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests that acknowledged writes survive a crash at every disk operation, and the failure of any
+ * single disk operation. It runs the whole server, without sockets, on a simulated disk.
+ */
+class ZkCrashRecoveryTest {
+  private static final int ROUNDS = 10;
+  private static final int SNAP_COUNT = 40;
+
+  @TempDir Path scratch;
+
+  /** The number of creates and setData requests that have been acknowledged to clients. */
+  private record AckedWrites(int creates, int sets) {}
+
+  private final TreeMap<Integer, AckedWrites> ackedByStep = new TreeMap<>();
+  private int directories;
+
+  @Test
+  void ackedWritesSurviveCrashAtEveryDiskOperation() throws IOException {
+    long seed = 11;
+    FaultyDisk disk = FaultyDisk.over(directory());
+    runWorkload(disk, seed);
+    CrashReplay replay = new CrashReplay(disk.journal());
+    for (int step = disk.journal().beginning(); step <= replay.end(); step++) {
+      replay.advanceTo(step);
+      Path afterKill = directory();
+      replay.afterKill(afterKill);
+      assertAckedWritesRecovered(afterKill, step, "process killed, seed " + seed);
+      for (long attempt = 0; attempt < 2; attempt++) {
+        Path afterPowerLoss = directory();
+        replay.afterPowerLoss(seed * 100 + attempt, afterPowerLoss);
+        assertAckedWritesRecovered(
+            afterPowerLoss, step, "power loss, seed " + seed + ", attempt " + attempt);
+      }
+    }
+    assertEquals(
+        new AckedWrites(createsBeforeRound(ROUNDS), ROUNDS), ackedByStep.lastEntry().getValue());
+  }
+
+  @Test
+  void ackedWritesSurviveFailureOfAnyDiskOperation() throws IOException {
+    FaultyDisk healthyDisk = FaultyDisk.over(directory());
+    runWorkload(healthyDisk, 13);
+    long changes = healthyDisk.count(FileOperation.changes());
+    for (int n = 1; n <= changes; n++) {
+      Path directory = directory();
+      FaultyDisk disk = FaultyDisk.over(directory);
+      disk.failNth(n, FileOperation.changes(), FaultyDisk.NO_SPACE);
+      ackedByStep.clear();
+      runWorkload(disk, 13);
+      assertAckedWritesRecovered(directory, Integer.MAX_VALUE, "operation " + n + " failed");
+    }
+  }
+
+  /** Runs two clients' writes until they finish or the transaction log fails. */
+  private void runWorkload(FaultyDisk disk, long seed) {
+    Random random = new Random(seed);
+    ManualClock clock = new ManualClock();
+    ZnodeTree tree = tree();
+    ZkDataDirectories files;
+    try {
+      files = open(disk.root(), clock);
+    } catch (StorageException failed) {
+      return; // startup failed
+    }
+    try {
+      files.recover(tree);
+      DeterministicZkServer server = new DeterministicZkServer(clock, files, tree, SNAP_COUNT);
+      var writer = server.connect().open(10_000);
+      var other = server.connect().open(10_000);
+      run(server, disk, writer, other);
+      other.send(0, OpCode.CREATE, new Create.Request("/set", null, Acl.OPEN, 0)::write);
+      run(server, disk, writer, other);
+      for (int round = 0; round < ROUNDS; round++) {
+        for (int i = createsBeforeRound(round); i < createsBeforeRound(round + 1); i++) {
+          byte[] data = new byte[random.nextInt(8) == 0 ? random.nextInt(9000) : 10];
+          random.nextBytes(data);
+          writer.send(i, OpCode.CREATE, new Create.Request("/n" + i, data, Acl.OPEN, 0)::write);
+        }
+        other.send(round, OpCode.SET_DATA, new SetData.Request("/set", null, round)::write);
+        run(server, disk, writer, other);
+      }
+    } catch (StorageException failed) {
+      assertTrue(String.valueOf(failed.getMessage()).endsWith(FaultyDisk.NO_SPACE));
+    } finally {
+      disk.heal();
+      files.close();
+    }
+  }
+
+  /**
+   * Returns the number of creates before the given round. Rounds alternate between few and many
+   * creates.
+   */
+  private static int createsBeforeRound(int round) {
+    return round / 2 * 30 + round % 2 * 2;
+  }
+
+  private void run(
+      DeterministicZkServer server,
+      FaultyDisk disk,
+      DeterministicZkServer.TestClient writer,
+      DeterministicZkServer.TestClient other) {
+    while (server.step()) {
+      List<Integer> errors = new ArrayList<>(writer.errors());
+      errors.addAll(other.errors());
+      assertTrue(errors.stream().allMatch(error -> error == 0), errors::toString);
+      ackedByStep.put(
+          disk.journal().now(),
+          new AckedWrites(writer.replies.size(), Math.max(0, other.replies.size() - 1)));
+    }
+  }
+
+  private void assertAckedWritesRecovered(Path directory, int step, String scenario) {
+    String description = scenario + ", step " + step;
+    ZnodeTree tree = tree();
+    ManualClock clock = new ManualClock();
+    try (ZkDataDirectories files = open(directory, clock)) {
+      files.recover(tree);
+    } catch (StorageException failure) {
+      throw new AssertionError(description, failure);
+    }
+    assertEquals(0, tree.digestMismatchCount(), description);
+    var last = ackedByStep.floorEntry(step);
+    AckedWrites acked = last == null ? new AckedWrites(0, 0) : last.getValue();
+    for (int i = 0; i < acked.creates; i++) {
+      assertNotNull(tree.image().find("/n" + i), description + ": /n" + i);
+    }
+    if (acked.sets > 0) {
+      Znode node = tree.image().find("/set");
+      assertTrue(node != null && node.version() >= acked.sets, description + ": " + node);
+    }
+  }
+
+  private static ZnodeTree tree() {
+    return new ZnodeTree(new DataTreeOptions(true, false, false));
+  }
+
+  private static ZkDataDirectories open(Path directory, ManualClock clock) {
+    ZooDisk disk =
+        new ZooDisk(
+            directory,
+            directory,
+            true,
+            SNAP_COUNT,
+            0,
+            16,
+            0,
+            true,
+            1000,
+            false,
+            true,
+            true,
+            "",
+            true,
+            true);
+    return ZkDataDirectories.open(disk, clock, new ZooKeeperMetrics());
+  }
+
+  private Path directory() throws IOException {
+    return Files.createDirectory(scratch.resolve("" + directories++));
+  }
+}

@@ -1,0 +1,83 @@
+package io.castellan.server.zk.store;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.metrics.ZooKeeperMetrics;
+import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.txn.ErrorTxn;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import io.castellan.zk.protocol.txn.TxnHeader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Recovering from lost files must not lead to a wrong history or to writes on another volume. */
+class LostZkDataFilesTest {
+  private static final long EPOCH_1 = 1L << 32;
+  private static final long EPOCH_2 = 2L << 32;
+
+  @TempDir Path directory;
+
+  @Test
+  void remembersLogGapAtEndOfEpochAcrossRestart() throws IOException {
+    ZnodeTree tree = new ZnodeTree(SampleTxns.RULES);
+    try (ZkDataDirectories directories = open(tree)) {
+      writeLog(directories, EPOCH_1 + 1);
+      writeLog(directories, EPOCH_1 + 2);
+      Files.delete(ZkDataLayout.of(directory, directory).log(EPOCH_1 + 2));
+      assertEquals(1, directories.findMissingFiles().size());
+      directories.writeSnapshot(new SnapshotImage(EPOCH_1 + 2, tree.sessions(), tree.image()));
+      writeLog(directories, EPOCH_2 + 1);
+    }
+    try (ZkDataDirectories directories = open(new ZnodeTree(SampleTxns.RULES))) {
+      QuorumPeerStore store = directories.quorumPeerStore(0);
+      assertFalse(store.syncSource().canSyncFrom(EPOCH_1 + 1), "a DIFF would skip the gap");
+      assertTrue(store.syncSource().canSyncFrom(EPOCH_2 + 1));
+      assertEquals(EPOCH_1 + 2, store.oldestZxid());
+    }
+  }
+
+  @Test
+  void recreatesDeletedDirectoryOnlyOnOriginalVolume() throws IOException {
+    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
+    AtomicInteger device = new AtomicInteger(1);
+    DataVolumeGuard volumes = new DataVolumeGuard(layout, path -> device.get());
+    Files.delete(layout.logDirectory());
+
+    device.set(2);
+    assertThrows(StorageException.class, volumes::ensureDirectories);
+    assertFalse(Files.exists(layout.logDirectory()));
+
+    device.set(1);
+    volumes.ensureDirectories();
+    assertTrue(Files.isDirectory(layout.logDirectory()));
+  }
+
+  private ZkDataDirectories open(ZnodeTree tree) {
+    Map<String, String> config =
+        Map.of("dataDir", directory.toString(), "clientPort", "0", "preAllocSize", "64");
+    ZkDataDirectories directories =
+        ZkDataDirectories.open(
+            ZooCfg.of(config, Map.of()).disk(), Clock.SYSTEM, new ZooKeeperMetrics());
+    directories.recover(tree);
+    return directories;
+  }
+
+  private static void writeLog(ZkDataDirectories directories, long zxid) {
+    TxnHeader header = new TxnHeader(1, 1, zxid, 0, OpCode.ERROR.code());
+    directories.log().append(new LoggedTxn(header, new ErrorTxn(-101), null));
+    directories.log().roll();
+  }
+}

@@ -1,0 +1,195 @@
+package io.castellan.server.zk.store;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.metrics.ZooKeeperMetrics;
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.StatPersisted;
+import io.castellan.zk.protocol.txn.TxnDigest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
+
+class ZkDataDirectoriesTest {
+  @TempDir Path directory;
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', snapshot.0",
+    "gz, snapshot.0.gz",
+    "GZ, snapshot.0.gz",
+    "snappy, snapshot.0.snappy",
+    "lzma, snapshot.0"
+  })
+  void writesSnapshotWithConfiguredCompressionAndReadsItBack(String method, String name)
+      throws IOException {
+    startOnce(Map.of("snapshot.compression.method", method));
+    assertEquals(List.of(name), snapshots());
+    startOnce(Map.of());
+    assertEquals(
+        List.of(name), snapshots(), "the existing snapshot was loaded, so no new one is written");
+  }
+
+  @Test
+  void omitsDisabledSnapshotTrailers() throws IOException {
+    assertEquals(
+        SnapshotFormat.ZXID_TAIL_BYTES,
+        snapshotBytes("a", Map.of())
+            - snapshotBytes("b", Map.of("serializeLastProcessedZxid.enabled", "false")));
+    assertEquals(
+        SnapshotFormat.ZXID_TAIL_BYTES + SnapshotFormat.DIGEST_TAIL_BYTES,
+        snapshotBytes("c", Map.of()) - snapshotBytes("d", Map.of("digest.enabled", "false")));
+  }
+
+  @Test
+  void recoversFromLogWithoutSnapshotOnlyWithTrustEmpty() throws IOException {
+    TxnLogFixtures.write(ZkDataLayout.open(directory, directory), 1, 3);
+    StorageException error =
+        assertThrows(StorageException.class, () -> startOnce(Map.of("digest.enabled", "false")));
+    assertTrue(
+        String.valueOf(error.getMessage()).contains("zookeeper.snapshot.trust.empty"),
+        error.getMessage());
+    assertEquals(
+        3, startOnce(Map.of("digest.enabled", "false", "snapshot.trust.empty", "true")).lastZxid());
+  }
+
+  @Test
+  void rejectsMissingDirectoriesWhenAutocreateIsDisabled() {
+    StorageException error =
+        assertThrows(
+            StorageException.class, () -> startOnce(Map.of("datadir.autocreate", "false")));
+    assertTrue(
+        String.valueOf(error.getMessage()).contains("zookeeper.datadir.autocreate"),
+        error.getMessage());
+  }
+
+  @Test
+  void startsEmptyWithoutDbAutocreateOnlyIfInitializeFileExists() throws IOException {
+    Map<String, String> noAutocreate = Map.of("db.autocreate", "false");
+    StorageException error =
+        assertThrows(StorageException.class, () -> startOnce(directory, noAutocreate));
+    assertTrue(
+        String.valueOf(error.getMessage()).contains("a file named initialize in " + directory),
+        error.getMessage());
+    assertEquals(List.of(), snapshots());
+
+    Path initializeFile = Files.createFile(directory.resolve("initialize"));
+    startOnce(directory, noAutocreate);
+    assertEquals(List.of("snapshot.0"), snapshots());
+    assertFalse(
+        Files.exists(initializeFile), "the initialize file is deleted after the first start");
+    startOnce(directory, noAutocreate);
+  }
+
+  @Test
+  void countsDigestMismatchesDuringReplay() {
+    startOnce(Map.of());
+    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
+    TxnLogFixtures.write(layout, 1, 3); // these transactions have bogus digests
+    assertEquals(3, startOnce(Map.of()).digestMismatchCount());
+    assertEquals(0, startOnce(Map.of("digest.enabled", "false")).digestMismatchCount());
+  }
+
+  @Test
+  void checksSnapshotDigestWhenReplayReachesItsZxid() {
+    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
+    TxnLogFixtures.writeWithoutDigests(layout, 1, 3);
+    ZnodeTree fullTree = startOnce(Map.of("snapshot.trust.empty", "true"));
+    long digestOfThree = fullTree.image().digest();
+    for (long digestZxid : new long[] {1, 3}) {
+      for (long digest : new long[] {digestOfThree, digestOfThree + 1}) {
+        ZnodeTree tree = new ZnodeTree(new DataTreeOptions(true, false, false));
+        DigestCheckingTreeSink loading = new DigestCheckingTreeSink(tree);
+        loading.beginLoad(0);
+        loading.loadNode("/", null, Acl.OPEN, new StatPersisted(0, 0, 0, 0, 0, 0, 0, 0, 0));
+        loading.loadDigest(digestZxid, new TxnDigest(TxnDigest.VERSION, digest));
+        loading.endLoad();
+        assertEquals(0, tree.digestMismatchCount(), "before replay");
+        for (long zxid = 1; zxid <= 3; zxid++) {
+          loading.replay(TxnLogFixtures.withoutDigest(zxid));
+        }
+        boolean agrees = digestZxid == 3 && digest == digestOfThree;
+        assertEquals(agrees ? 0 : 1, tree.digestMismatchCount());
+      }
+    }
+  }
+
+  @Test
+  void logsSnapshotLoadProgressEveryFiveSeconds() {
+    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
+    RecordingTreeSink tree = TxnLogFixtures.rootOnlyTree(1);
+    for (int i = 0; i < 4096; i++) {
+      tree.loadNode("/node-" + i, null, Acl.OPEN, new StatPersisted(1, 1, 0, 0, 0, 0, 0, 0, 1));
+    }
+    SnapshotFileWriter.write(layout, tree, ZkSnapshotConfig.DEFAULT);
+    Logger logger = (Logger) LoggerFactory.getLogger(SnapshotReader.class);
+    ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    lines.start();
+    logger.addAppender(lines);
+    try {
+      AtomicLong nanos = new AtomicLong();
+      // per clock read, which happens every 1024 nodes
+      long step = TimeUnit.SECONDS.toNanos(3);
+      new ZkDataRecovery(layout, ZkRecoveryConfig.DEFAULT, () -> nanos.addAndGet(step))
+          .recover(new RecordingTreeSink());
+    } finally {
+      logger.detachAppender(lines);
+    }
+    assertEquals(2, lines.list.size());
+    assertTrue(lines.list.get(0).getFormattedMessage().contains("nodes=2048"));
+    assertTrue(lines.list.get(1).getFormattedMessage().contains("nodes=4096"));
+  }
+
+  private ZnodeTree startOnce(Map<String, String> diskConfig) {
+    return startOnce(directory, diskConfig);
+  }
+
+  private static ZnodeTree startOnce(Path directory, Map<String, String> diskConfig) {
+    Map<String, String> entries = new HashMap<>(diskConfig);
+    entries.put("dataDir", directory.toString());
+    entries.put("clientPort", "0");
+    ZooCfg config = ZooCfg.of(entries, Map.of());
+    ZnodeTree tree = new ZnodeTree(new DataTreeOptions(config.disk().digest(), false, false));
+    try (ZkDataDirectories directories =
+        ZkDataDirectories.open(config.disk(), Clock.SYSTEM, new ZooKeeperMetrics())) {
+      directories.recover(tree);
+    }
+    return tree;
+  }
+
+  private long snapshotBytes(String name, Map<String, String> diskConfig) throws IOException {
+    startOnce(directory.resolve(name), diskConfig);
+    return Files.size(directory.resolve(name).resolve("version-2").resolve("snapshot.0"));
+  }
+
+  private List<String> snapshots() throws IOException {
+    try (Stream<Path> files = Files.list(directory.resolve("version-2"))) {
+      return files
+          .map(file -> String.valueOf(file.getFileName()))
+          .filter(name -> name.startsWith("snapshot."))
+          .toList();
+    }
+  }
+}

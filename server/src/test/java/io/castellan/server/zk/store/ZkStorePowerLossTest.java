@@ -1,0 +1,275 @@
+package io.castellan.server.zk.store;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.simulation.files.CrashReplay;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.FileOperation;
+import io.castellan.server.simulation.files.FileOperation.Kind;
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.metrics.ZooKeeperMetrics;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import io.castellan.zk.protocol.txn.SetDataTxn;
+import io.castellan.zk.protocol.txn.TxnDigest;
+import io.castellan.zk.protocol.txn.TxnHeader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Crashes a data directory at every point of a workload, and checks that it recovers with
+ * everything that was fsynced.
+ */
+class ZkStorePowerLossTest {
+  private static final ZkTxnLogConfig LOG_CONFIG = new ZkTxnLogConfig(16 << 10, 60_000, true, 1000);
+
+  @TempDir Path real;
+  @TempDir Path scratch;
+
+  /** The last acknowledged zxid at each position of the disk journal. */
+  private final TreeMap<Integer, Long> acknowledged = new TreeMap<>();
+
+  private int restored;
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2})
+  void recoversAllFsyncedTransactionsAfterCrashAtAnyPoint(long seed) throws IOException {
+    FaultyDisk disk = FaultyDisk.over(real);
+    runWorkload(disk, 0, new Random(seed), 12);
+    CrashReplay replay = new CrashReplay(disk.journal());
+    for (int moment = disk.journal().beginning(); moment <= replay.end(); moment++) {
+      replay.advanceTo(moment);
+      Path killed = target();
+      replay.afterKill(killed);
+      check(killed, moment, "killed, seed " + seed);
+      Path afterPowerCut = target();
+      replay.afterPowerLoss(afterPowerCut);
+      check(afterPowerCut, moment, "power cut, seed " + seed);
+      for (long variant = 0; variant < 3; variant++) {
+        Path torn = target();
+        replay.afterPowerLoss(seed * 1000 + variant, torn);
+        check(torn, moment, "power cut, seed " + seed + ", variant " + variant);
+      }
+    }
+  }
+
+  /**
+   * A restarted server builds on data that the killed process never fsynced, so recovery must make
+   * that data durable.
+   */
+  @Test
+  void dataRecoveredAfterKillSurvivesLaterPowerLoss() throws IOException {
+    FaultyDisk first = FaultyDisk.over(real);
+    ZkDataLayout layout = runWorkload(first, 0, new Random(7), 5);
+    TxnLog unsynced = open(layout);
+    for (long zxid = 1; zxid <= 40; zxid++) {
+      unsynced.append(TxnLogFixtures.create(lastAcknowledged(Integer.MAX_VALUE) + zxid));
+    }
+    // Simulates a process that was killed before its fsync returned.
+    first.failWhen(FileOperation.of(Kind.FSYNC), FaultyDisk.INPUT_OUTPUT_ERROR);
+    assertThrows(StorageException.class, unsynced::fsync);
+    unsynced.close();
+    first.heal();
+
+    RecordingTreeSink found = new RecordingTreeSink();
+    long last = recover(layout, found);
+    assertEquals(lastAcknowledged(Integer.MAX_VALUE) + 40, last);
+    int moment = first.journal().now();
+    acknowledged.put(moment, last);
+    runWorkload(first, last, new Random(8), 5);
+    CrashReplay replay = new CrashReplay(first.journal());
+    for (; moment <= replay.end(); moment++) {
+      replay.advanceTo(moment);
+      Path afterPowerCut = target();
+      replay.afterPowerLoss(afterPowerCut);
+      check(afterPowerCut, moment, "after the second run");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {FaultyDisk.NO_SPACE, FaultyDisk.INPUT_OUTPUT_ERROR})
+  void losesNoAcknowledgedTransactionWhenAnyDiskOperationFails(String reason) throws IOException {
+    int changes = countChanges();
+    for (int n = 1; n <= changes; n++) {
+      Path directory = target();
+      FaultyDisk disk = FaultyDisk.over(directory);
+      disk.failNth(n, FileOperation.changes(), reason);
+      acknowledged.clear();
+      acknowledged.put(0, 0L);
+      try {
+        runWorkload(disk, 0, new Random(5), 6);
+      } catch (StorageException failed) {
+        String text = String.valueOf(failed.getMessage());
+        assertTrue(text.endsWith(": " + reason) && text.contains(directory.toString()), text);
+      }
+      disk.heal();
+      check(directory, Integer.MAX_VALUE, "operation " + n + " failed");
+    }
+  }
+
+  @Test
+  void failedSnapshotLeavesNoSnapshotFile() throws IOException {
+    FaultyDisk disk = FaultyDisk.over(real);
+    ZkDataLayout layout = runWorkload(disk, 0, new Random(6), 2);
+    disk.clearOperations();
+    snapshot(layout, 1000);
+    long changes = disk.count(FileOperation.changes());
+    Files.delete(layout.snapshot(1000, SnapshotCompression.NONE));
+    for (int n = 1; n <= changes; n++) {
+      disk.failNth(n, FileOperation.changes(), FaultyDisk.NO_SPACE);
+      assertThrows(StorageException.class, () -> snapshot(layout, 1000), "operation " + n);
+      disk.heal();
+      assertFalse(
+          layout.snapshots().stream().anyMatch(file -> file.zxid() == 1000), "operation " + n);
+    }
+  }
+
+  /** Losing an fsynced page must not silently discard the entries after it. */
+  @Test
+  void failsRecoveryWhenFsyncedPageIsMissing() throws IOException {
+    ZkDataLayout layout = ZkDataLayout.open(real, real);
+    snapshot(layout, 0);
+    try (TxnLog log = open(layout)) {
+      for (long zxid = 1; zxid <= 300; zxid++) {
+        log.append(TxnLogFixtures.create(zxid));
+        if (zxid % 100 == 0) {
+          log.fsync();
+        }
+      }
+    }
+    Path file = layout.log(1);
+    byte[] original = Files.readAllBytes(file);
+    List<Long> positions = TxnLogFixtures.positions(file);
+    for (int page = 0; page * 4096L < positions.get(200); page++) {
+      byte[] damaged = original.clone();
+      Arrays.fill(damaged, page * 4096, (page + 1) * 4096, (byte) 0);
+      Files.write(file, damaged);
+      StorageException error =
+          assertThrows(
+              StorageException.class,
+              () -> recover(layout, new RecordingTreeSink()),
+              "page " + page);
+      assertTrue(String.valueOf(error.getMessage()).contains("a valid entry follows"));
+    }
+  }
+
+  @Test
+  void failsRecoveryOnFlippedBitInLastBatch() throws IOException {
+    ZkDataLayout layout = ZkDataLayout.open(real, real);
+    snapshot(layout, 0);
+    try (TxnLog log = open(layout)) {
+      LongStream.rangeClosed(1, 200).mapToObj(TxnLogFixtures::create).forEach(log::append);
+    }
+    Path file = layout.log(1);
+    byte[] original = Files.readAllBytes(file);
+    for (int at = 5000; at < 9000; at += 37) {
+      byte[] damaged = original.clone();
+      damaged[at] ^= 0x10;
+      Files.write(file, damaged);
+      assertThrows(
+          StorageException.class, () -> recover(layout, new RecordingTreeSink()), "byte " + at);
+    }
+  }
+
+  /** Writes small and large batches of transactions with occasional snapshots. */
+  private ZkDataLayout runWorkload(FaultyDisk disk, long lastZxid, Random random, int batches) {
+    ZkDataLayout layout = ZkDataLayout.open(disk.root(), disk.root());
+    if (lastZxid == 0) {
+      snapshot(layout, 0);
+      acknowledged.put(disk.journal().now(), 0L);
+    }
+    long zxid = lastZxid;
+    TxnLog log = open(layout);
+    try {
+      for (int batch = 0; batch < batches; batch++) {
+        int count = 1 + random.nextInt(batch % 3 == 0 ? 120 : 5);
+        for (int i = 0; i < count; i++) {
+          log.append(
+              random.nextInt(20) == 0 ? large(++zxid, random) : TxnLogFixtures.create(++zxid));
+        }
+        log.fsync();
+        acknowledged.put(disk.journal().now(), zxid);
+        if (random.nextInt(5) == 0) {
+          log.roll();
+          snapshot(layout, zxid);
+        }
+      }
+    } finally {
+      log.close();
+    }
+    return layout;
+  }
+
+  /** Returns a transaction that spans several pages and contains runs of zeros. */
+  private static LoggedTxn large(long zxid, Random random) {
+    byte[] data = new byte[3000 + random.nextInt(20_000)];
+    for (int i = 0; i < data.length; i += 1 + random.nextInt(300)) {
+      data[i] = (byte) random.nextInt();
+    }
+    return new LoggedTxn(
+        new TxnHeader(7, (int) zxid, zxid, 1_700_000_000_000L, OpCode.SET_DATA.code()),
+        new SetDataTxn("/large", data, (int) zxid),
+        new TxnDigest(TxnDigest.VERSION, zxid));
+  }
+
+  private int countChanges() throws IOException {
+    FaultyDisk disk = FaultyDisk.over(target());
+    disk.clearOperations();
+    runWorkload(disk, 0, new Random(5), 6);
+    return (int) disk.count(FileOperation.changes());
+  }
+
+  private void check(Path directory, int moment, String scenario) throws IOException {
+    String description = scenario + ", journal position " + moment;
+    long lastAcked = lastAcknowledged(moment);
+    RecordingTreeSink sink = new RecordingTreeSink();
+    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
+    long last;
+    try {
+      last = recover(layout, sink);
+    } catch (StorageException error) {
+      throw new AssertionError(description, error);
+    }
+    assertTrue(last >= lastAcked, description + ": " + last + " (expected: >= " + lastAcked + ")");
+    List<Long> zxids = sink.zxids();
+    long first = last - zxids.size() + 1;
+    assertEquals(LongStream.rangeClosed(first, last).boxed().toList(), zxids, description);
+    assertEquals(last, recover(layout, new RecordingTreeSink()), description + ", second recovery");
+  }
+
+  private long lastAcknowledged(int moment) {
+    var entry = acknowledged.floorEntry(moment);
+    return entry == null ? 0 : entry.getValue();
+  }
+
+  private static long recover(ZkDataLayout layout, RecordingTreeSink sink) {
+    return new ZkDataRecovery(layout, ZkRecoveryConfig.DEFAULT, System::nanoTime)
+        .recover(sink)
+        .lastZxid();
+  }
+
+  private static TxnLog open(ZkDataLayout layout) {
+    return new TxnLog(layout, LOG_CONFIG, System::nanoTime, new ZooKeeperMetrics().log());
+  }
+
+  private static void snapshot(ZkDataLayout layout, long zxid) {
+    SnapshotFileWriter.write(layout, TxnLogFixtures.rootOnlyTree(zxid), ZkSnapshotConfig.DEFAULT);
+  }
+
+  private Path target() throws IOException {
+    return Files.createDirectory(scratch.resolve("" + restored++));
+  }
+}

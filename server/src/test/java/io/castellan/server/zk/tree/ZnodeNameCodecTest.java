@@ -1,0 +1,53 @@
+package io.castellan.server.zk.tree;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests the compact encoding of znode names. */
+class ZnodeNameCodecTest {
+  private static final List<String> NAMES =
+      List.of(
+          "",
+          "a",
+          "node-0000000001",
+          "\u007f",
+          "\u0080",
+          "ä",
+          "aä",
+          "名前",
+          "\ud83d\ude00",
+          "\udc00",
+          "ÿ");
+
+  @Test
+  void roundTripsAnyStringIncludingUnpairedSurrogates() {
+    for (String name : NAMES) {
+      byte[] bytes = ZnodeNameCodec.of("/x/" + name + "/y", 3, 3 + name.length());
+      assertEquals(name, ZnodeNameCodec.decode(bytes));
+      assertEquals(name.hashCode(), ZnodeNameCodec.hash(bytes), name);
+      assertEquals(name.hashCode(), ZnodeNameCodec.hash("/" + name, 1, 1 + name.length()), name);
+    }
+  }
+
+  @Test
+  void encodedNameMatchesOnlyItsOwnString() {
+    for (String name : NAMES) {
+      byte[] bytes = ZnodeNameCodec.of(name, 0, name.length());
+      for (String other : NAMES) {
+        String path = "/" + other + "/z";
+        assertEquals(
+            name.equals(other), ZnodeNameCodec.matches(bytes, path, 1, 1 + other.length()), other);
+        assertEquals(
+            name.equals(other),
+            ZnodeNameCodec.equal(bytes, ZnodeNameCodec.of(other, 0, other.length())));
+      }
+    }
+    byte[] ascii = ZnodeNameCodec.of("ab", 0, 2);
+    assertTrue(ZnodeNameCodec.matches(ascii, "xaby", 1, 3));
+    assertFalse(ZnodeNameCodec.matches(ascii, "xaby", 1, 4));
+  }
+}
