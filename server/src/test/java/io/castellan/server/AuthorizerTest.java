@@ -77,7 +77,7 @@ class AuthorizerTest {
     int otherPort = FreePorts.free();
     ZooKeeper other = zooKeeper(otherPort);
     create(other, "/acls/kafka-acl/Topic/secret", ONLY_ALICE, OPEN);
-    BlockingQueue<String> changes = captureLog("io.castellan.server.kafka.controller.ZkAclStore");
+    BlockingQueue<String> changes = captureLog("io.castellan.server.kafka.zk.store.ZkAclStore");
     Admin admin = broker(Map.of("authorizer.zookeeper.url", "127.0.0.1:" + otherPort + "/acls"));
     assertDenied(admin, "secret");
 
@@ -165,7 +165,7 @@ class AuthorizerTest {
           .all()
           .get();
       // Each update ends with the line that lists the per-broker keys.
-      for (String line = next(lines); !line.contains("own=["); line = next(lines)) {
+      for (String line = next(lines); !line.contains("perBroker=["); line = next(lines)) {
         warnings.add(line);
       }
     }

@@ -91,7 +91,7 @@ class LogFilesParityTest {
           throw e;
         }
       }
-      Files.move(directory, directory.resolveSibling("stock-" + attempt));
+      Files.move(directory, directory.resolveSibling("apache-" + attempt));
     }
   }
 

@@ -104,7 +104,7 @@ class MirrorMakerTest {
                 "clusters=stock,ours",
                 "stock.bootstrap.servers=" + apache.bootstrap(),
                 "ours.bootstrap.servers=" + castellan.bootstrap(),
-                "stock->ours.enabled=true",
+                "apache->ours.enabled=true",
                 "ours->stock.enabled=true",
                 "topics=t",
                 "groups=g",

@@ -29,7 +29,7 @@ public final class ConfigException extends RuntimeException {
   }
 
   /** Creates an exception in Apache Kafka's format, with the key, the value and the requirement. */
-  static ConfigException invalid(String key, String value, String expectation) {
+  public static ConfigException invalid(String key, String value, String expectation) {
     return new ConfigException(
         "Invalid value " + value + " for configuration " + key + ": " + expectation);
   }

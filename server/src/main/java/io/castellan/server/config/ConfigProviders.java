@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Apache Kafka leaves an unresolved reference in place, so the reference text itself could
  * become a password. Castellan refuses to start instead.
  */
-final class ConfigProviders {
+public final class ConfigProviders {
   private static final String PROVIDERS_KEY = "config.providers";
   private static final String PROVIDER_PACKAGE = "org.apache.kafka.common.config.provider.";
 
@@ -91,7 +91,7 @@ final class ConfigProviders {
    *
    * @param stored all entries of one dynamic layer
    */
-  static ConfigProviders forDynamicConfig(Settings file, Map<String, String> stored) {
+  public static ConfigProviders forDynamicConfig(Settings file, Map<String, String> stored) {
     Map<String, String> staticConfig = file.originals();
     boolean restricted = staticConfig.keySet().stream().anyMatch(ConfigProviders::isRestrictionKey);
     return new ConfigProviders(
@@ -118,7 +118,7 @@ final class ConfigProviders {
   }
 
   /** Returns whether a value contains a reference to a listed provider. */
-  boolean hasReference(String key, String text) {
+  public boolean hasReference(String key, String text) {
     return !isProviderDefinitionKey(key)
         && REFERENCE.matcher(text).results().anyMatch(found -> names.contains(found.group(1)));
   }
@@ -130,7 +130,7 @@ final class ConfigProviders {
    * @throws ConfigException if the value cannot be resolved or is invalid; the message omits the
    *     resolved value
    */
-  String resolveAndValidate(Settings file, String key, String text) {
+  public String resolveAndValidate(Settings file, String key, String text) {
     String value = resolve(key, text);
     try {
       file.check(key, value);
@@ -144,7 +144,7 @@ final class ConfigProviders {
   }
 
   /** Returns whether a key is {@code config.providers} or defines a provider. */
-  static boolean isProviderKey(String key) {
+  public static boolean isProviderKey(String key) {
     return key.equals(PROVIDERS_KEY) || isProviderDefinitionKey(key);
   }
 

@@ -149,7 +149,7 @@ public final class DynamicBrokerKeys {
   }
 
   /** Returns whether a per-listener key takes effect on a listener that is already open. */
-  static boolean appliesToOpenListeners(String name) {
+  public static boolean appliesToOpenListeners(String name) {
     String key = Settings.withoutListener(name);
     return LISTENER_LIMIT_KEYS.contains(key)
         || STORE_KEYS.contains(key)
@@ -157,7 +157,7 @@ public final class DynamicBrokerKeys {
   }
 
   /** Returns whether a key configures the addresses or the security of listeners. */
-  static boolean isListenerKey(String name) {
+  public static boolean isListenerKey(String name) {
     return name.startsWith(Settings.LISTENER_PREFIX) || isSupportedPerBrokerKey(name);
   }
 

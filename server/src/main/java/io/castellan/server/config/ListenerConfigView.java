@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param listener the listener name, such as {@code PLAINTEXT}
  */
-record ListenerConfigView(Settings settings, String listener) {
+public record ListenerConfigView(Settings settings, String listener) {
   private static final String JAAS = "sasl.jaas.config";
 
   private static final Pattern LISTENER_JAAS_KEY =
@@ -71,7 +71,7 @@ record ListenerConfigView(Settings settings, String listener) {
     return override != null ? override : settings.text(key);
   }
 
-  String textOrEmpty(String key) {
+  public String textOrEmpty(String key) {
     String text = text(key);
     return text == null ? "" : text.trim();
   }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * input. Requesting a key that is not in the table, or with the wrong type, is a programming error.
  */
 public final class Settings {
-  static final String LISTENER_PREFIX = "listener.name.";
+  public static final String LISTENER_PREFIX = "listener.name.";
 
   private final ConfigTable table;
   private final Map<String, String> originals;
@@ -73,7 +73,7 @@ public final class Settings {
    * Strips the prefix from {@code listener.name.<listener>.<key>} or {@code
    * listener.name.<listener>.<mechanism>.<key>}. Other names are returned unchanged.
    */
-  static String withoutListener(String name) {
+  public static String withoutListener(String name) {
     int dot = name.startsWith(LISTENER_PREFIX) ? name.indexOf('.', LISTENER_PREFIX.length()) : -1;
     return dot < 0 ? name : ListenerConfigView.withoutMechanism(name.substring(dot + 1));
   }

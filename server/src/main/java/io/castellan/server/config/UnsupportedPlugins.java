@@ -9,7 +9,7 @@ import java.util.TreeMap;
  * ignoring them would silently remove those restrictions as a cluster migrates broker by broker, so
  * the broker refuses to start.
  */
-final class UnsupportedPlugins {
+public final class UnsupportedPlugins {
   /** The consequence of ignoring each key, for the error message. */
   private static final Map<String, String> CONSEQUENCE_BY_KEY =
       new TreeMap<>(
@@ -33,7 +33,7 @@ final class UnsupportedPlugins {
    * @throws ConfigException with a one-line message that states the consequence of ignoring the
    *     class
    */
-  static void reject(Settings settings) {
+  public static void reject(Settings settings) {
     settings
         .originals()
         .forEach(

@@ -43,7 +43,7 @@ public enum ValueType {
    * @return a Boolean, Integer, Short, Long, Double, {@code List<String>} or String
    * @throws ConfigException naming the key, the value (unless it is a password) and the requirement
    */
-  Object parse(String key, String text) {
+  public Object parse(String key, String text) {
     String trimmed = text.trim();
     try {
       return switch (this) {

@@ -36,16 +36,18 @@ final class LogSafetyFilter extends TurboFilter implements LoggerContextListener
       List.of("io.castellan.", "io.netty.", "kafka.authorizer.", "org.apache.zookeeper.audit.");
 
   /**
-   * This logger writes once per failed partition of a client's request, so it is rate-limited
-   * unlike the rest of its package.
+   * Exceptions to {@link #UNLIMITED}. These loggers write once per failed partition of a client's
+   * request, or once per failed request to a broker.
    */
-  private static final String ZNODE_OFFSETS = SERVER + "kafka.controller.ZnodeOffsets";
+  static final List<String> LIMITED =
+      List.of(
+          SERVER + "kafka.zk.store.ZkConsumerOffsetStore", SERVER + "kafka.controller.channel.");
 
   /**
    * Prefixes of the loggers that are never rate-limited. They record what happened to stored data
    * and to the cluster, where every line matters and thousands may be due at once.
    */
-  private static final List<String> UNLIMITED =
+  static final List<String> UNLIMITED =
       List.of(
           "org.apache.zookeeper.audit.",
           SERVER + "BrokerSupervisor",
@@ -53,16 +55,18 @@ final class LogSafetyFilter extends TurboFilter implements LoggerContextListener
           SERVER + "Node",
           SERVER + "config.",
           SERVER + "derived.",
+          SERVER + "lifecycle.",
           SERVER + "storage.",
-          SERVER + "kafka.broker.LateTransactions",
-          SERVER + "kafka.broker.LogConfigs",
-          SERVER + "kafka.cluster.",
+          SERVER + "kafka.broker.HangingTransactionDetector",
+          SERVER + "kafka.broker.LogConfigResolver",
           SERVER + "kafka.controller.",
-          SERVER + "kafka.group.GroupDeletions",
+          SERVER + "kafka.coordinator.",
+          SERVER + "kafka.group.GroupDeletionManager",
           SERVER + "kafka.log.",
+          SERVER + "kafka.membership.",
           SERVER + "kafka.partition.",
-          SERVER + "kafka.shard.",
-          SERVER + "kafka.txn.TxnUpkeep",
+          SERVER + "kafka.txn.core.TxnExpirationManager",
+          SERVER + "kafka.zk.store.",
           SERVER + "zk.session.",
           SERVER + "zk.store.");
 
@@ -100,7 +104,7 @@ final class LogSafetyFilter extends TurboFilter implements LoggerContextListener
       return FilterReply.NEUTRAL;
     }
     String text = String.valueOf(format);
-    boolean limited = !hasPrefix(logger, UNLIMITED) || logger.getName().equals(ZNODE_OFFSETS);
+    boolean limited = !hasPrefix(logger, UNLIMITED) || hasPrefix(logger, LIMITED);
     if (limited
         && limiter != null
         && threshold.isGreaterOrEqual(Level.INFO)

@@ -1,8 +1,8 @@
 package io.castellan.server.tls;
 
-import io.castellan.server.config.AllowedCertificateChanges;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.TlsStore;
+import io.castellan.server.config.dynamic.AllowedCertificateChanges;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;

@@ -5,7 +5,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.net.PacedEventLoopExecutor;
 import io.castellan.server.zk.metrics.ZkConnectionMetrics;
 import io.castellan.server.zk.request.ZkClientRegistry;
-import io.castellan.server.zk.request.ZkHandlerRegistry;
+import io.castellan.server.zk.request.handler.ZkHandlerRegistry;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.ConcurrentMap;
 

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.TlsSettings.ClientCertificates;
+import io.castellan.server.config.dynamic.AllowedCertificateChanges;
+import io.castellan.server.config.dynamic.DynamicConfigPasswords;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

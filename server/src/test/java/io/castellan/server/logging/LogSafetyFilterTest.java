@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
@@ -29,7 +30,7 @@ class LogSafetyFilterTest {
   private static final int BURST = 3;
 
   private final LoggerContext context = new LoggerContext();
-  private final Logger log = context.getLogger("io.castellan.server.kafka.KafkaConnection");
+  private final Logger log = context.getLogger("io.castellan.server.kafka.network.KafkaConnection");
   private final ByteArrayOutputStream output = new ByteArrayOutputStream();
   private final List<Runnable> reports = new ArrayList<>();
   private long nowNanos;
@@ -119,11 +120,20 @@ class LogSafetyFilterTest {
   @Test
   void rateLimitsFailedOffsetCommitsToZooKeeper() {
     for (int i = 0; i < 10; i++) {
-      context
-          .getLogger("io.castellan.server.kafka.controller.ZkConsumerOffsetStore")
-          .warn("failed");
+      context.getLogger("io.castellan.server.kafka.zk.store.ZkConsumerOffsetStore").warn("failed");
     }
     assertEquals(BURST, lines().size());
+  }
+
+  @Test
+  void loggerPrefixesNameExistingClassesOrPackages() {
+    List<String> missing =
+        Stream.concat(LogSafetyFilter.UNLIMITED.stream(), LogSafetyFilter.LIMITED.stream())
+            .filter(prefix -> prefix.startsWith("io.castellan."))
+            .map(prefix -> prefix.endsWith(".") ? prefix + "package-info" : prefix)
+            .filter(name -> getClass().getResource("/" + name.replace('.', '/') + ".class") == null)
+            .toList();
+    assertEquals(List.of(), missing);
   }
 
   @Test
@@ -162,7 +172,8 @@ class LogSafetyFilterTest {
             "another statement",
             "closed n=10",
             "Suppressed 8 similar log lines; set this logger to DEBUG to log all of them"
-                + " logger=io.castellan.server.kafka.KafkaConnection format=\"closed n={}\""),
+                + " logger=io.castellan.server.kafka.network.KafkaConnection format=\"closed"
+                + " n={}\""),
         lines());
   }
 

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.config.AllowedCertificateChanges;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.TlsStore;
 import io.castellan.server.config.ZooTls;
+import io.castellan.server.config.dynamic.AllowedCertificateChanges;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.admin;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.PartitionImage;
-import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;

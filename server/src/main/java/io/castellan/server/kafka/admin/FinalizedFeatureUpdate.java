@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.admin;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.cluster.ClusterFeatures;
-import io.castellan.server.kafka.znodes.BrokerZnode;
+import io.castellan.server.kafka.metadata.ClusterFeatures;
+import io.castellan.server.kafka.zk.data.BrokerZnode;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

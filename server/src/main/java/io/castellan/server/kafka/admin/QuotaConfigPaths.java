@@ -2,7 +2,7 @@ package io.castellan.server.kafka.admin;
 
 import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.QuotaEntity;
-import io.castellan.server.kafka.znodes.EntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.EntityNameSanitizer;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

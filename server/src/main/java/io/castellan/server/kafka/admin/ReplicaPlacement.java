@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.admin;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.cluster.BrokerImage;
+import io.castellan.server.kafka.metadata.BrokerImage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;

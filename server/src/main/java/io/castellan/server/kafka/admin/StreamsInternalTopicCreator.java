@@ -2,9 +2,9 @@ package io.castellan.server.kafka.admin;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.RequestLimits;
-import io.castellan.server.kafka.controller.MetadataCache;
-import io.castellan.server.kafka.controller.ZkStores;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.network.RequestLimits;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
 import java.util.Collection;

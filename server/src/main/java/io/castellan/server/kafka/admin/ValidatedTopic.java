@@ -2,7 +2,7 @@ package io.castellan.server.kafka.admin;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;

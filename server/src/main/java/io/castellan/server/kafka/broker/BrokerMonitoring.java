@@ -1,15 +1,15 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.controller.BrokerLifecycle;
-import io.castellan.server.kafka.controller.MetadataCache;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.jmx.ClusterMetricsView;
-import io.castellan.server.kafka.jmx.KafkaCompatibleMBeans;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metrics.BrokerMetricsHttpServer;
 import io.castellan.server.kafka.metrics.BrokerPrometheusMetrics;
 import io.castellan.server.kafka.metrics.ClusterPrometheusMetrics;
+import io.castellan.server.kafka.metrics.jmx.ClusterMetricsView;
+import io.castellan.server.kafka.metrics.jmx.KafkaCompatibleMBeans;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import java.io.IOException;
 import java.net.InetSocketAddress;

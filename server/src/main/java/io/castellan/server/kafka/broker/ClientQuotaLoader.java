@@ -2,11 +2,11 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.ClientSettings;
 import io.castellan.server.kafka.admin.QuotaConfigPaths;
-import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.ClientQuotaType;
-import io.castellan.server.kafka.znodes.EntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.EntityNameSanitizer;
 import io.castellan.server.lane.Clock;
 import java.util.EnumMap;
 import java.util.HashMap;

@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.cluster.BrokerImage;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.PartitionImage;
-import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.znodes.BrokerEndpoint;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;

@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.kafka.protocol.record.Compression;
-import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.controller.MetadataCache;
+import io.castellan.server.kafka.coordinator.CoordinatorCheckpointStore;
+import io.castellan.server.kafka.coordinator.CoordinatorLog;
+import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
+import io.castellan.server.kafka.coordinator.CoordinatorShard;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.PartitionTable;
-import io.castellan.server.kafka.shard.CoordinatorCheckpointStore;
-import io.castellan.server.kafka.shard.CoordinatorLog;
-import io.castellan.server.kafka.shard.CoordinatorRuntime;
-import io.castellan.server.kafka.shard.CoordinatorShard;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import java.nio.file.Path;

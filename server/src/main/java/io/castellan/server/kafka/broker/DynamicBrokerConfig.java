@@ -1,14 +1,14 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.server.config.BrokerConfigLayers;
 import io.castellan.server.config.CleanerSettings;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.DynamicBrokerKeys;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.Settings;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.controller.ZkEntityConfigAdmin;
+import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.broker;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.GroupConfig;
 import io.castellan.server.config.Settings;
-import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;

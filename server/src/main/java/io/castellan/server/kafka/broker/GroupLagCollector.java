@@ -1,18 +1,18 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.GroupLag;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.common.GroupLag;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.metrics.GroupMetricsSnapshot;
 import io.castellan.server.kafka.partition.PartitionTable;
-import io.castellan.server.kafka.share.SharePartitionKey;
-import io.castellan.server.kafka.sharehost.HighWatermarkFinder;
-import io.castellan.server.kafka.sharehost.ShareStatePersister;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.runtime.HighWatermarkFinder;
+import io.castellan.server.kafka.share.runtime.ShareStatePersister;
 import io.castellan.server.net.BlockingTaskPools;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.log.ActiveProducer;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.partition.PartitionProxy;
 import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.lane.Lane;

@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.kafka.cluster.BrokerImage;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
-import io.castellan.server.kafka.znodes.BrokerEndpoint;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.net.NetworkTransport;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.broker;
 
+import io.castellan.server.config.LogConfig;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TopicConfig;
-import io.castellan.server.kafka.log.LogConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

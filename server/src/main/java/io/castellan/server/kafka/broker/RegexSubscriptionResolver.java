@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.server.kafka.admin.BoundedRegex;
-import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.group.consumer.TopicRegexResolver;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

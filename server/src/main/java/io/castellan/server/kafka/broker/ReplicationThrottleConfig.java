@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.server.config.BrokerConfigLayers;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.fetcher.ReplicationThrottle;
+import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

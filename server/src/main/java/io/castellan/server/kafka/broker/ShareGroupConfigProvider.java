@@ -2,10 +2,10 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.DeadLetterSettings;
 import io.castellan.server.config.Settings;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.group.base.MemberHeartbeatConfig;
-import io.castellan.server.kafka.share.SharePartitionConfig;
-import io.castellan.server.kafka.sharehost.DeadLetterTopicProducer;
+import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.share.partition.SharePartitionConfig;
+import io.castellan.server.kafka.share.runtime.DeadLetterTopicProducer;
 import java.util.function.Supplier;
 
 /** Provides the effective config of share groups. Thread-safe. */

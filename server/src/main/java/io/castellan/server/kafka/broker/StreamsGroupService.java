@@ -2,10 +2,10 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.StreamsGroupSettings;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.group.base.ModernGroup;
+import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.streams.StreamsGroup;
 import io.castellan.server.kafka.group.streams.StreamsGroupOptions;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.function.Supplier;
 
 /** Creates and wires the support for Kafka Streams groups (KIP-1071). */

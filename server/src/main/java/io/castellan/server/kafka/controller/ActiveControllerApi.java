@@ -2,13 +2,14 @@ package io.castellan.server.kafka.controller;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.ControllerStateMachine;
-import io.castellan.server.kafka.cluster.ElectionType;
-import io.castellan.server.kafka.cluster.IsrChangeRequest;
-import io.castellan.server.kafka.cluster.IsrChangeResult;
-import io.castellan.server.kafka.cluster.ReassignmentError;
-import io.castellan.server.kafka.znodes.TopicZnode;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.ControllerStateMachine;
+import io.castellan.server.kafka.controller.core.ElectionType;
+import io.castellan.server.kafka.controller.core.IsrChangeRequest;
+import io.castellan.server.kafka.controller.core.IsrChangeResult;
+import io.castellan.server.kafka.controller.core.ReassignmentError;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.zk.data.TopicZnode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -30,7 +31,7 @@ public final class ActiveControllerApi {
 
   private final ControllerDriver driver;
 
-  ActiveControllerApi(ControllerDriver driver) {
+  public ActiveControllerApi(ControllerDriver driver) {
     this.driver = driver;
   }
 

@@ -1,12 +1,14 @@
 package io.castellan.server.kafka.controller;
 
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.ControllerOutput;
-import io.castellan.server.kafka.cluster.ControllerStateMachine;
-import io.castellan.server.kafka.cluster.ElectionType;
-import io.castellan.server.kafka.znodes.LogDirEventZnode;
-import io.castellan.server.kafka.znodes.PartitionListZnode;
-import io.castellan.server.kafka.znodes.ReassignmentZnode;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.ControllerOutput;
+import io.castellan.server.kafka.controller.core.ControllerStateMachine;
+import io.castellan.server.kafka.controller.core.ElectionType;
+import io.castellan.server.kafka.zk.data.LogDirEventZnode;
+import io.castellan.server.kafka.zk.data.PartitionListZnode;
+import io.castellan.server.kafka.zk.data.ReassignmentZnode;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.ArrayList;
 import java.util.HashSet;

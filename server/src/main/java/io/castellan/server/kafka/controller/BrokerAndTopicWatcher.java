@@ -1,14 +1,16 @@
 package io.castellan.server.kafka.controller;
 
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.ClusterDelta;
-import io.castellan.server.kafka.cluster.ControllerOutput;
-import io.castellan.server.kafka.cluster.ControllerStateMachine;
-import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.cluster.TopicSnapshot;
-import io.castellan.server.kafka.znodes.BrokerZnode;
-import io.castellan.server.kafka.znodes.DeleteTopicZnode;
-import io.castellan.server.kafka.znodes.TopicZnode;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.ControllerOutput;
+import io.castellan.server.kafka.controller.core.ControllerStateMachine;
+import io.castellan.server.kafka.controller.core.TopicSnapshot;
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.zk.data.BrokerZnode;
+import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
+import io.castellan.server.kafka.zk.data.TopicZnode;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
 import io.castellan.zk.protocol.EventType;
 import java.util.ArrayList;
 import java.util.HashSet;

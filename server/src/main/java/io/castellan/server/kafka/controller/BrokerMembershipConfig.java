@@ -2,13 +2,13 @@ package io.castellan.server.kafka.controller;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.InterBrokerVersion;
-import io.castellan.server.kafka.cluster.ClusterFeatures;
+import io.castellan.server.kafka.controller.channel.ControllerChannelManager;
 import io.castellan.server.kafka.interbroker.ControlRequestVersions;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
-import io.castellan.server.kafka.peers.ControllerChannelManager;
-import io.castellan.server.kafka.znodes.BrokerEndpoint;
-import io.castellan.server.kafka.znodes.BrokerZnode;
-import io.castellan.server.kafka.znodes.ZnodeFormat;
+import io.castellan.server.kafka.metadata.ClusterFeatures;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.kafka.zk.data.BrokerZnode;
+import io.castellan.server.kafka.zk.data.ZnodeFormat;
 import java.util.List;
 
 /**
@@ -35,7 +35,8 @@ public record BrokerMembershipConfig(BrokerConfig config, ZnodeFormat format, in
    * @param endpoints the advertised endpoints
    * @param possibleDataLoss whether its logs may have lost records since the last run
    */
-  BrokerZnode registration(List<BrokerEndpoint> endpoints, long nowMs, boolean possibleDataLoss) {
+  public BrokerZnode registration(
+      List<BrokerEndpoint> endpoints, long nowMs, boolean possibleDataLoss) {
     return new BrokerZnode(
         endpoints,
         config.identity().rack(),
@@ -58,7 +59,7 @@ public record BrokerMembershipConfig(BrokerConfig config, ZnodeFormat format, in
   }
 
   /** Returns the client config for connections to and from the controller. */
-  InterBrokerClientConfig clientConfig(int brokerId) {
+  public InterBrokerClientConfig clientConfig(int brokerId) {
     return new InterBrokerClientConfig(
         Integer.toString(brokerId),
         config.controller().connectTimeoutMs(),
@@ -67,7 +68,7 @@ public record BrokerMembershipConfig(BrokerConfig config, ZnodeFormat format, in
   }
 
   /** Returns the configured inter-broker protocol version. */
-  InterBrokerVersion interBrokerVersion() {
+  public InterBrokerVersion interBrokerVersion() {
     return InterBrokerVersion.of(config.controller().interBrokerVersion());
   }
 }

@@ -1,25 +1,27 @@
 package io.castellan.server.kafka.controller;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.BrokerImage;
-import io.castellan.server.kafka.cluster.ClusterDelta;
-import io.castellan.server.kafka.cluster.ControllerOutput;
-import io.castellan.server.kafka.cluster.ControllerOutput.StopReplica;
-import io.castellan.server.kafka.cluster.ControllerStateMachine;
-import io.castellan.server.kafka.cluster.ControllerWrite;
-import io.castellan.server.kafka.cluster.ElectionType;
-import io.castellan.server.kafka.cluster.LeaderAndIsrUpdate;
-import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.cluster.TopicSnapshot;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.channel.ControllerChannelManager;
+import io.castellan.server.kafka.controller.core.ControllerOutput;
+import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerStateMachine;
+import io.castellan.server.kafka.controller.core.ControllerWrite;
+import io.castellan.server.kafka.controller.core.ElectionType;
+import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
+import io.castellan.server.kafka.controller.core.TopicSnapshot;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.ReplicaLifecycle;
 import io.castellan.server.kafka.partition.ReplicationStats;
-import io.castellan.server.kafka.peers.ControllerChannelManager;
-import io.castellan.server.kafka.znodes.DeleteTopicZnode;
-import io.castellan.server.kafka.znodes.TopicZnode;
-import io.castellan.server.kafka.znodes.ZnodeFormat;
+import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
+import io.castellan.server.kafka.zk.data.TopicZnode;
+import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
 import io.castellan.server.lane.Lane;
 import io.castellan.zk.protocol.EventType;
 import java.util.HashMap;
@@ -38,7 +40,7 @@ import org.slf4j.event.Level;
  * Runs the controller state machine from election to resignation: loads its input from ZooKeeper
  * and executes its output. Owned by the controller lane.
  */
-final class ControllerDriver
+public final class ControllerDriver
     implements ControllerZkWriter.ResultListener, ControllerChannelManager.ResponseListener {
   private static final Logger log = LoggerFactory.getLogger(ControllerDriver.class);
   private static final int INITIAL_REBALANCE_DELAY_MS = 5000;
@@ -216,11 +218,11 @@ final class ControllerDriver
   }
 
   /** Returns whether this controller has loaded the cluster state and has not resigned. */
-  boolean isActive() {
+  public boolean isActive() {
     return started && !stopped;
   }
 
-  ControllerStateMachine controller() {
+  public ControllerStateMachine controller() {
     return controller;
   }
 
@@ -228,7 +230,7 @@ final class ControllerDriver
     return waiters;
   }
 
-  void onTopicConfigChanged(String topic) {
+  public void onTopicConfigChanged(String topic) {
     if (isActive()) {
       execute(controller.onTopicConfigChanged(topic));
     }
@@ -242,7 +244,7 @@ final class ControllerDriver
   }
 
   /** Handles a watch event. */
-  void onEvent(EventType type, String path) {
+  public void onEvent(EventType type, String path) {
     if (isActive()) {
       watches.onEvent(type, path);
       adminWatches.onEvent(path);

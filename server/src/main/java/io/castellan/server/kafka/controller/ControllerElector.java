@@ -1,8 +1,10 @@
 package io.castellan.server.kafka.controller;
 
-import io.castellan.server.kafka.znodes.ControllerEpochZnode;
-import io.castellan.server.kafka.znodes.ControllerZnode;
-import io.castellan.server.kafka.znodes.ZnodeFormatException;
+import io.castellan.server.kafka.zk.data.ControllerEpochZnode;
+import io.castellan.server.kafka.zk.data.ControllerZnode;
+import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
 import io.castellan.server.zkclient.ZkWrite;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
@@ -20,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Each epoch therefore belongs to one controller, and the epoch znode's version fences all earlier
  * ones.
  */
-final class ControllerElector {
+public final class ControllerElector {
   private static final Logger log = LoggerFactory.getLogger(ControllerElector.class);
 
   /** Receives changes of the election result. */
@@ -60,7 +62,7 @@ final class ControllerElector {
    *
    * @param highestSeenEpoch supplies the highest controller epoch that this broker has seen
    */
-  ControllerElector(
+  public ControllerElector(
       RetryingZkClient znodes,
       int brokerId,
       LongSupplier wallClockMs,
@@ -74,12 +76,12 @@ final class ControllerElector {
   }
 
   /** Returns whether a watch event on this path requires a call to {@link #checkController}. */
-  static boolean isElectionPath(String path) {
+  public static boolean isElectionPath(String path) {
     return path.equals(ControllerZnode.PATH) || path.equals(ControllerEpochZnode.PATH);
   }
 
   /** Reads and watches {@code /controller}, and runs for controller if it does not exist. */
-  void checkController() {
+  public void checkController() {
     znodes.exists(
         ControllerZnode.PATH,
         true,
@@ -96,7 +98,7 @@ final class ControllerElector {
   }
 
   /** Gives up the controller role before shutdown and stops running for it. */
-  void resignForShutdown() {
+  public void resignForShutdown() {
     shuttingDown = true;
     if (elected) {
       deleteControllerZnodeIfOwnedBy(
@@ -105,12 +107,12 @@ final class ControllerElector {
   }
 
   /** Resigns because the session expired, which deleted {@code /controller}. */
-  void onExpired() {
+  public void onExpired() {
     resign("the ZooKeeper session expired");
   }
 
   /** Resigns because a fenced write showed that another controller was elected. */
-  void onFenced() {
+  public void onFenced() {
     resign("another controller was elected");
     checkController();
   }
@@ -119,7 +121,7 @@ final class ControllerElector {
    * Deletes the znode of a controller whose process is down but whose session has not expired. The
    * deletion checks the epoch version, so it cannot remove a newly elected controller.
    */
-  void evictDeadController(int controllerId) {
+  public void evictDeadController(int controllerId) {
     if (controllerId != otherControllerId) {
       return;
     }

@@ -1,14 +1,16 @@
 package io.castellan.server.kafka.controller;
 
-import io.castellan.server.config.BrokerConfigLayers;
-import io.castellan.server.kafka.cluster.ClusterDelta;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.ControllerConfig;
-import io.castellan.server.kafka.cluster.ControllerStateMachine;
+import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.kafka.controller.core.ControllerConfig;
+import io.castellan.server.kafka.controller.core.ControllerStateMachine;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.ReplicaLifecycle;
 import io.castellan.server.kafka.partition.ReplicationStats;
-import io.castellan.server.kafka.znodes.ZnodeFormat;
+import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.UuidGenerator;
 import io.castellan.server.lane.Lane;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -20,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Starts a controller each time this broker wins the election and stops it on resignation. Owned by
  * the controller lane, except for {@link #lastEpoch()}.
  */
-final class ControllerLifecycle implements ControllerElector.Listener {
+public final class ControllerLifecycle implements ControllerElector.Listener {
   private static final Logger log = LoggerFactory.getLogger(ControllerLifecycle.class);
 
   private static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
@@ -48,7 +50,7 @@ final class ControllerLifecycle implements ControllerElector.Listener {
    * @param publish makes a metadata change visible on this broker
    * @param onFenced runs when a write shows that another controller has been elected
    */
-  ControllerLifecycle(
+  public ControllerLifecycle(
       int brokerId,
       BrokerMembershipConfig settings,
       ZnodeFormat format,
@@ -76,17 +78,17 @@ final class ControllerLifecycle implements ControllerElector.Listener {
   }
 
   /** Returns the driver of the running controller, or null. */
-  @Nullable ControllerDriver driver() {
+  public @Nullable ControllerDriver driver() {
     return driver;
   }
 
   /** Returns the last controller epoch that this broker won, or 0. */
-  int lastEpoch() {
+  public int lastEpoch() {
     return lastEpoch;
   }
 
   /** Stops the controller and ignores later elections. */
-  void close() {
+  public void close() {
     closed = true;
     onResigned();
   }
@@ -160,7 +162,7 @@ final class ControllerLifecycle implements ControllerElector.Listener {
         : Boolean.parseBoolean(setting.strip());
   }
 
-  void onClusterConfigChanged() {
+  public void onClusterConfigChanged() {
     if (driver != null) {
       driver.onClusterConfigChanged();
     }

@@ -1,14 +1,15 @@
 package io.castellan.server.kafka.controller;
 
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.ControllerWrite;
-import io.castellan.server.kafka.znodes.ConfigZnode;
-import io.castellan.server.kafka.znodes.DeleteTopicZnode;
-import io.castellan.server.kafka.znodes.PartitionListZnode;
-import io.castellan.server.kafka.znodes.PartitionStateZnode;
-import io.castellan.server.kafka.znodes.ReassignmentZnode;
-import io.castellan.server.kafka.znodes.TopicZnode;
-import io.castellan.server.kafka.znodes.ZnodeFormat;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.ControllerWrite;
+import io.castellan.server.kafka.zk.data.ConfigZnode;
+import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
+import io.castellan.server.kafka.zk.data.PartitionListZnode;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.zk.data.ReassignmentZnode;
+import io.castellan.server.kafka.zk.data.TopicZnode;
+import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.zkclient.ZkWrite;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;

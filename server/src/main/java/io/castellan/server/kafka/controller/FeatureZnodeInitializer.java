@@ -1,8 +1,9 @@
 package io.castellan.server.kafka.controller;
 
-import io.castellan.server.kafka.znodes.FeatureZnode;
-import io.castellan.server.kafka.znodes.ZnodeFormat;
-import io.castellan.server.kafka.znodes.ZnodeFormatException;
+import io.castellan.server.kafka.zk.data.FeatureZnode;
+import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.Arrays;

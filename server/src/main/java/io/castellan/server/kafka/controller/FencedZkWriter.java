@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.controller;
 
-import io.castellan.server.kafka.znodes.ControllerEpochZnode;
+import io.castellan.server.kafka.zk.data.ControllerEpochZnode;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.zkclient.ZkResult;
 import io.castellan.server.zkclient.ZkWrite;
 import io.castellan.zk.protocol.KeeperError;

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.controller;
 
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.ControllerOutput.NewLeader;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.ControllerOutput.NewLeader;
 import io.castellan.server.kafka.partition.ReplicationStats;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.controller;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.ClusterDelta;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.LeaderAndIsrUpdate;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.LeaderAndIsrState;
 import io.castellan.server.kafka.partition.ReplicaLifecycle;
 import java.util.ArrayDeque;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * change, so that a client never finds a leader that is not leading yet. Changes are published in
  * submission order. Owned by the controller lane.
  */
-final class LocalLeaderAndIsrApplier {
+public final class LocalLeaderAndIsrApplier {
   private final ReplicaLifecycle host;
   private final Supplier<ClusterImage> image;
   private final Consumer<ClusterDelta> publish;
@@ -63,7 +63,7 @@ final class LocalLeaderAndIsrApplier {
    * @param image supplies topic configs
    * @param publish makes a metadata change visible
    */
-  LocalLeaderAndIsrApplier(
+  public LocalLeaderAndIsrApplier(
       ReplicaLifecycle host,
       Supplier<ClusterImage> image,
       Consumer<ClusterDelta> publish,

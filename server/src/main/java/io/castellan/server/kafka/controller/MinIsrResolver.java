@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.controller;
 
-import io.castellan.server.config.BrokerConfigLayers;
-import io.castellan.server.kafka.cluster.BrokerImage;
-import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.controller;
 
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.TopicPartition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

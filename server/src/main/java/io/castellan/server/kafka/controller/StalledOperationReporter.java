@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.controller;
 
-import io.castellan.server.kafka.cluster.StalledOperation;
+import io.castellan.server.kafka.controller.core.StalledOperation;
 import java.util.List;
 import java.util.Set;
 import org.slf4j.Logger;

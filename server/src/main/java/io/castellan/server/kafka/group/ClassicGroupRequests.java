@@ -1,15 +1,15 @@
 package io.castellan.server.kafka.group;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.Group;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupState;
 import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
 import io.castellan.server.kafka.group.classic.ClassicJoinResult;
 import io.castellan.server.kafka.group.classic.ClassicSyncRequest;
 import io.castellan.server.kafka.group.classic.ClassicSyncResult;
+import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.consumer.ConsumerGroup;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

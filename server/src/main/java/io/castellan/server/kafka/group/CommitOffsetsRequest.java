@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group;
 
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.group.base.CommitterIdentity;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.CommitterIdentity;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

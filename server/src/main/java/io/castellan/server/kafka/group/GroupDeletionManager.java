@@ -2,12 +2,12 @@ package io.castellan.server.kafka.group;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.group.base.GroupAppendErrors;
-import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
-import io.castellan.server.kafka.group.base.GroupKind;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
-import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.group.common.GroupAppendErrors;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.common.GroupKind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

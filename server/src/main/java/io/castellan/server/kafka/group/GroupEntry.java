@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group;
 
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.group.base.Group;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.group.common.Group;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.group;
 
-import io.castellan.server.kafka.group.base.GroupKind;
-import io.castellan.server.kafka.group.base.ModernGroup;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.group.classic.ClassicGroupRecords;
 import io.castellan.server.kafka.group.classic.ClassicGroupSnapshot;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.GroupKind;
+import io.castellan.server.kafka.group.common.ModernGroup;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;

@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.group;
 
-import io.castellan.server.kafka.group.base.Group;
-import io.castellan.server.kafka.group.base.GroupKind;
-import io.castellan.server.kafka.group.base.ModernGroup;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.classic.ClassicGroupSnapshot;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.Group;
+import io.castellan.server.kafka.group.common.GroupKind;
+import io.castellan.server.kafka.group.common.ModernGroup;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

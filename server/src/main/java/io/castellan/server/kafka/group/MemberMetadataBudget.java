@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group;
 
-import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
+import io.castellan.server.kafka.network.RequestLimits;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.LongUnaryOperator;

@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.group;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.RequestLimits;
-import io.castellan.server.kafka.group.base.CommitPartitionValidator;
-import io.castellan.server.kafka.group.base.CommitterIdentity;
-import io.castellan.server.kafka.group.base.GroupAppendErrors;
-import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
-import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.group.common.CommitPartitionValidator;
+import io.castellan.server.kafka.group.common.CommitterIdentity;
+import io.castellan.server.kafka.group.common.GroupAppendErrors;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
+import io.castellan.server.kafka.network.RequestLimits;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group;
 
 import io.castellan.kafka.protocol.message.OffsetCommitRecord;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.group.base.GroupRecordSerde;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -4,9 +4,9 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.OffsetCommitRecord;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.group.base.GroupRecordSerde;
-import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.group;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.message.OffsetCommitRecord;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.shard.PendingTransactionalKeys;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.TopicPartition;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 

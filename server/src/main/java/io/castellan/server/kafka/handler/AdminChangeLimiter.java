@@ -1,23 +1,23 @@
 package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.RequestLimits;
 import io.castellan.server.kafka.admin.AdminError;
 import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.network.RequestLimits;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces the {@link RequestLimits} on the changes that one request makes in ZooKeeper. Each
  * instance belongs to one request.
  */
-final class AdminChangeLimiter {
+public final class AdminChangeLimiter {
   private long newPartitions;
 
   /**
    * Returns the error for every entry of a request that changes this many resources, or null if
    * that is within the limit.
    */
-  static @Nullable AdminError checkResources(int count) {
+  public static @Nullable AdminError checkResources(int count) {
     String limitViolation = RequestLimits.get().checkChanges(count);
     return limitViolation == null
         ? null
@@ -28,7 +28,8 @@ final class AdminChangeLimiter {
    * Returns the error for the config resource at an index of the request, or null if it may be
    * altered.
    */
-  static @Nullable AdminError checkConfigResource(RequestDeduplicator<?> resources, int index) {
+  public static @Nullable AdminError checkConfigResource(
+      RequestDeduplicator<?> resources, int index) {
     return resources.isRepeated(index)
         ? new AdminError(ErrorCode.INVALID_REQUEST, "Each resource must appear at most once.")
         : checkResources(resources.distinct().size());
@@ -39,7 +40,7 @@ final class AdminChangeLimiter {
    *
    * @throws AdminValidationException if the request would then create too many partitions
    */
-  void addPartitions(long count) throws AdminValidationException {
+  public void addPartitions(long count) throws AdminValidationException {
     long sum = newPartitions + Math.max(0, count);
     String limitViolation = RequestLimits.get().checkNewPartitions(sum);
     if (limitViolation != null) {

@@ -1,18 +1,18 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.server.kafka.RequestContext;
-import io.castellan.server.kafka.acl.KafkaAclOperation;
-import io.castellan.server.kafka.acl.ResourceType;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.ResourceType;
 
 /** Computes a client's authorized operations as a bit field indexed by operation code (KIP-430). */
-final class AuthorizedOperations {
+public final class AuthorizedOperations {
   /** The value sent when the client did not request the authorized operations. */
-  static final int OMITTED = Integer.MIN_VALUE;
+  public static final int OMITTED = Integer.MIN_VALUE;
 
   private AuthorizedOperations() {}
 
   /** Returns the caller's authorized cluster operations; as in Apache Kafka, 0 without DESCRIBE. */
-  static int forCluster(RequestContext context) {
+  public static int forCluster(RequestContext context) {
     return context.canDescribe(ResourceType.CLUSTER, ResourceType.CLUSTER_NAME)
         ? forResource(context, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME)
         : 0;
@@ -21,7 +21,7 @@ final class AuthorizedOperations {
   /**
    * Returns the caller's authorized operations on a resource, out of those that apply to its type.
    */
-  static int forResource(RequestContext context, ResourceType type, String name) {
+  public static int forResource(RequestContext context, ResourceType type, String name) {
     int bits = 0;
     for (KafkaAclOperation operation : KafkaAclOperation.values()) {
       if (type.supports(operation)

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.server.kafka.KafkaResponder;
-import io.castellan.server.kafka.RequestContext;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.net.BlockingTaskPools;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
@@ -30,7 +30,7 @@ public final class BulkRequestExecutor {
   /**
    * Runs a request's work in the pool if it has many entries, and otherwise on the calling thread.
    */
-  static void run(
+  public static void run(
       long entries, RequestContext context, KafkaResponder<?> responder, Runnable work) {
     if (entries < OFFLOAD_MIN_ENTRIES) {
       work.run();

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.server.kafka.KafkaResponder;
-import io.castellan.server.kafka.RequestContext;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -11,17 +11,17 @@ import org.slf4j.LoggerFactory;
  * Runs requests that read files on threads that may block on disk I/O, because a blocked event loop
  * would stall all of its connections. Thread-safe.
  */
-final class DiskReadExecutor {
+public final class DiskReadExecutor {
   private static final Logger log = LoggerFactory.getLogger(DiskReadExecutor.class);
 
   private final Executor executor;
 
-  DiskReadExecutor(Executor executor) {
+  public DiskReadExecutor(Executor executor) {
     this.executor = executor;
   }
 
   /** Computes the response on a disk thread and sends it. */
-  <R extends Record> void respondAsync(
+  public <R extends Record> void respondAsync(
       RequestContext context, KafkaResponder<R> responder, Supplier<R> work) {
     executor.execute(
         () -> {

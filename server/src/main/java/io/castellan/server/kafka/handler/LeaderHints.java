@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  * Collects, for one response, the current leaders of partitions that this broker does not lead, and
  * their endpoints, so that clients need no Metadata request to find them (KIP-951).
  */
-final class LeaderHints {
+public final class LeaderHints {
 
   /** Creates the API-specific record for a broker endpoint. */
-  interface EndpointFactory<T> {
+  public interface EndpointFactory<T> {
     T of(int id, String host, int port, @Nullable String rack);
   }
 
@@ -28,7 +28,7 @@ final class LeaderHints {
    * @param listenerName the listener that the client is connected to
    * @param enabled whether the response version supports leader hints
    */
-  LeaderHints(PartitionLookup partitions, String listenerName, boolean enabled) {
+  public LeaderHints(PartitionLookup partitions, String listenerName, boolean enabled) {
     this.partitions = partitions;
     this.listenerName = listenerName;
     this.enabled = enabled;
@@ -37,7 +37,7 @@ final class LeaderHints {
   /**
    * Returns a partition's leader, or null if it is unknown or the version does not support hints.
    */
-  ClusterLookup.@Nullable Leader leader(String topic, int partition) {
+  public ClusterLookup.@Nullable Leader leader(String topic, int partition) {
     ClusterLookup.Leader leader =
         enabled ? partitions.leader(topic, partition, listenerName) : null;
     if (leader != null) {
@@ -47,7 +47,7 @@ final class LeaderHints {
   }
 
   /** Returns the endpoint of each leader that was looked up, once per broker. */
-  <T> List<T> endpoints(EndpointFactory<T> factory) {
+  public <T> List<T> endpoints(EndpointFactory<T> factory) {
     if (leaders.isEmpty()) {
       return List.of();
     }

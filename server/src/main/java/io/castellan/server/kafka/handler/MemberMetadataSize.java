@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Limits the size of the member data that is stored in one group record. The record is batched with
  * those of other members, whose requests must not fail because one record is too large for the log.
  */
-final class MemberMetadataSize {
+public final class MemberMetadataSize {
   /**
    * At up to three bytes per character, this stays below the default {@code max.message.bytes} of 1
    * MiB.
@@ -21,7 +21,7 @@ final class MemberMetadataSize {
   private MemberMetadataSize() {}
 
   /** Returns the size of a list of names, in characters. */
-  static long ofNames(@Nullable List<String> names) {
+  public static long ofNames(@Nullable List<String> names) {
     long chars = 0;
     for (String name : names == null ? List.<String>of() : names) {
       chars += name.length() + 1L;
@@ -30,7 +30,7 @@ final class MemberMetadataSize {
   }
 
   /** Returns the size of key-value pairs, such as a topic config, in characters. */
-  static long ofPairs(@Nullable List<KeyValue> pairs) {
+  public static long ofPairs(@Nullable List<KeyValue> pairs) {
     long chars = 0;
     for (KeyValue pair : pairs == null ? List.<KeyValue>of() : pairs) {
       chars += pair.key().length() + pair.value().length() + 2L;
@@ -39,7 +39,7 @@ final class MemberMetadataSize {
   }
 
   /** Returns the size of a Kafka Streams topology, in characters. */
-  static long ofTopology(List<Subtopology> subtopologies) {
+  public static long ofTopology(List<Subtopology> subtopologies) {
     long chars = 0;
     for (Subtopology subtopology : subtopologies) {
       chars +=
@@ -67,7 +67,7 @@ final class MemberMetadataSize {
   }
 
   /** Returns the error message if the size exceeds the limit, otherwise null. */
-  static @Nullable String checkLimit(String fieldName, long chars) {
+  public static @Nullable String checkLimit(String fieldName, long chars) {
     return chars <= MAX_CHARS
         ? null
         : fieldName

@@ -9,7 +9,7 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /** Removes duplicate partitions from requests for which Apache Kafka uses only the last entry. */
-final class PartitionDeduplicator {
+public final class PartitionDeduplicator {
   private PartitionDeduplicator() {}
 
   /**
@@ -18,7 +18,7 @@ final class PartitionDeduplicator {
    * @param <T> the request's topic type
    * @param <P> the request's partition type
    */
-  static <T, P> List<T> lastWins(
+  public static <T, P> List<T> lastWins(
       List<T> topics,
       Function<T, String> name,
       Function<T, List<P>> partitions,

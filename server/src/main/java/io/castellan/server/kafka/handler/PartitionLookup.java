@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Resolves the partition that a request refers to, by topic name or ID, or the error if this broker
  * cannot serve it.
  */
-final class PartitionLookup {
+public final class PartitionLookup {
 
   /**
    * The result of a lookup.
@@ -19,7 +19,7 @@ final class PartitionLookup {
    * @param error the error for the client, or {@code NONE}
    * @param partition the partition, or null on error
    */
-  record Result(ErrorCode error, @Nullable PartitionProxy partition) {
+  public record Result(ErrorCode error, @Nullable PartitionProxy partition) {
     private static Result ofError(ErrorCode error) {
       return new Result(error, null);
     }
@@ -28,7 +28,7 @@ final class PartitionLookup {
   private final PartitionTable table;
   private final ClusterLookup cluster;
 
-  PartitionLookup(PartitionTable table, ClusterLookup cluster) {
+  public PartitionLookup(PartitionTable table, ClusterLookup cluster) {
     this.table = table;
     this.cluster = cluster;
   }
@@ -38,7 +38,7 @@ final class PartitionLookup {
    *
    * @param byId whether the request version identifies topics by ID
    */
-  @Nullable String topicName(boolean byId, String name, Uuid topicId) {
+  public @Nullable String topicName(boolean byId, String name, Uuid topicId) {
     if (!byId) {
       return name;
     }
@@ -47,7 +47,7 @@ final class PartitionLookup {
   }
 
   /** Looks up a partition that this broker must lead. */
-  Result findLeader(String topic, int partition) {
+  public Result findLeader(String topic, int partition) {
     PartitionProxy found = table.find(topic, partition);
     if (found != null) {
       ErrorCode error = found.role().error();
@@ -60,7 +60,7 @@ final class PartitionLookup {
   }
 
   /** Reports that one of a partition's files could not be read. */
-  void onUnreadable(String topic, int partition) {
+  public void onUnreadable(String topic, int partition) {
     PartitionProxy found = table.find(topic, partition);
     if (found != null) {
       found.onReadFailure();
@@ -71,7 +71,7 @@ final class PartitionLookup {
    * Looks up a partition for reading. This broker must lead it, or follow it if the client may read
    * from followers.
    */
-  Result findReadable(String topic, int partition, boolean allowsFollower) {
+  public Result findReadable(String topic, int partition, boolean allowsFollower) {
     PartitionProxy found = table.find(topic, partition);
     return found != null && allowsFollower && found.role().isFollower()
         ? new Result(ErrorCode.NONE, found)
@@ -79,7 +79,7 @@ final class PartitionLookup {
   }
 
   /** See {@link ClusterLookup#preferredReadReplica}. */
-  int preferredReadReplica(List<Integer> brokers, String rack, int choice) {
+  public int preferredReadReplica(List<Integer> brokers, String rack, int choice) {
     return cluster.preferredReadReplica(brokers, rack, choice);
   }
 

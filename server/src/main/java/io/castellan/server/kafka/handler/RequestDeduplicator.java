@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.server.kafka.RequestContext;
+import io.castellan.server.kafka.network.RequestContext;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the entry type
  */
-final class RequestDeduplicator<T> {
+public final class RequestDeduplicator<T> {
   private final List<T> distinct = new ArrayList<>();
   private final BitSet repeated = new BitSet();
 
@@ -28,7 +28,7 @@ final class RequestDeduplicator<T> {
     this.slots = new int[count];
   }
 
-  static <T extends Comparable<T>> RequestDeduplicator<T> of(List<T> entries) {
+  public static <T extends Comparable<T>> RequestDeduplicator<T> of(List<T> entries) {
     return of(entries, entry -> entry);
   }
 
@@ -39,7 +39,7 @@ final class RequestDeduplicator<T> {
    *     never a duplicate; keys are comparable so that a client cannot slow down the hash table
    *     with collisions
    */
-  static <T, K extends Comparable<K>> RequestDeduplicator<T> of(
+  public static <T, K extends Comparable<K>> RequestDeduplicator<T> of(
       List<T> entries, Function<T, @Nullable K> key) {
     RequestDeduplicator<T> repeats = new RequestDeduplicator<>(entries.size());
     Map<K, Integer> slotByKey = new HashMap<>();
@@ -59,7 +59,7 @@ final class RequestDeduplicator<T> {
   }
 
   /** Returns the distinct entries in the order of their first occurrence. */
-  List<T> distinct() {
+  public List<T> distinct() {
     return distinct;
   }
 
@@ -69,7 +69,7 @@ final class RequestDeduplicator<T> {
   }
 
   /** Expands the results of the {@link #distinct} entries to one result per request entry. */
-  <R> List<R> expand(RequestContext context, List<R> results) {
+  public <R> List<R> expand(RequestContext context, List<R> results) {
     if (repeated.isEmpty()) {
       return results;
     }

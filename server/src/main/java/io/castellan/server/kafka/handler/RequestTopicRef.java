@@ -2,8 +2,8 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param name the topic name, or null if the ID is unknown
  * @param id the ID from the request, or zero if the version uses names
  */
-record RequestTopicRef(@Nullable String name, Uuid id) implements Comparable<RequestTopicRef> {
+public record RequestTopicRef(@Nullable String name, Uuid id)
+    implements Comparable<RequestTopicRef> {
   /** Keeps a hash table fast when a client chooses names whose hash codes collide. */
   @Override
   public int compareTo(RequestTopicRef other) {
@@ -20,7 +21,7 @@ record RequestTopicRef(@Nullable String name, Uuid id) implements Comparable<Req
     return order != 0 ? order : nameOrEmpty().compareTo(other.nameOrEmpty());
   }
 
-  static RequestTopicRef of(ClusterImage image, boolean byId, String name, Uuid id) {
+  public static RequestTopicRef of(ClusterImage image, boolean byId, String name, Uuid id) {
     if (!byId) {
       return new RequestTopicRef(name, Uuid.ZERO);
     }
@@ -32,7 +33,7 @@ record RequestTopicRef(@Nullable String name, Uuid id) implements Comparable<Req
    * Returns NONE if the partition exists, otherwise the error for an unknown ID or an unknown topic
    * or partition.
    */
-  ErrorCode check(ClusterImage image, int partition) {
+  public ErrorCode check(ClusterImage image, int partition) {
     if (name == null) {
       return ErrorCode.UNKNOWN_TOPIC_ID;
     }
@@ -42,7 +43,7 @@ record RequestTopicRef(@Nullable String name, Uuid id) implements Comparable<Req
   }
 
   /** Returns the name, or the empty string if the ID is unknown. */
-  String nameOrEmpty() {
+  public String nameOrEmpty() {
     return name == null ? "" : name;
   }
 }

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  *
  * @param <T> the result of one entry
  */
-final class ResultCollector<T> {
+public final class ResultCollector<T> {
   private final AtomicReferenceArray<T> slots;
   private final AtomicInteger remaining;
   private final Consumer<List<T>> callback;
@@ -24,7 +24,7 @@ final class ResultCollector<T> {
    * @param count the number of entries; if it is 0, the callback runs immediately
    * @param callback receives all results, on the thread that set the last one
    */
-  ResultCollector(int count, Consumer<List<T>> callback) {
+  public ResultCollector(int count, Consumer<List<T>> callback) {
     this.slots = new AtomicReferenceArray<>(count);
     this.remaining = new AtomicInteger(count);
     this.callback = callback;
@@ -34,7 +34,7 @@ final class ResultCollector<T> {
   }
 
   /** Sets the result of one entry. Must be called exactly once per entry. */
-  void set(int index, T result) {
+  public void set(int index, T result) {
     slots.set(index, result);
     if (remaining.decrementAndGet() == 0) {
       List<T> all = new ArrayList<>(slots.length());

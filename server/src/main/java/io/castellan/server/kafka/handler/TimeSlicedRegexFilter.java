@@ -15,7 +15,7 @@ import java.util.function.Function;
  *
  * @param <T> the item type
  */
-final class TimeSlicedRegexFilter<T> {
+public final class TimeSlicedRegexFilter<T> {
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long BUDGET_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -28,7 +28,8 @@ final class TimeSlicedRegexFilter<T> {
    *
    * @param textOf returns the text of an item that the expression is matched against
    */
-  TimeSlicedRegexFilter(Executor executor, BoundedRegex pattern, Function<T, String> textOf) {
+  public TimeSlicedRegexFilter(
+      Executor executor, BoundedRegex pattern, Function<T, String> textOf) {
     this.executor = executor;
     this.pattern = pattern;
     this.textOf = textOf;
@@ -40,7 +41,7 @@ final class TimeSlicedRegexFilter<T> {
    * @param onResult receives the matching items in order, on the executor
    * @param onTimeout runs instead if the time budget is exceeded
    */
-  void search(Iterable<T> items, Consumer<List<T>> onResult, Runnable onTimeout) {
+  public void search(Iterable<T> items, Consumer<List<T>> onResult, Runnable onTimeout) {
     List<T> matching = new ArrayList<>();
     executor.execute(() -> runSlice(items.iterator(), matching, 0, onResult, onTimeout));
   }

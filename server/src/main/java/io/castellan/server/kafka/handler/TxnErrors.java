@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 
 /** Maps transaction errors to the codes that older clients understand. */
-final class TxnErrors {
+public final class TxnErrors {
   private TxnErrors() {}
 
   /**
@@ -11,7 +11,7 @@ final class TxnErrors {
    *
    * @param fencedSince the first version that supports {@code PRODUCER_FENCED} (KIP-588)
    */
-  static short code(ErrorCode error, int version, int fencedSince) {
+  public static short code(ErrorCode error, int version, int fencedSince) {
     return error == ErrorCode.PRODUCER_FENCED && version < fencedSince
         ? ErrorCode.INVALID_PRODUCER_EPOCH.code()
         : error.code();
@@ -24,7 +24,7 @@ final class TxnErrors {
    * @param supportsAbortable whether the client supports {@code TRANSACTION_ABORTABLE} (KIP-890)
    * @param retriableError the error that makes the client retry on the same broker
    */
-  static ErrorCode fromCoordinator(
+  public static ErrorCode fromCoordinator(
       ErrorCode error, boolean supportsAbortable, ErrorCode retriableError) {
     return switch (error) {
       case TRANSACTION_ABORTABLE ->

@@ -1,6 +1,7 @@
 /**
- * The Kafka request handlers, one class per API. Each documents the versions that it supports and
- * how they differ.
+ * Helpers that the Kafka request handlers share. The handlers are in the subpackages, one class per
+ * API, and are listed in {@code KafkaApis}. Each handler documents the versions that it supports
+ * and how they differ.
  *
  * <p>Handlers hold no per-request state and access partitions only through {@code PartitionProxy}
  * and {@code LogView}.

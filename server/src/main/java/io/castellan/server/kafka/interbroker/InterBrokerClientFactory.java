@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.interbroker;
 
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.kafka.znodes.BrokerEndpoint;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.net.NetworkTransport;
 import java.util.function.Function;
 

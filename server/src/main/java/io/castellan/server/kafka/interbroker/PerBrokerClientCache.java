@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.interbroker;
 
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.kafka.cluster.BrokerImage;
-import io.castellan.server.kafka.znodes.BrokerEndpoint;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.net.NetworkTransport;
 import io.netty.channel.EventLoop;
 import java.util.Map;

@@ -7,6 +7,7 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.Records;
+import io.castellan.server.config.LogConfig;
 import io.netty.buffer.ByteBuf;
 
 /**

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
@@ -39,7 +40,7 @@ public final class BootIdFile {
    * Returns true if the directory holds a boot id other than the current one, meaning that the host
    * went down before the broker had closed its logs.
    */
-  static boolean hasRebootedSinceLastUse(Path directory) {
+  public static boolean hasRebootedSinceLastUse(Path directory) {
     String previous = file(directory).read();
     return previous != null && !previous.equals(currentBootId());
   }
@@ -48,12 +49,12 @@ public final class BootIdFile {
    * Returns true if the system has no boot id, so a reboot cannot be distinguished from a process
    * restart.
    */
-  static boolean isBootIdUnavailable() {
+  public static boolean isBootIdUnavailable() {
     return CURRENT_BOOT_ID.startsWith(UNKNOWN_PREFIX);
   }
 
   /** Returns true if the directory has a boot id file. */
-  static boolean exists(Path directory) {
+  public static boolean exists(Path directory) {
     return file(directory).read() != null;
   }
 
@@ -64,7 +65,7 @@ public final class BootIdFile {
    *     previous boot id until it is {@linkplain #delete recovered}
    * @return false if the file could not be written
    */
-  static boolean write(Path directory, Collection<Path> unopenedLogs) {
+  public static boolean write(Path directory, Collection<Path> unopenedLogs) {
     String current = currentBootId();
     try {
       String previous = file(directory).read();
@@ -90,7 +91,7 @@ public final class BootIdFile {
    * Makes the next startup treat the directory as if the host had crashed. The file is not fsynced:
    * a real host crash has the same effect, and a failing disk must not block the caller.
    */
-  static void markPossibleDataLoss(Path directory) {
+  public static void markPossibleDataLoss(Path directory) {
     Path file = file(directory).path();
     try {
       Files.writeString(file, DATA_LOSS_MARKER);
@@ -104,7 +105,7 @@ public final class BootIdFile {
   }
 
   /** Deletes the boot id file, once the directory has been recovered or has no unflushed data. */
-  static void delete(Path directory) {
+  public static void delete(Path directory) {
     SegmentFiles.delete(file(directory).path());
   }
 

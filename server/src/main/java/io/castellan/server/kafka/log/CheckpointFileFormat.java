@@ -16,12 +16,12 @@ import java.util.List;
  * topic 1 4
  * </pre>
  */
-final class CheckpointFileFormat {
+public final class CheckpointFileFormat {
   private static final String VERSION = "0";
 
   private CheckpointFileFormat() {}
 
-  static String format(List<String> lines) {
+  public static String format(List<String> lines) {
     StringBuilder text = new StringBuilder(16 + 24 * lines.size());
     text.append(VERSION).append('\n').append(lines.size()).append('\n');
     for (String line : lines) {
@@ -36,7 +36,7 @@ final class CheckpointFileFormat {
    * @param fields the expected number of fields per entry
    * @throws StorageException if the file is malformed
    */
-  static List<String[]> read(CheckpointFile checkpoint, int fields) {
+  public static List<String[]> read(CheckpointFile checkpoint, int fields) {
     String text = checkpoint.read();
     // Apache Kafka creates these files empty and leaves them so until it has an entry to write. For
     // example, a follower has no leader epoch before its first record.
@@ -75,7 +75,7 @@ final class CheckpointFileFormat {
     return split;
   }
 
-  static long parseLong(String text, Path path) {
+  public static long parseLong(String text, Path path) {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
@@ -84,7 +84,7 @@ final class CheckpointFileFormat {
   }
 
   /** Returns a short, printable prefix of text from a corrupt file, for use in a log line. */
-  static String excerpt(String text) {
+  public static String excerpt(String text) {
     return text.substring(0, Math.min(text.length(), 80)).replaceAll("[^ -~]", "?");
   }
 }

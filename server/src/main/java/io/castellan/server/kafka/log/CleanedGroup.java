@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.server.kafka.log.segment.LogSegment;
 import java.util.List;
 
 /**

@@ -17,7 +17,7 @@ public final class FileDeletionQueue {
   public FileDeletionQueue() {}
 
   /** Schedules a deletion to run at or after {@code dueMs}. */
-  void add(long dueMs, Runnable action) {
+  public void add(long dueMs, Runnable action) {
     queue.add(new Deletion(dueMs, action));
   }
 

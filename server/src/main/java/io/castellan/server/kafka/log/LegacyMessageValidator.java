@@ -8,6 +8,7 @@ import io.castellan.kafka.protocol.record.LegacyReader;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.record.TimestampType;
+import io.castellan.server.config.LogConfig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

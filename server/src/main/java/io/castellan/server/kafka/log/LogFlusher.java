@@ -1,5 +1,9 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.log.producer.ProducerSnapshot;
+import io.castellan.server.kafka.log.producer.ProducerStateManager;
+import io.castellan.server.kafka.log.segment.LogSegment;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;

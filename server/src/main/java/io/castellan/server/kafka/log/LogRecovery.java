@@ -1,7 +1,17 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.producer.ProducerSnapshot;
+import io.castellan.server.kafka.log.producer.ProducerStateManager;
+import io.castellan.server.kafka.log.segment.AbortedTxn;
+import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.SegmentFiles;
+import io.castellan.server.kafka.log.segment.SegmentIndexes;
+import io.castellan.server.kafka.log.segment.TimestampOffset;
+import io.castellan.server.kafka.log.segment.TornWriteDetector;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -57,7 +67,8 @@ public final class LogRecovery {
      * The state of a future log. It is never compacted, so any gap between its segments is treated
      * as data lost in a power failure, and everything after the gap is copied again.
      */
-    static final CheckpointState FUTURE_LOG = new CheckpointState(false, true, -1, 0, -1, -1);
+    public static final CheckpointState FUTURE_LOG =
+        new CheckpointState(false, true, -1, 0, -1, -1);
   }
 
   /** Receives the progress of log recovery. */
@@ -128,7 +139,7 @@ public final class LogRecovery {
    * @param directory an existing directory; an empty one yields an empty log
    * @throws StorageException if a file is unreadable or corrupt
    */
-  static LoadedLog open(
+  public static LoadedLog open(
       TopicPartition topicPartition,
       Path directory,
       LogConfig config,
@@ -150,7 +161,8 @@ public final class LogRecovery {
   }
 
   /** Returns an empty log for a newly created directory. */
-  static LoadedLog ofNewDirectory(TopicPartition topicPartition, Path directory, long nowMs) {
+  public static LoadedLog ofNewDirectory(
+      TopicPartition topicPartition, Path directory, long nowMs) {
     return new LoadedLog(
         topicPartition,
         directory,

@@ -1,6 +1,10 @@
 package io.castellan.server.kafka.log;
 
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.segment.DeferredCrcCheck;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.SegmentRepair;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Files;

@@ -1,5 +1,9 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.OpenSegmentCache;
+import io.castellan.server.kafka.log.segment.SegmentFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;

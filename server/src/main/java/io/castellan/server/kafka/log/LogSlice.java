@@ -2,6 +2,9 @@ package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.PageCacheEstimator;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.io.EOFException;

@@ -2,6 +2,10 @@ package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.SegmentFiles;
+import io.castellan.server.kafka.log.segment.TornWriteDetector;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -3,6 +3,15 @@ package io.castellan.server.kafka.log;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.log.segment.AbortedTxn;
+import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
+import io.castellan.server.kafka.log.segment.DeferredCrcCheck;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.PageCacheEstimator;
+import io.castellan.server.kafka.log.segment.SegmentFileMissingException;
+import io.castellan.server.kafka.log.segment.TimestampAndOffset;
+import io.castellan.server.kafka.log.segment.TimestampOffset;
+import io.castellan.server.kafka.log.segment.TimestampSearch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -128,7 +137,7 @@ public final class LogView {
    * Returns the segments. The caller must not modify the array and must retain a segment before
    * reading it.
    */
-  LogSegment[] segments() {
+  public LogSegment[] segments() {
     return segments;
   }
 
@@ -351,7 +360,7 @@ public final class LogView {
    *
    * @param first the index of the segment in which the range starts
    */
-  List<AbortedTxn> abortedTxns(int first, long fetchOffset, long upper) {
+  public List<AbortedTxn> abortedTxns(int first, long fetchOffset, long upper) {
     List<AbortedTxn> aborted = new ArrayList<>();
     for (int i = first; i < segments.length; i++) {
       for (AbortedTxn txn : segments[i].txnIndex().all()) {
@@ -521,7 +530,7 @@ public final class LogView {
   }
 
   /** Returns the index of the last segment whose base offset is at or below the offset. */
-  int floorIndex(long offset) {
+  public int floorIndex(long offset) {
     int low = 0;
     int high = segments.length - 1;
     while (low < high) {

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.log.segment.LogSegment;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

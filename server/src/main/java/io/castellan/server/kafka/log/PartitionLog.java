@@ -5,7 +5,22 @@ import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.producer.ActiveProducer;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.log.producer.ProducerLastRecord;
+import io.castellan.server.kafka.log.producer.ProducerSnapshot;
+import io.castellan.server.kafka.log.producer.ProducerStateEntry;
+import io.castellan.server.kafka.log.producer.ProducerStateManager;
+import io.castellan.server.kafka.log.producer.TxnVerificationState;
+import io.castellan.server.kafka.log.producer.VerificationGuard;
+import io.castellan.server.kafka.log.segment.AbortedTxn;
+import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
+import io.castellan.server.kafka.log.segment.DeferredCrcCheck;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.OpenSegmentCache;
+import io.castellan.server.kafka.log.segment.TimestampOffset;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.nio.file.Files;
@@ -78,7 +93,7 @@ public final class PartitionLog {
   private volatile @Nullable PartitionLog successor;
 
   /** Creates a log from the result of {@link LogRecovery}. */
-  PartitionLog(
+  public PartitionLog(
       LogRecovery.LoadedLog opened,
       LogConfig config,
       FileDeletionQueue deletions,
@@ -692,7 +707,7 @@ public final class PartitionLog {
    * @return false if the log was truncated or moved meanwhile, so that the range may hold different
    *     records
    */
-  public boolean onCleaned(LogCompaction compaction) {
+  public boolean onCleaned(CompactionPass compaction) {
     prepareForChange();
     if (!compaction.isFor(this) || compaction.truncationCount() != offsets.truncationCount) {
       return false;
@@ -703,7 +718,7 @@ public final class PartitionLog {
   }
 
   /** Restores the cleaner offset from the checkpoint, before the log is handed to its lane. */
-  void restoreCleanerOffset(long offset) {
+  public void restoreCleanerOffset(long offset) {
     // recovery may have truncated the log since
     offsets.cleanerOffset = Math.min(offset, offsets.logEndOffset);
     publish();
@@ -880,7 +895,7 @@ public final class PartitionLog {
   /**
    * Writes and fsyncs everything that {@link #close} needs. May be retried if the disk was full.
    */
-  void flushForClose() {
+  public void flushForClose() {
     commitIfStaged();
     checkActiveSegment();
     finishTruncation();

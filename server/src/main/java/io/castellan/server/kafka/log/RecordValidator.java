@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.TimestampType;
+import io.castellan.server.config.LogConfig;
 import io.castellan.server.kafka.log.AppendResult.RecordError;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,8 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.server.kafka.log.producer.ProducerStateEntry;
+import io.castellan.server.kafka.log.segment.DeferredCrcCheck;
+import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.storage.StorageException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

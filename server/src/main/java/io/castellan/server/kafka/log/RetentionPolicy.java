@@ -1,5 +1,8 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.log.segment.LogSegment;
+
 /**
  * Decides how many of a log's oldest segments can be deleted. {@link PartitionLog} does the
  * deletion.

@@ -1,6 +1,9 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;

@@ -1,5 +1,8 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.server.kafka.log.producer.ProducerSnapshot;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.SegmentFileMissingException;
 import java.nio.file.Path;
 import java.util.List;
 import org.slf4j.Logger;

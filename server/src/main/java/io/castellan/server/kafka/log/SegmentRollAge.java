@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.log;
 
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.common.TopicPartition;
 import java.util.SplittableRandom;
 
 /**

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.server.kafka.log.segment.LogSegment;
 import io.castellan.server.storage.CheckpointFile;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,8 +4,8 @@
  *
  * <p>{@link io.castellan.server.kafka.log.PartitionLog} is the mutable log, used only on its lane.
  * All other threads read through {@link io.castellan.server.kafka.log.LogView}, an immutable
- * snapshot. {@link io.castellan.server.kafka.log.LogDirectory} is one of the {@code log.dirs}. This
- * package has no locks or threads, and only the page cache estimator reads a clock.
+ * snapshot. {@link io.castellan.server.kafka.log.dir.LogDirectory} is one of the {@code log.dirs}.
+ * This package has no locks or threads, and only the page cache estimator reads a clock.
  *
  * <h2>Design notes</h2>
  *

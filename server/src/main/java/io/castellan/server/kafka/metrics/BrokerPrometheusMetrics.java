@@ -1,15 +1,15 @@
 package io.castellan.server.kafka.metrics;
 
-import io.castellan.server.kafka.ApiHandlerRegistry;
-import io.castellan.server.kafka.ClientConnectionCounts;
-import io.castellan.server.kafka.GroupLag;
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.GroupLag;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.partition.LogCleaner;
+import io.castellan.server.kafka.network.ApiHandlerRegistry;
+import io.castellan.server.kafka.network.ClientConnectionCounts;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.PartitionProxy;
 import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.partition.ReplicationStats;
+import io.castellan.server.kafka.partition.cleaner.LogCleaner;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import io.castellan.server.metrics.JvmMetrics;

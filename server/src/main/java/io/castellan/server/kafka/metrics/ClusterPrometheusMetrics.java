@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.metrics;
 
-import io.castellan.server.kafka.controller.ZkSessionStats;
+import io.castellan.server.kafka.membership.ZkSessionStats;
 import io.castellan.server.metrics.PrometheusTextWriter;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.metrics;
 
-import io.castellan.server.kafka.GroupLag;
+import io.castellan.server.kafka.common.GroupLag;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.log.AppendOrigin;
 import io.castellan.server.kafka.log.AppendResult;
-import io.castellan.server.kafka.log.VerificationGuard;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.log.producer.VerificationGuard;
 import io.netty.buffer.ByteBuf;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.log.CheckpointOffsets;
-import io.castellan.server.kafka.log.LogDirectory;
+import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.log.LogDirectory;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.PartitionLogOwner;
-import io.castellan.server.kafka.log.PartitionMetadataFile;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
 import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

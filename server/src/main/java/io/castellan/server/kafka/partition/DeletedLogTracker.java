@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.log.LogDirectory;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.storage.StorageException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

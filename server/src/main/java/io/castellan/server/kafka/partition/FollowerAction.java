@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.replica.FollowerSyncState;
+import io.castellan.server.kafka.replication.core.FollowerSyncState;
 
 /** The next action that the replica fetcher must take for a follower partition. */
 public sealed interface FollowerAction {

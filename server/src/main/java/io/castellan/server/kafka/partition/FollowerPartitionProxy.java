@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.replica.LeaderEpochEndOffset;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.netty.buffer.ByteBuf;
 import java.util.function.Consumer;
 import java.util.function.Function;

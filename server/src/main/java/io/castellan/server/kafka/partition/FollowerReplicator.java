@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.log.AppendOrigin;
 import io.castellan.server.kafka.log.AppendResult;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.kafka.replica.FollowerLog;
-import io.castellan.server.kafka.replica.FollowerSyncState;
-import io.castellan.server.kafka.replica.LeaderEpochEndOffset;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.replication.core.FollowerLog;
+import io.castellan.server.kafka.replication.core.FollowerSyncState;
+import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.netty.buffer.ByteBuf;
 import java.util.function.Consumer;
 import org.slf4j.Logger;

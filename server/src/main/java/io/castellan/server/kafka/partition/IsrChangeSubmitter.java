@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.replica.IsrChange;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.replication.core.IsrChange;
 import java.util.function.Consumer;
 
 /**

@@ -2,10 +2,10 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.replica.IsrChange;
-import io.castellan.server.kafka.replica.LeaderEpochState;
-import io.castellan.server.kafka.replica.ReplicaTracker;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.replication.core.IsrChange;
+import io.castellan.server.kafka.replication.core.LeaderEpochState;
+import io.castellan.server.kafka.replication.core.ReplicaTracker;
 import io.castellan.server.lane.Lane;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.lane.Lane;
 import java.util.LinkedHashMap;
 import java.util.List;

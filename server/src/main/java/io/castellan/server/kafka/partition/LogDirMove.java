@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.FileDeletionQueue;
-import io.castellan.server.kafka.log.LogDirectory;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.lane.Lane;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ public final class LogDirMove {
    * @param existingDirectory the future log's directory from a previous process, or null to create
    *     one
    */
-  LogDirMove(
+  public LogDirMove(
       Partition partition, LogDirectory target, @Nullable Path existingDirectory, Lane owner) {
     this.partition = partition;
     this.target = target;
@@ -40,7 +40,7 @@ public final class LogDirMove {
     this.owner = owner;
   }
 
-  Partition partition() {
+  public Partition partition() {
     return partition;
   }
 
@@ -48,7 +48,7 @@ public final class LogDirMove {
     return partition.topicPartition();
   }
 
-  LogDirectory target() {
+  public LogDirectory target() {
     return target;
   }
 
@@ -60,11 +60,11 @@ public final class LogDirMove {
   /**
    * Returns the future log's deletion queue. The log has no readers, so deletions need no delay.
    */
-  FileDeletionQueue deletions() {
+  public FileDeletionQueue deletions() {
     return deletions;
   }
 
-  @Nullable Path existingDirectory() {
+  public @Nullable Path existingDirectory() {
     return existingDirectory;
   }
 
@@ -74,41 +74,41 @@ public final class LogDirMove {
     return opened == null ? null : opened.view();
   }
 
-  @Nullable PartitionLog future() {
+  public @Nullable PartitionLog future() {
     return future;
   }
 
-  void setFutureLog(PartitionLog log) {
+  public void setFutureLog(PartitionLog log) {
     future = log;
   }
 
   /** Transfers the future log to another lane. Called by the current owner. */
-  void transferTo(Lane next) {
+  public void transferTo(Lane next) {
     owner = next;
   }
 
-  boolean isOwnedBy(Lane lane) {
+  public boolean isOwnedBy(Lane lane) {
     return owner == lane;
   }
 
-  void assertOwner() {
+  public void assertOwner() {
     owner.assertOwner();
   }
 
   /** Cancels the move. Thread-safe. */
-  void cancel() {
+  public void cancel() {
     cancelled = true;
   }
 
-  boolean isCancelled() {
+  public boolean isCancelled() {
     return cancelled;
   }
 
-  int sourceTruncationCount() {
+  public int sourceTruncationCount() {
     return sourceTruncationCount;
   }
 
-  void setSourceTruncationCount(int count) {
+  public void setSourceTruncationCount(int count) {
     sourceTruncationCount = count;
   }
 }

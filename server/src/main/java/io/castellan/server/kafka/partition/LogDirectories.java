@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.FileDeletionQueue;
-import io.castellan.server.kafka.log.LogDirectory;
 import io.castellan.server.kafka.log.LogTailFingerprint;
-import io.castellan.server.kafka.log.MetaProperties;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.dir.MetaProperties;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ public final class LogDirectories implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LogDirectories.class);
 
   /** The location of a future log left by a previous process. */
-  record FutureLogLocation(LogDirectory directory, Path path) {}
+  public record FutureLogLocation(LogDirectory directory, Path path) {}
 
   /** The maximum number of preferences that {@link #setPreferredDirectory} remembers. */
   private static final int MAX_PREFERRED_ENTRIES = 10_000;
@@ -415,7 +415,7 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /** Sets the directory in which to create a partition that this broker does not host yet. */
-  void setPreferredDirectory(TopicPartition partition, LogDirectory directory) {
+  public void setPreferredDirectory(TopicPartition partition, LogDirectory directory) {
     if (preferred.size() < MAX_PREFERRED_ENTRIES) {
       preferred.put(partition, directory);
     }
@@ -426,7 +426,7 @@ public final class LogDirectories implements AutoCloseable {
    *
    * @param path the path from a client request
    */
-  @Nullable Path findConfiguredPath(String path) {
+  public @Nullable Path findConfiguredPath(String path) {
     try {
       String normalized = Path.of(path).normalize().toString();
       return Stream.concat(opened.keySet().stream(), offline.keySet().stream())
@@ -439,7 +439,7 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /** Returns the directory with this path, or null if it is offline or unknown. */
-  @Nullable LogDirectory online(Path path) {
+  public @Nullable LogDirectory online(Path path) {
     return offline.containsKey(path) ? null : opened.get(path);
   }
 
@@ -447,7 +447,7 @@ public final class LogDirectories implements AutoCloseable {
    * Removes and returns the future log that a previous process left for a partition, or null if
    * there is none.
    */
-  @Nullable FutureLogLocation takeFutureLog(TopicPartition partition) {
+  public @Nullable FutureLogLocation takeFutureLog(TopicPartition partition) {
     return futureLogs.remove(partition);
   }
 

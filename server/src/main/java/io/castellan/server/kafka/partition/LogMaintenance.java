@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.log.DeferredCrcCheck;
-import io.castellan.server.kafka.log.LogDirectory;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.SegmentFlushTask;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.segment.DeferredCrcCheck;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.storage.StorageException;
@@ -357,7 +357,7 @@ public final class LogMaintenance {
    * @param from the log that created the task; the result is ignored if a move has since replaced
    *     that log
    */
-  static void flush(Partition partition, PartitionLog from, SegmentFlushTask task) {
+  public static void flush(Partition partition, PartitionLog from, SegmentFlushTask task) {
     StorageException[] failed = new StorageException[1];
     try {
       task.run();

@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.CheckpointOffsets;
-import io.castellan.server.kafka.log.LogDirectory;
-import io.castellan.server.kafka.log.OpenSegmentCache;
 import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.kafka.log.PartitionMetadataFile;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import io.castellan.server.kafka.log.segment.OpenSegmentCache;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
@@ -103,7 +103,7 @@ public final class LogManager implements AutoCloseable {
   }
 
   /** Returns the directory that holds a partition's log, or null if the partition was deleted. */
-  @Nullable LogDirectory directoryOf(Partition partition) {
+  public @Nullable LogDirectory directoryOf(Partition partition) {
     return directories.directoryOf(partition.topicPartition());
   }
 
@@ -193,7 +193,8 @@ public final class LogManager implements AutoCloseable {
   }
 
   /** See {@link CheckpointWriter#refresh}. Any thread. */
-  void refreshCheckpoints(LogDirectory directory, Runnable done, @Nullable Runnable onDiskFull) {
+  public void refreshCheckpoints(
+      LogDirectory directory, Runnable done, @Nullable Runnable onDiskFull) {
     checkpoints.refresh(directory, done, onDiskFull);
   }
 
@@ -207,7 +208,7 @@ public final class LogManager implements AutoCloseable {
    *
    * @param future the future log, which must have caught up
    */
-  void replaceLog(Partition partition, PartitionLog future, LogDirectory target) {
+  public void replaceLog(Partition partition, PartitionLog future, LogDirectory target) {
     TopicPartition topicPartition = partition.topicPartition();
     StorageLane owner = owner(topicPartition);
     LogDirectory source = directories.directoryOf(topicPartition);
@@ -259,7 +260,7 @@ public final class LogManager implements AutoCloseable {
    * Takes a failed directory and its partitions offline. A missing file in a directory that still
    * exists is not a disk failure; its log is repaired instead.
    */
-  void onDiskFailure(LogDirectory directory, StorageException cause) {
+  public void onDiskFailure(LogDirectory directory, StorageException cause) {
     if (cause.isMissing() && directory.isInPlace()) {
       log.warn("File was deleted while the server was running reason={}", cause.getMessage());
       Path file = Objects.requireNonNull(cause.path());

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.log.LogDirectory;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.storage.CheckpointFile;
 import java.nio.file.Files;
 import java.nio.file.Path;

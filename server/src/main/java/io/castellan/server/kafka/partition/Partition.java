@@ -2,9 +2,9 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.AppendResult;
-import io.castellan.server.kafka.log.LogConfig;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
@@ -32,7 +32,7 @@ import org.slf4j.event.Level;
  * offset, so an acks=all append completes as soon as it is written. Otherwise the append waits for
  * the followers to fetch it.
  */
-final class Partition {
+public final class Partition {
   private static final String DISK_FULL_MESSAGE = "no space left in the log directory";
   private static final String NO_DESCRIPTORS_MESSAGE = "the broker is out of file descriptors";
   private static final String FILE_MISSING_MESSAGE = "a file of the log was deleted";
@@ -118,11 +118,11 @@ final class Partition {
     this.proxy = new PartitionProxy(this);
   }
 
-  TopicPartition topicPartition() {
+  public TopicPartition topicPartition() {
     return topicPartition;
   }
 
-  Lane lane() {
+  public Lane lane() {
     return lane;
   }
 
@@ -131,7 +131,7 @@ final class Partition {
   }
 
   /** Returns the log. Except for its thread-safe methods, it may be used only on the lane. */
-  PartitionLog log() {
+  public PartitionLog log() {
     return partitionLog;
   }
 
@@ -139,11 +139,11 @@ final class Partition {
     return role;
   }
 
-  LogConfig config() {
+  public LogConfig config() {
     return config;
   }
 
-  Path logDirectory() {
+  public Path logDirectory() {
     return logDirectory;
   }
 
@@ -176,13 +176,13 @@ final class Partition {
    * Records that a move to another log directory has started, which suspends compaction. Otherwise
    * the future log could get a record but miss its tombstone, and a deleted key would reappear.
    */
-  void onMoveStarted(LogDirMove started) {
+  public void onMoveStarted(LogDirMove started) {
     lane.assertOwner();
     move = started;
   }
 
   /** Records that a move has completed or been abandoned. */
-  void onMoveEnded(LogDirMove ended) {
+  public void onMoveEnded(LogDirMove ended) {
     lane.assertOwner();
     if (move == ended) {
       move = null;
@@ -190,12 +190,12 @@ final class Partition {
   }
 
   /** Returns true if the log is being moved to another log directory. Thread-safe. */
-  boolean isMoving() {
+  public boolean isMoving() {
     return move != null;
   }
 
   /** Returns the topic id, or null if it is unknown. */
-  @Nullable Uuid topicId() {
+  public @Nullable Uuid topicId() {
     return topicIdState.id();
   }
 
@@ -225,7 +225,7 @@ final class Partition {
     return topicIdState;
   }
 
-  LogView view() {
+  public LogView view() {
     return partitionLog.view();
   }
 
@@ -474,7 +474,7 @@ final class Partition {
   /**
    * Writes all staged appends with one system call, advances the high watermark and completes them.
    */
-  void commitAppends() {
+  public void commitAppends() {
     lane.assertOwner();
     if (staged.isEmpty()) {
       if (highWatermarkUpdatePending) {
@@ -549,7 +549,7 @@ final class Partition {
   }
 
   /** Handles a failed read by probing the disk and scheduling a repair. Thread-safe. */
-  void onReadFailure() {
+  public void onReadFailure() {
     lane.execute(
         () -> {
           storage.probeDisk(topicPartition);
@@ -659,7 +659,7 @@ final class Partition {
   }
 
   /** Runs a maintenance task on the log and handles any storage failure. */
-  void runMaintenance(Consumer<PartitionLog> work) {
+  public void runMaintenance(Consumer<PartitionLog> work) {
     lane.assertOwner();
     if (isOffline() || partitionLog.isClosed()) {
       return;
@@ -677,7 +677,7 @@ final class Partition {
   }
 
   /** Returns true if the log or its directory has failed. Thread-safe. */
-  boolean isOffline() {
+  public boolean isOffline() {
     return role.error() == ErrorCode.KAFKA_STORAGE_ERROR;
   }
 

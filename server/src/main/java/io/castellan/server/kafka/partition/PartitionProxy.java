@@ -4,11 +4,11 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.kafka.LaneTaskBatcher;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.log.ActiveProducer;
-import io.castellan.server.kafka.log.LogConfig;
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.producer.ActiveProducer;
+import io.castellan.server.kafka.network.LaneTaskBatcher;
 import io.castellan.server.lane.Lane;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,7 +29,7 @@ public final class PartitionProxy implements DelayedFetchSource {
     this.partition = partition;
   }
 
-  Partition partition() {
+  public Partition partition() {
     return partition;
   }
 

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.log.PartitionMetadataFile;
+import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Files;
 import java.nio.file.Path;

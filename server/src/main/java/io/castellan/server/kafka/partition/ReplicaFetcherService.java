@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.TopicPartition;
 
 /** Fetches records from leaders for this broker's follower partitions. Thread-safe. */
 public interface ReplicaFetcherService {

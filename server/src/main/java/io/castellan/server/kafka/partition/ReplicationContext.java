@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.replica.IsrEligibility;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.replication.core.IsrEligibility;
 
 /**
  * The replication config and services shared by all partitions of a broker. All components are

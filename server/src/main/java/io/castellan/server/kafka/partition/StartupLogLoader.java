@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.log.LogConfig;
-import io.castellan.server.kafka.log.LogDirectory;
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.storage.StorageException;

@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.CheckpointOffsets;
 import io.castellan.server.kafka.log.FileDeletionQueue;
-import io.castellan.server.kafka.log.LogDirectory;
-import io.castellan.server.kafka.log.OpenSegmentCache;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.segment.OpenSegmentCache;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;

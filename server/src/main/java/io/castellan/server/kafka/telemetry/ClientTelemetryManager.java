@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.kafka.NumericSystemProperty;
+import io.castellan.server.kafka.common.NumericSystemProperty;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;

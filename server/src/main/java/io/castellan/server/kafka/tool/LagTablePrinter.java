@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.tool;
 
-import io.castellan.server.kafka.GroupLag;
+import io.castellan.server.kafka.common.GroupLag;
 import io.castellan.server.logging.LogEscaper;
 import java.io.PrintStream;
 import java.util.ArrayList;

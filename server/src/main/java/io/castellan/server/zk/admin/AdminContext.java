@@ -2,11 +2,11 @@ package io.castellan.server.zk.admin;
 
 import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.MetricsSnapshot;
-import io.castellan.server.zk.ensemble.ZabPhase;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
-import io.castellan.server.zk.peer.EnsembleDriver;
-import io.castellan.server.zk.peer.SnapshotScheduler;
+import io.castellan.server.zk.pipeline.EnsembleDriver;
+import io.castellan.server.zk.pipeline.SnapshotScheduler;
 import io.castellan.server.zk.request.ZkClientRegistry;
+import io.castellan.server.zk.zab.ZabPhase;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

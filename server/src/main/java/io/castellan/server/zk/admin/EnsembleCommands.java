@@ -4,10 +4,10 @@ import static io.castellan.server.zk.admin.AdminCommand.get;
 
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
-import io.castellan.server.zk.ensemble.LearnerTable;
-import io.castellan.server.zk.ensemble.Zxid;
-import io.castellan.server.zk.peer.LearnerConnectionStats;
-import io.castellan.server.zk.peer.QuorumPeerView;
+import io.castellan.server.zk.pipeline.LearnerConnectionStats;
+import io.castellan.server.zk.pipeline.QuorumPeerView;
+import io.castellan.server.zk.zab.LearnerTable;
+import io.castellan.server.zk.zab.Zxid;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

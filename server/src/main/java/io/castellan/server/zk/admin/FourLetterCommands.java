@@ -2,7 +2,7 @@ package io.castellan.server.zk.admin;
 
 import io.castellan.server.config.FourLetterWhitelist;
 import io.castellan.server.config.TextRelease;
-import io.castellan.server.zk.peer.QuorumPeerView;
+import io.castellan.server.zk.pipeline.QuorumPeerView;
 import io.castellan.server.zk.tree.DigestHistory;
 import io.castellan.zk.protocol.net.FourLetterWord;
 import java.util.Optional;

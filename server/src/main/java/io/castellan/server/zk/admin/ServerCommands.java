@@ -5,13 +5,13 @@ import static io.castellan.server.zk.admin.AdminCommand.get;
 import static io.castellan.server.zk.admin.AdminCommand.large;
 
 import io.castellan.server.http.HttpCall;
-import io.castellan.server.zk.ensemble.LeaderRole;
 import io.castellan.server.zk.metrics.ProposalSizeStats;
 import io.castellan.server.zk.metrics.ResponseSizeStats;
-import io.castellan.server.zk.peer.QuorumPeerView;
-import io.castellan.server.zk.peer.SnapshotScheduler;
+import io.castellan.server.zk.pipeline.QuorumPeerView;
+import io.castellan.server.zk.pipeline.SnapshotScheduler;
 import io.castellan.server.zk.request.ZkClientState;
 import io.castellan.server.zk.tree.DigestHistory;
+import io.castellan.server.zk.zab.LeaderRole;
 import io.castellan.zk.protocol.txn.TxnDigest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

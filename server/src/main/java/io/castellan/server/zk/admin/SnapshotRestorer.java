@@ -3,7 +3,7 @@ package io.castellan.server.zk.admin;
 import io.castellan.server.http.HttpBodyConsumer;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.zk.peer.SnapshotPersister;
+import io.castellan.server.zk.pipeline.SnapshotPersister;
 import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.SnapshotImage;
 import io.castellan.server.zk.tree.ZnodeTree;

@@ -1,15 +1,15 @@
 package io.castellan.server.zk.admin;
 
 import io.castellan.server.config.TextRelease;
-import io.castellan.server.zk.ensemble.LeaderRole;
 import io.castellan.server.zk.metrics.ProposalSizeStats;
-import io.castellan.server.zk.peer.EnsembleDriver;
-import io.castellan.server.zk.peer.QuorumPeerView;
+import io.castellan.server.zk.pipeline.EnsembleDriver;
+import io.castellan.server.zk.pipeline.QuorumPeerView;
 import io.castellan.server.zk.request.ConnectionStats;
 import io.castellan.server.zk.request.RequestLatencyStats;
 import io.castellan.server.zk.request.ZkClientRegistry;
 import io.castellan.server.zk.request.ZkClientState;
 import io.castellan.server.zk.session.TrackedSession;
+import io.castellan.server.zk.zab.LeaderRole;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 

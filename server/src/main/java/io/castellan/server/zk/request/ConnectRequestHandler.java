@@ -1,7 +1,7 @@
 package io.castellan.server.zk.request;
 
 import io.castellan.server.net.ResponseSlot;
-import io.castellan.server.zk.peer.EnsembleDriver;
+import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.session.ConnectionThrottle;
 import io.castellan.server.zk.session.SessionPassword;
 import io.castellan.server.zk.session.TrackedSession;

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.request;
 
 import io.castellan.server.config.LocalSessions;
-import io.castellan.server.zk.peer.EnsembleDriver;
+import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.session.TrackedSession;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;

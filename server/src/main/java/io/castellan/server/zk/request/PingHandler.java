@@ -4,7 +4,7 @@ import io.castellan.server.zk.txn.WriteRequest.NoBody;
 import io.castellan.zk.protocol.jute.JuteReader;
 
 /** Handles ping (11), which only keeps the session alive. */
-final class PingHandler implements ReadHandler<NoBody> {
+public final class PingHandler implements ReadHandler<NoBody> {
   /** The xid of every ping response, even if the request had a different xid. */
   static final int XID = -2;
 

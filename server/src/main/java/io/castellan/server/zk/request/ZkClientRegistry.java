@@ -5,7 +5,7 @@ import io.castellan.server.zk.audit.AuditLog;
 import io.castellan.server.zk.auth.AclDecisionCache;
 import io.castellan.server.zk.metrics.EnsembleLaneMetrics;
 import io.castellan.server.zk.metrics.ZkThrottleMetrics;
-import io.castellan.server.zk.peer.EnsembleDriver;
+import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.session.ConnectionThrottle;
 import io.castellan.server.zk.session.SessionIdGenerator;
 import io.castellan.server.zk.session.TrackedSession;

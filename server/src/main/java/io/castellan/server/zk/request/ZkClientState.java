@@ -5,8 +5,8 @@ import io.castellan.server.net.ResponseSlot;
 import io.castellan.server.zk.audit.AuditLog;
 import io.castellan.server.zk.auth.AuthScheme;
 import io.castellan.server.zk.auth.X509AuthScheme;
-import io.castellan.server.zk.peer.EnsembleDriver;
-import io.castellan.server.zk.peer.WriteCallback;
+import io.castellan.server.zk.pipeline.EnsembleDriver;
+import io.castellan.server.zk.pipeline.WriteCallback;
 import io.castellan.server.zk.session.TrackedSession;
 import io.castellan.server.zk.tree.ServerWatcher;
 import io.castellan.server.zk.tree.TreeImage;
@@ -587,7 +587,7 @@ public final class ZkClientState implements ServerWatcher {
    * Authenticates the credentials and adds the resulting ids. Returns false if authentication
    * fails.
    */
-  boolean authenticate(String scheme, byte @Nullable [] credentials) {
+  public boolean authenticate(String scheme, byte @Nullable [] credentials) {
     switch (identities.authenticate(scheme, credentials)) {
       case AUTHENTICATED -> {
         return true;
@@ -624,36 +624,36 @@ public final class ZkClientState implements ServerWatcher {
     return false;
   }
 
-  ZooRequestLimits limits() {
+  public ZooRequestLimits limits() {
     return clients.settings().limits();
   }
 
   /** Adds a znode read to the per-namespace metrics. */
-  void countRead(String path, int dataBytes) {
+  public void countRead(String path, int dataBytes) {
     clients.metrics().onNodeRead(path, dataBytes);
   }
 
-  TreeImage image() {
+  public TreeImage image() {
     return ensemble.tree().image();
   }
 
-  WatchManager watches() {
+  public WatchManager watches() {
     return ensemble.watches();
   }
 
-  List<Id> identities() {
+  public List<Id> identities() {
     return identities.all();
   }
 
-  List<String> ephemerals() {
+  public List<String> ephemerals() {
     return session == null ? List.of() : ensemble.tree().ephemerals().of(session.id());
   }
 
-  boolean canRead(Znode node) {
+  public boolean canRead(Znode node) {
     return hasPermission(Permission.READ, node);
   }
 
-  boolean hasPermission(Permission permission, Znode node) {
+  public boolean hasPermission(Permission permission, Znode node) {
     return clients.aclCache().allows(node.acl(), permission, identities.all());
   }
 
@@ -701,7 +701,7 @@ public final class ZkClientState implements ServerWatcher {
     return pending.size();
   }
 
-  String sessionIdHex() {
+  public String sessionIdHex() {
     return session == null ? "0" : Long.toHexString(session.id());
   }
 }

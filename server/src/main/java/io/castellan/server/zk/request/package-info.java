@@ -1,6 +1,6 @@
 /**
- * ZooKeeper request processing: one handler per operation, the table that maps opcodes to handlers,
- * and the ensemble lane's state for each connection.
+ * ZooKeeper request processing: the contracts of the handlers in {@code zk.request.handler}, and
+ * the ensemble lane's state for each connection.
  *
  * <p>A handler decodes a request on the connection's event loop and processes it on the ensemble
  * lane. The response references the immutable znode or its children and is encoded later by the

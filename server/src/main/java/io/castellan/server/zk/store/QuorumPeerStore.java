@@ -1,9 +1,9 @@
 package io.castellan.server.zk.store;
 
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.zk.ensemble.Zxid;
 import io.castellan.server.zk.tree.SnapshotImage;
 import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.zab.Zxid;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;

@@ -4,7 +4,7 @@ import io.castellan.server.storage.AppendFile;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.TxnLogMetrics;
-import io.castellan.server.zk.peer.TxnLogWriter;
+import io.castellan.server.zk.pipeline.TxnLogWriter;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.netty.buffer.ByteBuf;

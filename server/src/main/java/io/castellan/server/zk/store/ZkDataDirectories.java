@@ -9,7 +9,7 @@ import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.SnapshotMetrics;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
-import io.castellan.server.zk.peer.TxnLogWriter;
+import io.castellan.server.zk.pipeline.TxnLogWriter;
 import io.castellan.server.zk.tree.SnapshotImage;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.jute.JuteException;

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.admin;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.castellan.server.kafka.cluster.BrokerImage;
+import io.castellan.server.kafka.metadata.BrokerImage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.kafka.controller.SingleBrokerClusterFixture;
-import io.castellan.server.kafka.controller.ZkEntityConfigAdmin;
+import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

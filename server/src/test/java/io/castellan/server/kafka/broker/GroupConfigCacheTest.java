@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.Settings;
-import io.castellan.server.kafka.cluster.ClusterDelta;
-import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

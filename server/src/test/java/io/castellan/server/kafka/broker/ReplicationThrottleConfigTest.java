@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.ClusterDelta;
-import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Collectors;

@@ -6,7 +6,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.DeadLetterSettings;
 import io.castellan.server.config.GroupConfig;
 import io.castellan.server.config.Settings;
-import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;

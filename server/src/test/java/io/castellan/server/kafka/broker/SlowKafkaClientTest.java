@@ -11,7 +11,7 @@ import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
-import io.castellan.server.kafka.ListenerContext;
+import io.castellan.server.kafka.network.ListenerContext;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.DataInputStream;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.zk.protocol.KeeperError;
 import java.net.InetAddress;
 import java.net.ServerSocket;

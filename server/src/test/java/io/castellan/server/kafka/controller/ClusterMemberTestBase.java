@@ -7,13 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.PartitionImage;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.partition.LeaderAndIsrState;
 import io.castellan.server.kafka.partition.ReplicaLifecycle;
-import io.castellan.server.kafka.znodes.BrokerEndpoint;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NetworkTransport;
@@ -51,22 +53,22 @@ import org.junit.jupiter.api.io.TempDir;
  * Test base with an Apache ZooKeeper server, a broker that joins a cluster on it, and a second
  * client that acts as the admin tools.
  */
-abstract class ClusterMemberTestBase {
-  static final int BROKER = 3;
-  static final List<BrokerEndpoint> ENDPOINTS =
+public abstract class ClusterMemberTestBase {
+  public static final int BROKER = 3;
+  public static final List<BrokerEndpoint> ENDPOINTS =
       List.of(new BrokerEndpoint("PLAINTEXT", "PLAINTEXT", "127.0.0.1", 9092));
 
-  @TempDir Path dir;
+  @TempDir public Path dir;
 
-  final Lane lane =
+  public final Lane lane =
       new Lane("controller", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
-  final Lane toolLane =
+  public final Lane toolLane =
       new Lane("tool", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
-  final NetworkTransport transport = NetworkTransport.open("test-io", 1);
-  final List<BrokerLifecycle> members = new ArrayList<>();
-  final RecordingPartitionHost host = new RecordingPartitionHost();
-  EmbeddedApacheZooKeeper zookeeper;
-  ZkClient tool;
+  public final NetworkTransport transport = NetworkTransport.open("test-io", 1);
+  public final List<BrokerLifecycle> members = new ArrayList<>();
+  public final RecordingPartitionHost host = new RecordingPartitionHost();
+  public EmbeddedApacheZooKeeper zookeeper;
+  public ZkClient tool;
 
   @BeforeEach
   void start(@TempDir Path zkDir) throws Exception {
@@ -91,18 +93,18 @@ abstract class ClusterMemberTestBase {
     transport.close();
   }
 
-  BrokerLifecycle joinedMember(String chroot) throws Exception {
+  public BrokerLifecycle joinedMember(String chroot) throws Exception {
     BrokerLifecycle member = newMember(chroot);
     member.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
     member.join(host, () -> ENDPOINTS, () -> false).get(10, TimeUnit.SECONDS);
     return member;
   }
 
-  BrokerLifecycle newMember(String chroot) {
+  public BrokerLifecycle newMember(String chroot) {
     return newMember(settings(chroot), members.isEmpty() ? dir.resolve("session") : null);
   }
 
-  BrokerLifecycle newMember(BrokerMembershipConfig settings, @Nullable Path sessionFile) {
+  public BrokerLifecycle newMember(BrokerMembershipConfig settings, @Nullable Path sessionFile) {
     BrokerLifecycle member =
         BrokerLifecycle.connect(
             settings,
@@ -114,11 +116,11 @@ abstract class ClusterMemberTestBase {
     return member;
   }
 
-  BrokerMembershipConfig settings(String chroot) {
+  public BrokerMembershipConfig settings(String chroot) {
     return BrokerMembershipConfig.of(BrokerConfig.of(properties(chroot)));
   }
 
-  Map<String, String> properties(String chroot) {
+  public Map<String, String> properties(String chroot) {
     return new TreeMap<>(
         Map.of(
             "broker.id",
@@ -127,7 +129,7 @@ abstract class ClusterMemberTestBase {
             "127.0.0.1:" + zookeeper.address().getPort() + chroot));
   }
 
-  static ErrorCode createTopic(
+  public static ErrorCode createTopic(
       BrokerLifecycle member, String topic, SortedMap<Integer, List<Integer>> replicas)
       throws Exception {
     CompletableFuture<ErrorCode> created = new CompletableFuture<>();
@@ -139,15 +141,15 @@ abstract class ClusterMemberTestBase {
   }
 
   /** Reads an entity's config from ZooKeeper. */
-  static ZkEntityConfigAdmin.VersionedConfig readConfig(BrokerLifecycle member, String entityPath)
-      throws Exception {
+  public static ZkEntityConfigAdmin.VersionedConfig readConfig(
+      BrokerLifecycle member, String entityPath) throws Exception {
     CompletableFuture<ZkEntityConfigAdmin.VersionedConfig> read = new CompletableFuture<>();
     member.zkStores().entityAdmin().read(entityPath, (error, stored) -> read.complete(stored));
     return read.get(10, TimeUnit.SECONDS);
   }
 
-  static void setConfig(BrokerLifecycle member, String entityPath, Map<String, String> settings)
-      throws Exception {
+  public static void setConfig(
+      BrokerLifecycle member, String entityPath, Map<String, String> settings) throws Exception {
     assertEquals("NONE", replace(member, entityPath, readConfig(member, entityPath), settings));
   }
 
@@ -155,7 +157,7 @@ abstract class ClusterMemberTestBase {
    * Replaces an entity's config and returns the error name, or {@code overtaken} on a version
    * conflict.
    */
-  static String replace(
+  public static String replace(
       BrokerLifecycle member,
       String entityPath,
       ZkEntityConfigAdmin.VersionedConfig expected,
@@ -174,7 +176,7 @@ abstract class ClusterMemberTestBase {
     return done.get(10, TimeUnit.SECONDS);
   }
 
-  static ClusterImage awaitImage(BrokerLifecycle member, Predicate<ClusterImage> condition)
+  public static ClusterImage awaitImage(BrokerLifecycle member, Predicate<ClusterImage> condition)
       throws Exception {
     CompletableFuture<ClusterImage> result = new CompletableFuture<>();
     member
@@ -189,7 +191,7 @@ abstract class ClusterMemberTestBase {
     return result.get(15, TimeUnit.SECONDS);
   }
 
-  static boolean leads(ClusterImage image, String topic, int partition) {
+  public static boolean leads(ClusterImage image, String topic, int partition) {
     PartitionImage known = image.partition(topic, partition);
     return known != null && known.leader() == BROKER;
   }
@@ -199,13 +201,13 @@ abstract class ClusterMemberTestBase {
     return known == null ? List.of() : known.isr();
   }
 
-  void delete(String path) throws Exception {
+  public void delete(String path) throws Exception {
     CompletableFuture<KeeperError> deleted = new CompletableFuture<>();
     tool.delete(path, -1, result -> deleted.complete(result.error()));
     assertEquals(KeeperError.OK, deleted.get(10, TimeUnit.SECONDS), path);
   }
 
-  String read(String path) throws Exception {
+  public String read(String path) throws Exception {
     CompletableFuture<String> text = new CompletableFuture<>();
     tool.getData(
         path,
@@ -215,26 +217,26 @@ abstract class ClusterMemberTestBase {
     return text.get(10, TimeUnit.SECONDS);
   }
 
-  long owner(String path) throws Exception {
+  public long owner(String path) throws Exception {
     CompletableFuture<Long> owner = new CompletableFuture<>();
     tool.exists(path, false, result -> owner.complete(result.get().stat().ephemeralOwner()));
     return owner.get(10, TimeUnit.SECONDS);
   }
 
-  KeeperError exists(String path) throws Exception {
+  public KeeperError exists(String path) throws Exception {
     CompletableFuture<KeeperError> error = new CompletableFuture<>();
     tool.exists(path, false, result -> error.complete(result.error()));
     return error.get(10, TimeUnit.SECONDS);
   }
 
-  void awaitExistsResult(String path, KeeperError expected) throws Exception {
+  public void awaitExistsResult(String path, KeeperError expected) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
     while (exists(path) != expected) {
       assertTrue(System.nanoTime() < deadline, path);
     }
   }
 
-  void put(String path, @Nullable String text) throws Exception {
+  public void put(String path, @Nullable String text) throws Exception {
     CompletableFuture<KeeperError> done = new CompletableFuture<>();
     byte[] data = text == null ? null : bytes(text);
     tool.create(
@@ -252,7 +254,7 @@ abstract class ClusterMemberTestBase {
     assertEquals(KeeperError.OK, done.get(10, TimeUnit.SECONDS), path);
   }
 
-  void createSequential(String path, String text) throws Exception {
+  public void createSequential(String path, String text) throws Exception {
     CompletableFuture<KeeperError> done = new CompletableFuture<>();
     tool.create(
         path,
@@ -263,7 +265,7 @@ abstract class ClusterMemberTestBase {
     assertEquals(KeeperError.OK, done.get(10, TimeUnit.SECONDS), path);
   }
 
-  static byte[] bytes(String text) {
+  public static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
@@ -271,15 +273,15 @@ abstract class ClusterMemberTestBase {
    * Records controller requests and completes them asynchronously. Like real replicas, it rejects a
    * leader epoch that is not newer as stale.
    */
-  static final class RecordingPartitionHost implements ReplicaLifecycle {
+  public static final class RecordingPartitionHost implements ReplicaLifecycle {
     private final BlockingQueue<LeaderAndIsrState> received = new LinkedBlockingQueue<>();
     private final BlockingQueue<ErrorCode> results = new LinkedBlockingQueue<>();
-    final BlockingQueue<String> stopped = new LinkedBlockingQueue<>();
+    public final BlockingQueue<String> stopped = new LinkedBlockingQueue<>();
     private final Map<TopicPartition, Integer> epochs = new ConcurrentHashMap<>();
     private volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
-    volatile String lastConfig = "";
+    public volatile String lastConfig = "";
 
-    LeaderAndIsrState nextLeaderAndIsr() throws InterruptedException {
+    public LeaderAndIsrState nextLeaderAndIsr() throws InterruptedException {
       return requireNonNull(received.poll(10, TimeUnit.SECONDS));
     }
 
@@ -326,7 +328,7 @@ abstract class ClusterMemberTestBase {
   }
 
   /** Ignores all session events. */
-  static final class NoOpSessionListener implements SessionListener {
+  public static final class NoOpSessionListener implements SessionListener {
     @Override
     public void onConnected(SessionCredentials session) {}
 

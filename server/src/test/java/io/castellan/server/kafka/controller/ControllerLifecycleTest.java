@@ -3,9 +3,11 @@ package io.castellan.server.kafka.controller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.kafka.cluster.ClusterImage;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.ReplicationStats;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.ZnodeAclPolicy;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientSettings;
 import io.castellan.server.zkclient.ZkEndpoints;

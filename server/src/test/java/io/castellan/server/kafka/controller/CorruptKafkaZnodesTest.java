@@ -7,11 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.acl.KafkaAclOperation;
-import io.castellan.server.kafka.acl.KafkaAclSnapshot;
-import io.castellan.server.kafka.acl.ResourceType;
-import io.castellan.server.kafka.txn.ProducerIdBlock;
-import io.castellan.server.kafka.znodes.BrokerZnode;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.KafkaAclSnapshot;
+import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.kafka.txn.core.ProducerIdBlock;
+import io.castellan.server.kafka.zk.data.BrokerZnode;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.List;
 import java.util.Map;

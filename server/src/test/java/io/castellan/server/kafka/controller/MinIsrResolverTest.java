@@ -2,9 +2,9 @@ package io.castellan.server.kafka.controller;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.kafka.cluster.BrokerImage;
-import io.castellan.server.kafka.cluster.ClusterDelta;
-import io.castellan.server.kafka.cluster.ClusterImage;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.controller;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.StalledOperation;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.StalledOperation;
 import io.castellan.server.kafka.log.BrokerLogCapture;
 import java.util.List;
 import java.util.Set;

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
 import io.castellan.server.kafka.group.classic.ClassicJoinResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
-import io.castellan.server.kafka.shard.PendingTransactionalKeys;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -12,10 +12,10 @@ import io.castellan.kafka.protocol.message.DeleteTopics.Request.DeleteTopicState
 import io.castellan.kafka.protocol.message.DeleteTopics.Response.DeletableTopicResult;
 import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.kafka.Authorizer;
-import io.castellan.server.kafka.ConnectionIdentity;
-import io.castellan.server.kafka.acl.KafkaAclOperation;
-import io.castellan.server.kafka.acl.ResourceType;
+import io.castellan.server.kafka.network.Authorizer;
+import io.castellan.server.kafka.network.ConnectionIdentity;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.ResourceType;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;

@@ -14,18 +14,18 @@ import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.Alter
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
-import io.castellan.server.kafka.ApiHandlerRegistry;
-import io.castellan.server.kafka.ApiRoute;
-import io.castellan.server.kafka.Authorizer;
-import io.castellan.server.kafka.ConnectionAuthenticator;
-import io.castellan.server.kafka.ConnectionCloseHooks;
-import io.castellan.server.kafka.ConnectionIdentity;
-import io.castellan.server.kafka.KafkaResponder;
-import io.castellan.server.kafka.LaneTaskBatcher;
-import io.castellan.server.kafka.ListenerContext;
-import io.castellan.server.kafka.RequestContext;
 import io.castellan.server.kafka.broker.KafkaApis;
 import io.castellan.server.kafka.controller.SingleBrokerClusterFixture;
+import io.castellan.server.kafka.network.ApiHandlerRegistry;
+import io.castellan.server.kafka.network.ApiRoute;
+import io.castellan.server.kafka.network.Authorizer;
+import io.castellan.server.kafka.network.ConnectionAuthenticator;
+import io.castellan.server.kafka.network.ConnectionCloseHooks;
+import io.castellan.server.kafka.network.ConnectionIdentity;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.LaneTaskBatcher;
+import io.castellan.server.kafka.network.ListenerContext;
+import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.lane.Clock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -42,16 +42,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Calls request handlers as a connection would, and checks that their responses can be encoded. */
-final class HandlerTestHarness implements AutoCloseable {
+public final class HandlerTestHarness implements AutoCloseable {
   private static final short ONE_REPLICA = 1;
 
-  final ApiHandlerRegistry table = new ApiHandlerRegistry();
+  public final ApiHandlerRegistry table = new ApiHandlerRegistry();
 
   /** The authorizer for subsequent calls. */
   volatile Authorizer authorizer = Authorizer.ALLOW_ALL;
 
   /** The name of the thread that sent the last response. */
-  volatile String responseThread = "";
+  public volatile String responseThread = "";
 
   private final Codecs codecs = Codecs.interpreted();
   private final EventLoopGroup loops =
@@ -65,7 +65,8 @@ final class HandlerTestHarness implements AutoCloseable {
    * @param properties additional broker config
    * @return the broker's cluster member, which is closed with this harness
    */
-  SingleBrokerClusterFixture join(Path dir, Map<String, String> properties) throws Exception {
+  public SingleBrokerClusterFixture join(Path dir, Map<String, String> properties)
+      throws Exception {
     SingleBrokerClusterFixture member = new SingleBrokerClusterFixture(dir, properties);
     joined = member;
     KafkaApis apis = new KafkaApis(table, member.config(), member.member());
@@ -83,20 +84,20 @@ final class HandlerTestHarness implements AutoCloseable {
     loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
 
-  static Metadata.Request.Topic named(String name) {
+  public static Metadata.Request.Topic named(String name) {
     return new Metadata.Request.Topic(Uuid.ZERO, name);
   }
 
-  static CreatableTopic topic(String name, int partitions, int replicationFactor) {
+  public static CreatableTopic topic(String name, int partitions, int replicationFactor) {
     return new CreatableTopic(name, partitions, (short) replicationFactor, List.of(), List.of());
   }
 
-  static CreatableTopic configured(String name, String key, @Nullable String value) {
+  public static CreatableTopic configured(String name, String key, @Nullable String value) {
     return new CreatableTopic(
         name, 1, ONE_REPLICA, List.of(), List.of(new CreatableTopicConfig(key, value)));
   }
 
-  static CreatableTopic assigned(String name, Map<Integer, List<Integer>> replicas) {
+  public static CreatableTopic assigned(String name, Map<Integer, List<Integer>> replicas) {
     return new CreatableTopic(
         name,
         -1,
@@ -107,11 +108,11 @@ final class HandlerTestHarness implements AutoCloseable {
         List.of());
   }
 
-  static AlterableConfig op(String name, int operation, @Nullable String value) {
+  public static AlterableConfig op(String name, int operation, @Nullable String value) {
     return new AlterableConfig(name, (byte) operation, value);
   }
 
-  static AlterConfigsResource resource(byte type, String name, AlterableConfig... ops) {
+  public static AlterConfigsResource resource(byte type, String name, AlterableConfig... ops) {
     return new AlterConfigsResource(type, name, List.of(ops));
   }
 
@@ -123,7 +124,8 @@ final class HandlerTestHarness implements AutoCloseable {
 
   // The handler registered for an API has that API's request and response types.
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
-  <Q extends Record, R extends Record> R call(ApiKey api, int version, Q request) throws Exception {
+  public <Q extends Record, R extends Record> R call(ApiKey api, int version, Q request)
+      throws Exception {
     ApiRoute<Q, R> route = (ApiRoute<Q, R>) requireNonNull(table.find(api)).route();
     RequestContext context = context(new RequestHeader(api, (short) version, 1, "test"));
     CompletableFuture<R> future = new CompletableFuture<>();

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.log.producer.ProducerStateEntry;
+import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.record.Compression;
-import io.castellan.server.kafka.fetch.DownConvertedSlice;
+import io.castellan.server.kafka.handler.fetch.DownConvertedSlice;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.lang.management.ManagementFactory;

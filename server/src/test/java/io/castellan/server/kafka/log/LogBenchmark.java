@@ -2,6 +2,7 @@ package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;

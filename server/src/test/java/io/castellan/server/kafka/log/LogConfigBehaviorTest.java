@@ -3,7 +3,8 @@ package io.castellan.server.kafka.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.common.TopicPartition;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.IntStream;

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.log.producer.ActiveProducer;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.FileOperation;
 import io.castellan.server.simulation.files.FileOperation.Kind;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.simulation.files.CrashReplay;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.netty.buffer.ByteBuf;

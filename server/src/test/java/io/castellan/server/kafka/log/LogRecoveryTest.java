@@ -9,6 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.log.segment.AbortedTxn;
+import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.FileOperation;
 import io.castellan.server.storage.StorageException;

@@ -12,6 +12,8 @@ import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.Records;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.TopicPartition;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

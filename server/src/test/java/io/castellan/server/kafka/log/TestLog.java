@@ -9,7 +9,9 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordReader;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -22,14 +24,14 @@ import java.util.List;
 import java.util.Map;
 
 /** A test fixture for a log in its own directory, with a fixed clock. */
-final class TestLog implements AutoCloseable {
-  static final TopicPartition PARTITION = new TopicPartition("topic", 0);
-  static final long NOW = 1_700_000_000_000L;
+public final class TestLog implements AutoCloseable {
+  public static final TopicPartition PARTITION = new TopicPartition("topic", 0);
+  public static final long NOW = 1_700_000_000_000L;
 
-  final Path directory;
-  final LogConfig config;
-  final FileDeletionQueue deletions = new FileDeletionQueue();
-  PartitionLog log;
+  public final Path directory;
+  public final LogConfig config;
+  public final FileDeletionQueue deletions = new FileDeletionQueue();
+  public PartitionLog log;
 
   private TestLog(Path directory, LogConfig config, LogRecovery.CheckpointState checkpoints) {
     this.directory = directory;
@@ -37,7 +39,7 @@ final class TestLog implements AutoCloseable {
     this.log = open(checkpoints);
   }
 
-  static TestLog create(Path root, String... overrides) throws IOException {
+  public static TestLog create(Path root, String... overrides) throws IOException {
     Path directory = root.resolve(PARTITION.toString());
     Files.createDirectories(directory);
     return new TestLog(directory, config(overrides), LogRecovery.CheckpointState.NONE);
@@ -48,7 +50,7 @@ final class TestLog implements AutoCloseable {
     return new TestLog(root.resolve(PARTITION.toString()), config(), checkpoints);
   }
 
-  static LogConfig config(String... overrides) {
+  public static LogConfig config(String... overrides) {
     Map<String, String> map = new java.util.HashMap<>();
     for (int i = 0; i < overrides.length; i += 2) {
       map.put(overrides[i], overrides[i + 1]);
@@ -56,7 +58,7 @@ final class TestLog implements AutoCloseable {
     return TestLogConfigs.with(map);
   }
 
-  PartitionLog open(LogRecovery.CheckpointState checkpoints) {
+  public PartitionLog open(LogRecovery.CheckpointState checkpoints) {
     return new PartitionLog(
         LogRecovery.open(
             PARTITION, directory, config, checkpoints, LogRecovery.ProgressListener.NONE, NOW),
@@ -66,7 +68,7 @@ final class TestLog implements AutoCloseable {
   }
 
   /** Simulates a process crash and reopens the log. Nothing more is written to the files. */
-  void crash() {
+  public void crash() {
     crash(false);
   }
 
@@ -89,7 +91,7 @@ final class TestLog implements AutoCloseable {
   }
 
   /** Closes the log cleanly and reopens it. */
-  void restart() {
+  public void restart() {
     log.close();
     log =
         open(
@@ -97,11 +99,11 @@ final class TestLog implements AutoCloseable {
                 true, false, log.recoveryPoint(), log.logStartOffset(), log.highWatermark(), -1));
   }
 
-  AppendResult append(ByteBuf records) {
+  public AppendResult append(ByteBuf records) {
     return append(records, 0);
   }
 
-  AppendResult append(ByteBuf records, int leaderEpoch) {
+  public AppendResult append(ByteBuf records, int leaderEpoch) {
     try {
       AppendResult result = log.append(records, leaderEpoch, NOW, AppendOrigin.CLIENT);
       log.updateHighWatermark(log.logEndOffset());
@@ -112,17 +114,17 @@ final class TestLog implements AutoCloseable {
   }
 
   /** Appends one batch, asserts success and returns its first offset. */
-  long appendValues(long timestamp, String... values) {
+  public long appendValues(long timestamp, String... values) {
     AppendResult result = append(batch(timestamp, values));
     assertEquals(ErrorCode.NONE, result.error(), () -> "append was rejected: " + result.message());
     return result.firstOffset();
   }
 
-  static ByteBuf batch(long timestamp, String... values) {
+  public static ByteBuf batch(long timestamp, String... values) {
     return batch(Compression.NONE, timestamp, values);
   }
 
-  static ByteBuf batch(Compression codec, long timestamp, String... values) {
+  public static ByteBuf batch(Compression codec, long timestamp, String... values) {
     ByteBuf buf = Unpooled.directBuffer();
     RecordBatchBuilder builder = new RecordBatchBuilder(buf).compression(codec);
     for (String value : values) {
@@ -135,7 +137,7 @@ final class TestLog implements AutoCloseable {
     return buf;
   }
 
-  static ByteBuf producerBatch(
+  public static ByteBuf producerBatch(
       long producerId, int epoch, int firstSequence, boolean transactional, String... values) {
     ByteBuf buf = Unpooled.directBuffer();
     RecordBatchBuilder builder =
@@ -149,7 +151,7 @@ final class TestLog implements AutoCloseable {
   }
 
   /** Returns all records from an offset on, as {@code offset:value}. */
-  List<String> read(long offset, FetchIsolation isolation) {
+  public List<String> read(long offset, FetchIsolation isolation) {
     List<String> found = new ArrayList<>();
     long at = offset;
     while (true) {
@@ -163,11 +165,11 @@ final class TestLog implements AutoCloseable {
     }
   }
 
-  List<String> readAll() {
+  public List<String> readAll() {
     return read(log.logStartOffset(), FetchIsolation.LOG_END);
   }
 
-  static byte[] bytes(LogSlice slice) {
+  public static byte[] bytes(LogSlice slice) {
     ByteBuffer bytes = ByteBuffer.allocate(slice.sizeInBytes());
     try {
       int read;
@@ -208,7 +210,7 @@ final class TestLog implements AutoCloseable {
     return next;
   }
 
-  List<String> files() throws IOException {
+  public List<String> files() throws IOException {
     try (var files = Files.list(directory)) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     }

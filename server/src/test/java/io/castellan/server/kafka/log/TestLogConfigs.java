@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.server.config.ConfigTable;
+import io.castellan.server.config.LogConfig;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TopicConfig;
 import java.util.Map;

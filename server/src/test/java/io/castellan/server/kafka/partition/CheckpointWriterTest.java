@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.FileOperation;
 import io.castellan.server.simulation.files.FileOperation.Kind;

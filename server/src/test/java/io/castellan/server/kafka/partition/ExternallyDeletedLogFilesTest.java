@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.BrokerLogCapture;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.kafka.log.PartitionMetadataFile;
+import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

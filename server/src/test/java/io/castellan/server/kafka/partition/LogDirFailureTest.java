@@ -7,12 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.TopicPartition;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.AppendResult;
-import io.castellan.server.kafka.log.CleanerWorkspace;
-import io.castellan.server.kafka.log.LogDirectory;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.TestLogConfigs;
+import io.castellan.server.kafka.log.cleaner.CleanerWorkspace;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.partition.cleaner.LogCleaner;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;

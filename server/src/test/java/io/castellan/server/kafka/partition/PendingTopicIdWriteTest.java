@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.log.PartitionMetadataFile;
+import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.FileOperation;
 import io.castellan.server.storage.StorageException;

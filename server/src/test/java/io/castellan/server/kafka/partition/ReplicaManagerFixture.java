@@ -8,11 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.log.AppendOrigin;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.AppendResult;
 import io.castellan.server.kafka.log.LogContents;
 import io.castellan.server.kafka.log.TestLogConfigs;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
@@ -41,14 +42,14 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   static final int BROKER = 7;
   private static final Uuid TOPIC_ID = new Uuid(1, 2);
 
-  final LogDirectories directories;
+  public final LogDirectories directories;
   public final ReplicaManager replicaManager;
   final LogManager logManager;
   final AtomicInteger roleRequests = new AtomicInteger();
-  final ReplicaAlterLogDirsManager mover;
+  public final ReplicaAlterLogDirsManager mover;
   final CheckpointWriter checkpoints;
-  final AtomicLong moveBytesPerSecond = new AtomicLong(Long.MAX_VALUE);
-  final List<Path> offline = new CopyOnWriteArrayList<>();
+  public final AtomicLong moveBytesPerSecond = new AtomicLong(Long.MAX_VALUE);
+  public final List<Path> offline = new CopyOnWriteArrayList<>();
   private final Map<String, String> topicConfig;
   private final AtomicReference<Throwable> laneFailure = new AtomicReference<>();
   private final Lane moverLane;
@@ -110,14 +111,14 @@ public final class ReplicaManagerFixture implements AutoCloseable {
                 partition, TOPIC_ID, leader, epoch, isr, replicas, 0, epoch == 1, topicConfig)));
   }
 
-  PartitionProxy find(TopicPartition partition) {
+  public PartitionProxy find(TopicPartition partition) {
     PartitionProxy found = replicaManager.table().find(partition);
     assertNotNull(found);
     return found;
   }
 
   /** Returns the partition object. Must be called on its lane. */
-  Partition hosted(TopicPartition partition) {
+  public Partition hosted(TopicPartition partition) {
     for (StorageLane owner : logManager.storageLanes()) {
       if (owner.lane() == find(partition).lane()) {
         StorageLane.HostedPartition hosted = owner.get(partition);
@@ -137,7 +138,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   }
 
   /** Runs a task on a partition's lane and waits for it. */
-  void onLaneOf(TopicPartition partition, Runnable task) {
+  public void onLaneOf(TopicPartition partition, Runnable task) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     find(partition)
         .lane()
@@ -172,7 +173,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   }
 
   /** Returns all record values of a partition in offset order. */
-  List<String> values(TopicPartition partition) {
+  public List<String> values(TopicPartition partition) {
     return LogContents.values(find(partition).view());
   }
 
@@ -182,7 +183,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   }
 
   /** Waits for the mover's lane to run its queued tasks the given number of times. */
-  void awaitMover(int rounds) {
+  public void awaitMover(int rounds) {
     for (int i = 0; i < rounds; i++) {
       CompletableFuture<Void> round = new CompletableFuture<>();
       moverLane.execute(() -> round.complete(null));
@@ -190,11 +191,11 @@ public final class ReplicaManagerFixture implements AutoCloseable {
     }
   }
 
-  void awaitMoved(TopicPartition partition, Path to) {
+  public void awaitMoved(TopicPartition partition, Path to) {
     await(() -> find(partition).logDirectory().equals(to) && mover.moves().isEmpty());
   }
 
-  static void await(BooleanSupplier condition) {
+  public static void await(BooleanSupplier condition) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
     while (!condition.getAsBoolean()) {
       assertTrue(System.nanoTime() < deadline, "condition was not met within 20 s");
@@ -202,7 +203,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
     }
   }
 
-  static <T> T await(CompletionStage<T> stage) {
+  public static <T> T await(CompletionStage<T> stage) {
     try {
       return stage.toCompletableFuture().get(20, TimeUnit.SECONDS);
     } catch (Exception e) {
@@ -229,7 +230,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
     assertNull(laneFailure.get(), () -> "a lane failed: " + laneFailure.get());
   }
 
-  void assertAppends(TopicPartition partition, String value) {
+  public void assertAppends(TopicPartition partition, String value) {
     AppendResult result = append(partition, value);
     assertEquals(ErrorCode.NONE, result.error(), () -> "append was rejected: " + result.message());
   }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.fuzz.FuzzTarget;
+import io.castellan.server.zk.request.handler.ZkHandlerRegistry;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.OpCode;

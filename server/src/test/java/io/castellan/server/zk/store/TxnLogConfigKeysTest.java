@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
-import io.castellan.server.zk.peer.TxnLogWriter;
+import io.castellan.server.zk.pipeline.TxnLogWriter;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
 import java.io.IOException;

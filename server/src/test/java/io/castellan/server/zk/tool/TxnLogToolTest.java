@@ -229,7 +229,7 @@ class TxnLogToolTest {
   }
 
   private static String apacheOutput(String name) throws IOException {
-    try (InputStream in = TxnLogToolTest.class.getResourceAsStream("stock-" + name + ".txt")) {
+    try (InputStream in = TxnLogToolTest.class.getResourceAsStream("apache-" + name + ".txt")) {
       return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
     }
   }

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group.assignor;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

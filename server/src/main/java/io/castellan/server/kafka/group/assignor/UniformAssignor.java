@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.assignor;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.CommitPartitionValidator;
-import io.castellan.server.kafka.group.base.CommitterIdentity;
-import io.castellan.server.kafka.group.base.Group;
-import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
-import io.castellan.server.kafka.group.base.GroupKind;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
-import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.group.common.CommitPartitionValidator;
+import io.castellan.server.kafka.group.common.CommitterIdentity;
+import io.castellan.server.kafka.group.common.Group;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.common.GroupKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.group.classic;
 
-import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

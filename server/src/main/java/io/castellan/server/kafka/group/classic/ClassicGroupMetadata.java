@@ -2,9 +2,9 @@ package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.GroupWriteQueue;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
-import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.group.common.GroupWriteQueue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

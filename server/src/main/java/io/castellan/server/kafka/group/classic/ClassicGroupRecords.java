@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.message.GroupMetadataRecord;
-import io.castellan.server.kafka.group.base.GroupRecordSerde;
-import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 

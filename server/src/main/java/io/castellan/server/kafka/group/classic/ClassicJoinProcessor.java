@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.GroupAppendErrors;
-import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.GroupAppendErrors;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

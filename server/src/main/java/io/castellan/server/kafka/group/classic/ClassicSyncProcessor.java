@@ -2,8 +2,8 @@ package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.GroupAppendErrors;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.GroupAppendErrors;
 import java.util.Map;
 import java.util.function.Consumer;
 

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 
 /** Validates the session timeout, group size limit and protocols of a JoinGroup request. */
 final class JoinGroupValidator {

@@ -2,10 +2,10 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ConsumerProtocol;
-import io.castellan.server.kafka.group.base.GroupOperation;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
 import io.castellan.server.kafka.group.classic.ClassicJoinResult;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.GroupOperation;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Consumer;

@@ -2,13 +2,13 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ConsumerProtocol;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
 import io.castellan.server.kafka.group.classic.ClassicJoinResult;
 import io.castellan.server.kafka.group.classic.ClassicSyncRequest;
 import io.castellan.server.kafka.group.classic.ClassicSyncResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

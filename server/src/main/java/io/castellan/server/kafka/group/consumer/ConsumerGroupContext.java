@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group.consumer;
 
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.group.base.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
+import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.function.Supplier;
 
 /**

@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.group.base.CommitPartitionValidator;
-import io.castellan.server.kafka.group.base.CommitterIdentity;
-import io.castellan.server.kafka.group.base.Group;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.group.common.CommitPartitionValidator;
+import io.castellan.server.kafka.group.common.CommitterIdentity;
+import io.castellan.server.kafka.group.common.Group;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.group.assignor.AssignorMemberSpec;
 import io.castellan.server.kafka.group.assignor.ServerSideAssignor;
-import io.castellan.server.kafka.group.base.GroupEpoch;
-import io.castellan.server.kafka.group.base.TargetAssignmentEpoch;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

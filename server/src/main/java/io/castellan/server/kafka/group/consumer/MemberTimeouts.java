@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.group.consumer;
 
-import io.castellan.server.kafka.group.base.MemberDeadlines;
+import io.castellan.server.kafka.group.common.MemberDeadlines;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.group.base.GroupOperation;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.GroupOperation;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group.consumer;
 
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.PartitionImage;
-import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.Set;
 
 /**

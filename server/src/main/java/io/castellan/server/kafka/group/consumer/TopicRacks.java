@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.cluster.BrokerImage;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.PartitionImage;
-import io.castellan.server.kafka.cluster.TopicImage;
 import io.castellan.server.kafka.group.assignor.SubscribedTopicMetadata;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.group.share;
 
-import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

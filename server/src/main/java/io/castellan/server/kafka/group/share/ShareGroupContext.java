@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.share;
 
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.group.base.MemberHeartbeatConfig;
+import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.function.Supplier;
 
 /**

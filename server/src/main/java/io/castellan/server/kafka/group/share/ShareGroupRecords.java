@@ -2,11 +2,11 @@ package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareGroupRecord;
-import io.castellan.server.kafka.group.base.GroupEpoch;
-import io.castellan.server.kafka.group.base.GroupRecordSerde;
-import io.castellan.server.kafka.group.base.TargetAssignmentEpoch;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
-import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.GroupRecordSerde;
+import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

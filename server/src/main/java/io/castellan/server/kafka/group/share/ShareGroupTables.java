@@ -1,14 +1,14 @@
 package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.message.ShareGroupRecord;
-import io.castellan.server.kafka.group.base.GroupEpoch;
-import io.castellan.server.kafka.group.base.GroupRecordCell;
-import io.castellan.server.kafka.group.base.GroupRecordSerde;
-import io.castellan.server.kafka.group.base.GroupRecordTable;
-import io.castellan.server.kafka.group.base.GroupWriteQueue;
-import io.castellan.server.kafka.group.base.TargetAssignmentEpoch;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
-import io.castellan.server.kafka.shard.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.GroupRecordCell;
+import io.castellan.server.kafka.group.common.GroupRecordSerde;
+import io.castellan.server.kafka.group.common.GroupRecordTable;
+import io.castellan.server.kafka.group.common.GroupWriteQueue;
+import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;

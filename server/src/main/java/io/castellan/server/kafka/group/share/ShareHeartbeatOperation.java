@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.GroupOperation;
-import io.castellan.server.kafka.group.base.MemberHeartbeatConfig;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.GroupOperation;
+import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

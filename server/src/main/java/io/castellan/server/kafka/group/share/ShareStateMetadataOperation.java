@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.GroupOperation;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.GroupOperation;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

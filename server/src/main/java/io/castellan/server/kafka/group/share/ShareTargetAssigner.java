@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.PartitionImage;
-import io.castellan.server.kafka.cluster.TopicImage;
-import io.castellan.server.kafka.group.base.GroupEpoch;
-import io.castellan.server.kafka.group.base.TargetAssignmentEpoch;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

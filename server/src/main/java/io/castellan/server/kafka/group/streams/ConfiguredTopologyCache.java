@@ -2,8 +2,8 @@ package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
-import io.castellan.server.kafka.cluster.ClusterImage;
-import io.castellan.server.kafka.cluster.TopicImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TaskOffset;
-import io.castellan.server.kafka.group.base.MemberDeadlines;
+import io.castellan.server.kafka.group.common.MemberDeadlines;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

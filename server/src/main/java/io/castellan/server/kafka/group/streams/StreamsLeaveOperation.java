@@ -2,8 +2,8 @@ package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
-import io.castellan.server.kafka.group.base.GroupOperation;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.GroupOperation;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

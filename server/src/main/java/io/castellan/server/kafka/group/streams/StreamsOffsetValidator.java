@@ -2,9 +2,9 @@ package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.group.base.CommitPartitionValidator;
-import io.castellan.server.kafka.group.base.CommitterIdentity;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.group.common.CommitPartitionValidator;
+import io.castellan.server.kafka.group.common.CommitterIdentity;
 
 /**
  * Fences offset commits for tasks that have moved to another member. A member with a stale epoch

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

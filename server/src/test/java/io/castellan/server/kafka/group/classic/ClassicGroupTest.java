@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.group.base.CommitterIdentity;
-import io.castellan.server.kafka.group.base.GroupCoordinatorOptions;
-import io.castellan.server.kafka.shard.CoordinatorEffects;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.CommitterIdentity;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.group.base.CommitterIdentity;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.group.common.CommitterIdentity;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group.consumer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

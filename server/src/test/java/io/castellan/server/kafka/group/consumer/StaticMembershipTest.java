@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.GroupKind;
 import io.castellan.server.kafka.group.classic.ClassicJoinResult;
+import io.castellan.server.kafka.group.common.GroupKind;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

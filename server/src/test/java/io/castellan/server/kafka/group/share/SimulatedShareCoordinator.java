@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.base.TopicIdPartition;
-import io.castellan.server.kafka.share.PersistedShareState;
-import io.castellan.server.kafka.share.SharePartitionKey;
-import io.castellan.server.kafka.share.ShareStateWrite;
-import io.castellan.server.kafka.share.state.ShareStateSummary;
-import io.castellan.server.kafka.sharehost.ShareStatePersister;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.server.kafka.share.coordinator.ShareStateSummary;
+import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.partition.ShareStateWrite;
+import io.castellan.server.kafka.share.runtime.ShareStatePersister;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -11,8 +11,8 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.Endpoin
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.KeyValue;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TaskIds;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
-import io.castellan.server.kafka.TopicPartition;
-import io.castellan.server.kafka.group.base.CommitterIdentity;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.group.common.CommitterIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

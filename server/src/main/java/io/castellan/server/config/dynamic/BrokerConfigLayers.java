@@ -1,0 +1,217 @@
+package io.castellan.server.config.dynamic;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConfigProviders;
+import io.castellan.server.config.Settings;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The three layers of a broker's config (server.properties, cluster-wide defaults and per-broker
+ * overrides) and the resulting effective values. Immutable.
+ */
+public final class BrokerConfigLayers {
+  /** The entity name that stands for the cluster-wide default. */
+  public static final String DEFAULT_NAME = "<default>";
+
+  private final Settings file;
+  private final Map<String, String> dynamicDefault;
+  private final Map<String, String> dynamicBroker;
+  private final Settings effective;
+
+  /**
+   * Merges the three layers.
+   *
+   * @param file server.properties
+   * @param dynamicDefault the cluster-wide dynamic config
+   * @param dynamicBroker this broker's dynamic config
+   * @throws ConfigException if a dynamic value is invalid
+   */
+  public BrokerConfigLayers(
+      Settings file, Map<String, String> dynamicDefault, Map<String, String> dynamicBroker) {
+    this(file, dynamicDefault, dynamicBroker, merged(file, dynamicDefault, dynamicBroker));
+  }
+
+  private BrokerConfigLayers(
+      Settings file,
+      Map<String, String> dynamicDefault,
+      Map<String, String> dynamicBroker,
+      Settings effective) {
+    this.file = file;
+    this.dynamicDefault = dynamicDefault;
+    this.dynamicBroker = dynamicBroker;
+    this.effective = effective;
+  }
+
+  private static Settings merged(
+      Settings file, Map<String, String> dynamicDefault, Map<String, String> dynamicBroker) {
+    if (dynamicDefault.isEmpty() && dynamicBroker.isEmpty()) {
+      return file;
+    }
+    Map<String, String> merged = new TreeMap<>(file.originals());
+    merged.putAll(dynamicDefault);
+    merged.putAll(dynamicBroker);
+    return Settings.of(file.table(), merged);
+  }
+
+  /** Returns layers with no dynamic config. */
+  public static BrokerConfigLayers of(Settings file) {
+    return new BrokerConfigLayers(file, Map.of(), Map.of());
+  }
+
+  /**
+   * Builds the layers, resolving config provider references and skipping invalid dynamic values.
+   * Such values were written directly to ZooKeeper and must not block the valid ones.
+   *
+   * @param onProblem receives a one-line message with the key and value of each skipped entry
+   */
+  public static BrokerConfigLayers withoutInvalid(
+      Settings file,
+      Map<String, String> dynamicDefault,
+      Map<String, String> dynamicBroker,
+      Consumer<String> onProblem) {
+    return new BrokerConfigLayers(
+        file,
+        withoutInvalid(file, dynamicDefault, onProblem),
+        withoutInvalid(file, dynamicBroker, onProblem));
+  }
+
+  /**
+   * Returns layers with the same effective values whose dynamic layers are as stored, including
+   * invalid values. An operator has to see an invalid value in order to remove it.
+   */
+  public BrokerConfigLayers withStoredValues(
+      Map<String, String> storedDefault, Map<String, String> storedBroker) {
+    return new BrokerConfigLayers(file, storedDefault, storedBroker, effective);
+  }
+
+  private static Map<String, String> withoutInvalid(
+      Settings file, Map<String, String> stored, Consumer<String> onProblem) {
+    Map<String, String> valid = new TreeMap<>();
+    ConfigProviders providers = ConfigProviders.forDynamicConfig(file, stored);
+    stored.forEach(
+        (name, text) -> {
+          try {
+            valid.put(name, providers.resolveAndValidate(file, name, text));
+          } catch (ConfigException e) {
+            onProblem.accept(String.valueOf(e.getMessage()));
+          }
+        });
+    return valid;
+  }
+
+  /**
+   * Validates dynamic config values on top of server.properties.
+   *
+   * @param stored all entries of one dynamic layer
+   * @param names the keys to validate
+   * @throws ConfigException with a one-line message that names the key
+   */
+  public static void check(Settings file, Map<String, String> stored, Set<String> names) {
+    ConfigProviders providers = ConfigProviders.forDynamicConfig(file, stored);
+    stored.forEach(
+        (name, text) -> {
+          if (names.contains(name)) {
+            providers.resolveAndValidate(file, name, text);
+          }
+        });
+  }
+
+  /**
+   * Checks that all {@code log.*} values that come from config providers can be resolved. They were
+   * validated earlier and on one broker only, and skipping one would apply a default that could
+   * delete records.
+   *
+   * @param stored all entries of one dynamic layer
+   * @param overridden keys that a higher layer overrides, which are not checked
+   * @throws ConfigException with a one-line message that names the key
+   */
+  public static void checkProviderBackedLogConfigs(
+      Settings file, Map<String, String> stored, Set<String> overridden) {
+    Set<String> names = providerBackedKeys(file, stored);
+    names.removeIf(name -> !name.startsWith("log.") || overridden.contains(name));
+    check(file, stored, names);
+  }
+
+  /**
+   * Checks that a change of config providers leaves no value with an unresolvable reference.
+   *
+   * @param before the entries of one dynamic layer
+   * @param after that layer's entries after the change
+   * @throws ConfigException with a one-line message that names the key
+   */
+  public static void checkProviders(
+      Settings file, Map<String, String> before, Map<String, String> after) {
+    if (Stream.concat(before.keySet().stream(), after.keySet().stream())
+        .filter(ConfigProviders::isProviderKey)
+        .allMatch(name -> Objects.equals(before.get(name), after.get(name)))) {
+      return;
+    }
+    Set<String> stillProviderBacked = providerBackedKeys(file, after);
+    for (String name : providerBackedKeys(file, before)) {
+      if (!stillProviderBacked.contains(name)
+          && Objects.equals(before.get(name), after.get(name))) {
+        throw new ConfigException(
+            name
+                + ": its config provider would be removed. Change or delete this key in the same"
+                + " request");
+      }
+    }
+    check(file, after, stillProviderBacked);
+  }
+
+  /** Returns the keys whose values contain a config provider reference. */
+  private static Set<String> providerBackedKeys(Settings file, Map<String, String> stored) {
+    ConfigProviders providers = ConfigProviders.forDynamicConfig(file, stored);
+    return stored.entrySet().stream()
+        .filter(entry -> providers.hasReference(entry.getKey(), entry.getValue()))
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /**
+   * Returns a message about a validation failure that is safe to send to a client. Such messages
+   * quote values, and permission to alter configs does not imply permission to read files, so if
+   * any value comes from a config provider, only those keys are named. Passwords are ignored
+   * because no message contains them.
+   *
+   * @param stored the entries of each dynamic layer
+   */
+  public static String redactedMessage(
+      Exception problem, Settings file, List<Map<String, String>> stored) {
+    Set<String> providerBacked = new TreeSet<>();
+    stored.forEach(each -> providerBacked.addAll(providerBackedKeys(file, each)));
+    providerBacked.removeIf(name -> name.endsWith(".password"));
+    return providerBacked.isEmpty()
+        ? String.valueOf(problem.getMessage())
+        : String.join(", ", providerBacked)
+            + ": a value from a config provider, or another value, is invalid";
+  }
+
+  /** Returns the static config from server.properties. */
+  public Settings file() {
+    return file;
+  }
+
+  /** Returns the cluster-wide dynamic config. */
+  public Map<String, String> dynamicDefault() {
+    return dynamicDefault;
+  }
+
+  /** Returns this broker's dynamic config. */
+  public Map<String, String> dynamicBroker() {
+    return dynamicBroker;
+  }
+
+  /** Returns the merged values that are in effect. */
+  public Settings effective() {
+    return effective;
+  }
+}

@@ -1,0 +1,32 @@
+package io.castellan.server.config.dynamic;
+
+/** The source of a config value as reported by DescribeConfigs, in order of precedence. */
+public enum ConfigSource {
+  /** The topic's config znode. */
+  TOPIC(1),
+  /** The config znode of a client metrics subscription (KIP-714). */
+  CLIENT_METRICS(7),
+  /** The group's config znode. */
+  GROUP(8),
+  /** A logger level, which lasts until the next restart (KIP-412). */
+  BROKER_LOGGER(6),
+  /** The config znode of one broker (KIP-226). */
+  DYNAMIC_BROKER(2),
+  /** The config znode with the cluster-wide broker defaults. */
+  DYNAMIC_DEFAULT(3),
+  /** The server.properties file. */
+  STATIC_BROKER(4),
+  /** The default from the key table. */
+  DEFAULT(5);
+
+  private final int code;
+
+  ConfigSource(int code) {
+    this.code = code;
+  }
+
+  /** Returns the code used in the Kafka protocol. */
+  public int code() {
+    return code;
+  }
+}

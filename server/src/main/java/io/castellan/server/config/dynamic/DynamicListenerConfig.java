@@ -1,0 +1,148 @@
+package io.castellan.server.config.dynamic;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConfigProviders;
+import io.castellan.server.config.DynamicBrokerKeys;
+import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.ListenerSettings;
+import io.castellan.server.config.Settings;
+import io.castellan.server.config.UnsupportedPlugins;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Combines the listeners in server.properties with this broker's dynamic config, and validates
+ * which changes are possible without a restart, as Apache Kafka does (KIP-226).
+ */
+public final class DynamicListenerConfig {
+  private static final Set<String> ADDRESS_KEYS =
+      Set.of("listeners", "advertised.listeners", "listener.security.protocol.map");
+
+  private DynamicListenerConfig() {}
+
+  /**
+   * Returns the effective listeners.
+   *
+   * @param brokerConfig this broker's dynamic config, with passwords decrypted
+   * @throws ConfigException with a one-line message that names the key
+   */
+  public static ListenerSettings of(Settings file, Map<String, String> brokerConfig) {
+    Settings merged = merged(file, brokerConfig);
+    UnsupportedPlugins.reject(merged);
+    return ListenerSettings.of(merged);
+  }
+
+  private static Settings merged(Settings file, Map<String, String> brokerConfig) {
+    Map<String, String> merged = new TreeMap<>(file.originals());
+    ConfigProviders providers = ConfigProviders.forDynamicConfig(file, brokerConfig);
+    listenerEntries(brokerConfig)
+        .forEach((name, text) -> merged.put(name, providers.resolveAndValidate(file, name, text)));
+    return Settings.of(file.table(), merged);
+  }
+
+  /**
+   * Returns the entries of a broker's dynamic config that concern listeners or config providers.
+   */
+  public static Map<String, String> listenerEntries(Map<String, String> brokerConfig) {
+    Map<String, String> entries = new TreeMap<>(brokerConfig);
+    entries
+        .keySet()
+        .removeIf(
+            name -> !DynamicBrokerKeys.isListenerKey(name) && !ConfigProviders.isProviderKey(name));
+    return entries;
+  }
+
+  /**
+   * Returns the entries without the listener address keys, so that those of server.properties
+   * apply.
+   */
+  public static Map<String, String> withoutAddresses(Map<String, String> brokerConfig) {
+    Map<String, String> others = new TreeMap<>(brokerConfig);
+    others.keySet().removeAll(ADDRESS_KEYS);
+    return others;
+  }
+
+  /**
+   * Validates a dynamic update and returns the resulting listeners.
+   *
+   * @param before this broker's current dynamic config, with passwords decrypted
+   * @param after its dynamic config after the update
+   * @throws ConfigException naming the key, if the update is invalid or needs a restart
+   */
+  public static ListenerSettings validateChange(
+      Settings file, Map<String, String> before, Map<String, String> after) {
+    ListenerSettings updated = of(file, after);
+    ListenerSettings current = effective(file, before);
+    boolean addressesChanged = !addresses(before).equals(addresses(after));
+    for (Endpoint endpoint : updated.listeners()) {
+      String name = endpoint.name();
+      if (current.security().containsKey(name)) {
+        checkProtocol(name, current.protocols(), updated.protocols());
+        if (addressesChanged) {
+          checkKeys(name, before, after);
+        }
+      }
+    }
+    return updated;
+  }
+
+  private static Map<String, String> addresses(Map<String, String> brokerConfig) {
+    Map<String, String> addresses = new TreeMap<>(brokerConfig);
+    addresses.keySet().retainAll(ADDRESS_KEYS);
+    return addresses;
+  }
+
+  /** Returns the listeners currently in effect. Invalid dynamic values were never applied. */
+  private static ListenerSettings effective(Settings file, Map<String, String> brokerConfig) {
+    for (Map<String, String> candidate : List.of(brokerConfig, withoutAddresses(brokerConfig))) {
+      try {
+        return ListenerSettings.of(merged(file, candidate));
+      } catch (ConfigException unusable) {
+        // retry with fewer dynamic values
+      }
+    }
+    return ListenerSettings.of(file);
+  }
+
+  /** An open listener must keep its protocol, because connected clients are using it. */
+  private static void checkProtocol(
+      String listener, Map<String, String> current, Map<String, String> updated) {
+    if (!Objects.equals(current.get(listener), updated.get(listener))) {
+      throw new ConfigException(
+          "listener.security.protocol.map: "
+              + listener
+              + ":"
+              + updated.get(listener)
+              + " cannot be applied while the listener is open with protocol "
+              + current.get(listener)
+              + ". Add a new listener for the other protocol instead");
+    }
+  }
+
+  /**
+   * Only the key stores and limits of an open listener can change. Its other keys may be set for
+   * the next restart, but not together with address changes, which apply immediately.
+   */
+  private static void checkKeys(
+      String listener, Map<String, String> before, Map<String, String> after) {
+    String prefix = Settings.LISTENER_PREFIX + listener.toLowerCase(Locale.ROOT) + ".";
+    Set<String> names = new TreeSet<>(before.keySet());
+    names.addAll(after.keySet());
+    names.removeIf(
+        name ->
+            !name.startsWith(prefix)
+                || DynamicBrokerKeys.appliesToOpenListeners(name)
+                || Objects.equals(before.get(name), after.get(name)));
+    if (!names.isEmpty()) {
+      throw new ConfigException(
+          String.join(", ", names)
+              + ": cannot be changed together with the listener addresses while the listener is"
+              + " open. Change it in a separate request; it applies after a restart");
+    }
+  }
+}

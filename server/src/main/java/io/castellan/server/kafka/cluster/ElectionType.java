@@ -1,9 +1,0 @@
-package io.castellan.server.kafka.cluster;
-
-/** The type of a requested leader election (KIP-460). */
-public enum ElectionType {
-  /** Elects the first assigned replica if it is in the ISR. */
-  PREFERRED,
-  /** Elects any live replica if no ISR member is live, which may lose records. */
-  UNCLEAN
-}

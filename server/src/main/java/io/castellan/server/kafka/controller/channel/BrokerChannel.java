@@ -1,0 +1,326 @@
+package io.castellan.server.kafka.controller.channel;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.LeaderAndIsr;
+import io.castellan.kafka.protocol.message.StopReplica;
+import io.castellan.kafka.protocol.message.UpdateMetadata;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.BrokerRequestQueue;
+import io.castellan.server.kafka.interbroker.BrokerApiVersions;
+import io.castellan.server.kafka.interbroker.InterBrokerCallback;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.lane.Lane;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The controller's channel to one other broker. It sends one request at a time and retries it until
+ * the broker responds or is gone. Owned by the controller lane.
+ */
+final class BrokerChannel {
+  private static final Logger log = LoggerFactory.getLogger(BrokerChannel.class);
+  private static final int RETRY_MS = 100;
+
+  private final ControlRequestBuilder defaultRequestBuilder;
+  private final Supplier<Map<Integer, BrokerImage>> liveBrokers;
+  private final ControllerChannelManager.ResponseListener listener;
+  private final Lane lane;
+  private final BrokerRequestQueue queue;
+  private BrokerImage broker;
+  private InterBrokerClient client;
+  private BrokerLivenessProbe livenessProbe;
+
+  /**
+   * Builds requests in the versions that the broker supports. Null until they have been negotiated.
+   */
+  private @Nullable ControlRequestBuilder requestBuilder;
+
+  private boolean requestInFlight;
+  private boolean failing;
+  private boolean closed;
+
+  /**
+   * Opens the channel.
+   *
+   * @param startupGraceMs how long the broker may take to start listening
+   */
+  BrokerChannel(
+      BrokerImage broker,
+      BrokerRequestQueue queue,
+      InterBrokerClient client,
+      ControlRequestBuilder requestBuilder,
+      Supplier<Map<Integer, BrokerImage>> liveBrokers,
+      ControllerChannelManager.ResponseListener listener,
+      Lane lane,
+      long startupGraceMs) {
+    this.broker = broker;
+    this.queue = queue;
+    this.client = client;
+    this.defaultRequestBuilder = requestBuilder;
+    this.liveBrokers = liveBrokers;
+    this.listener = listener;
+    this.lane = lane;
+    this.livenessProbe = startLivenessProbe(startupGraceMs);
+  }
+
+  private BrokerLivenessProbe startLivenessProbe(long startupGraceMs) {
+    return new BrokerLivenessProbe(
+        client,
+        lane,
+        startupGraceMs, // Bounded, because an unreachable broker should not stay leader.
+        new BrokerLivenessProbe.LivenessListener() {
+          @Override
+          public void onDown() {
+            listener.onLivenessChanged(broker.id(), true);
+          }
+
+          @Override
+          public void onRecovered() {
+            listener.onLivenessChanged(broker.id(), false);
+          }
+        });
+  }
+
+  /** Returns the broker's registration, including its epoch. */
+  BrokerImage broker() {
+    return broker;
+  }
+
+  /** Switches to the broker's new endpoint. A request in flight is resent there. */
+  void onEndpointChanged(BrokerImage moved, InterBrokerClient newClient) {
+    boolean wasDown = livenessProbe.isDown();
+    livenessProbe.stop();
+    client.close();
+    broker = moved;
+    client = newClient;
+    livenessProbe = startLivenessProbe(0);
+    if (wasDown) {
+      // The new probe does not know that the broker was down, so report the recovery here. Defer
+      // it, because the controller is in the middle of executing an output.
+      lane.execute(
+          () -> {
+            if (!closed) {
+              listener.onLivenessChanged(moved.id(), false);
+            }
+          });
+    }
+  }
+
+  /**
+   * Returns whether this channel serves the given queue, which is replaced when the broker
+   * restarts.
+   */
+  boolean usesQueue(@Nullable BrokerRequestQueue other) {
+    return queue == other;
+  }
+
+  /** Sends the next queued request unless one is in flight. */
+  void sendNext() {
+    BrokerRequestQueue.QueuedRequest queued = requestInFlight || closed ? null : queue.next();
+    if (queued != null) {
+      requestInFlight = true;
+      send(queued);
+    }
+  }
+
+  /** Closes the channel because the broker is gone or the controller has resigned. */
+  void close() {
+    closed = true;
+    livenessProbe.stop();
+    client.close();
+  }
+
+  /** Fetches the broker's supported API versions and then sends the request. */
+  private void negotiateVersions(BrokerRequestQueue.QueuedRequest queued) {
+    BrokerApiVersions.fetch(
+        client,
+        supported ->
+            lane.execute(
+                () -> {
+                  requestBuilder = defaultRequestBuilder.limitedTo(supported);
+                  if (!closed) {
+                    send(queued);
+                  }
+                }),
+        reason -> lane.execute(() -> onFailed(queued, ApiKey.API_VERSIONS, reason)));
+  }
+
+  private void send(BrokerRequestQueue.QueuedRequest queued) {
+    ControlRequestBuilder requestBuilder = this.requestBuilder;
+    if (requestBuilder == null) {
+      negotiateVersions(queued);
+      return;
+    }
+    if (queued instanceof BrokerRequestQueue.LeaderAndIsrBatch leaderAndIsr) {
+      LeaderAndIsr.Request request =
+          requestBuilder.leaderAndIsr(broker, leaderAndIsr, liveBrokers.get());
+      int version = requestBuilder.versions().leaderAndIsr();
+      send(
+          queued,
+          ApiKey.LEADER_AND_ISR,
+          version,
+          request,
+          LeaderAndIsr.Response.class,
+          response -> readLeaderAndIsrResponse(leaderAndIsr, response));
+    } else if (queued instanceof BrokerRequestQueue.UpdateMetadataBatch metadata) {
+      send(
+          queued,
+          ApiKey.UPDATE_METADATA,
+          requestBuilder.versions().updateMetadata(),
+          requestBuilder.updateMetadata(broker, metadata, liveBrokers.get()),
+          UpdateMetadata.Response.class,
+          response -> {
+            ErrorCode error = ErrorCode.forCode(response.errorCode());
+            return () -> checkTopLevelError(ApiKey.UPDATE_METADATA, error);
+          });
+    } else if (queued instanceof BrokerRequestQueue.StopReplicaBatch stops) {
+      send(
+          queued,
+          ApiKey.STOP_REPLICA,
+          requestBuilder.versions().stopReplica(),
+          requestBuilder.stopReplica(broker, stops.stops()),
+          StopReplica.Response.class,
+          response -> readStopReplicaResponse(stops, response));
+    }
+  }
+
+  /**
+   * Sends a request and retries until it gets a response.
+   *
+   * @param responseReader extracts a task for the lane from the response, which is valid only
+   *     during the call
+   */
+  private <Q extends Record, R extends Record> void send(
+      BrokerRequestQueue.QueuedRequest queued,
+      ApiKey api,
+      int version,
+      Q request,
+      Class<R> responseType,
+      Function<R, Runnable> responseReader) {
+    client.send(
+        api,
+        version,
+        request,
+        responseType,
+        new InterBrokerCallback<R>() {
+          @Override
+          public void onResponse(R response) {
+            Runnable completion = responseReader.apply(response);
+            lane.execute(() -> onCompleted(completion));
+          }
+
+          @Override
+          public void onFailure(String reason) {
+            lane.execute(() -> onFailed(queued, api, reason));
+          }
+        });
+  }
+
+  private void onCompleted(Runnable completion) {
+    if (closed) {
+      return;
+    }
+    requestInFlight = false;
+    failing = false;
+    completion.run();
+    sendNext();
+  }
+
+  private void onFailed(BrokerRequestQueue.QueuedRequest queued, ApiKey api, String reason) {
+    if (closed) {
+      return;
+    }
+    if (!failing) {
+      failing = true;
+      log.warn(
+          "Controller request failed, retrying broker={} request={} reason={}",
+          broker.id(),
+          api,
+          reason);
+    }
+    var unused =
+        lane.schedule(
+            RETRY_MS,
+            () -> {
+              if (!closed) {
+                send(queued);
+              }
+            });
+  }
+
+  private Runnable readLeaderAndIsrResponse(
+      BrokerRequestQueue.LeaderAndIsrBatch leaderAndIsr, LeaderAndIsr.Response response) {
+    ErrorCode error = ErrorCode.forCode(response.errorCode());
+    Map<TopicPartition, ErrorCode> errors = new HashMap<>();
+    response
+        .partitionErrors()
+        .forEach(
+            partitionError ->
+                errors.put(
+                    new TopicPartition(partitionError.topicName(), partitionError.partitionIndex()),
+                    ErrorCode.forCode(partitionError.errorCode())));
+    // Since version 5, topics are identified only by ID.
+    Map<Uuid, String> names = new HashMap<>();
+    leaderAndIsr
+        .updates()
+        .forEach(update -> names.put(update.topicId(), update.topicPartition().topic()));
+    for (LeaderAndIsr.Response.TopicError topic : response.topics()) {
+      String name = names.get(topic.topicId());
+      if (name != null) {
+        topic
+            .partitionErrors()
+            .forEach(
+                partitionError ->
+                    errors.put(
+                        new TopicPartition(name, partitionError.partitionIndex()),
+                        ErrorCode.forCode(partitionError.errorCode())));
+      }
+    }
+    return () -> {
+      if (checkTopLevelError(ApiKey.LEADER_AND_ISR, error)) {
+        listener.onLeaderAndIsrResponse(broker.id(), leaderAndIsr.updates(), errors);
+      }
+    };
+  }
+
+  private Runnable readStopReplicaResponse(
+      BrokerRequestQueue.StopReplicaBatch stops, StopReplica.Response response) {
+    ErrorCode error = ErrorCode.forCode(response.errorCode());
+    Map<TopicPartition, ErrorCode> errors = new HashMap<>();
+    response
+        .partitionErrors()
+        .forEach(
+            partitionError ->
+                errors.put(
+                    new TopicPartition(partitionError.topicName(), partitionError.partitionIndex()),
+                    ErrorCode.forCode(partitionError.errorCode())));
+    return () -> {
+      if (checkTopLevelError(ApiKey.STOP_REPLICA, error)) {
+        listener.onStopReplicaResponse(broker.id(), stops.stops(), errors);
+      }
+    };
+  }
+
+  /**
+   * Returns whether the request as a whole succeeded. If not, the broker has a new epoch or knows a
+   * newer controller, and ZooKeeper will report either.
+   */
+  private boolean checkTopLevelError(ApiKey api, ErrorCode error) {
+    if (error != ErrorCode.NONE) {
+      log.warn(
+          "Broker rejected a controller request broker={} request={} error={}",
+          broker.id(),
+          api,
+          error);
+    }
+    return error == ErrorCode.NONE;
+  }
+}

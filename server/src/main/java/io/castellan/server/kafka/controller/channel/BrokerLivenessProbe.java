@@ -1,0 +1,132 @@
+package io.castellan.server.kafka.controller.channel;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.server.kafka.interbroker.InterBrokerCallback;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.lane.Lane;
+
+/**
+ * Detects that a broker's process is down before its ZooKeeper session expires. Owned by a lane.
+ *
+ * <p>When a process is killed, its connections close at once and its host refuses new ones, while
+ * its session lasts until the timeout. Detecting this moves leadership that much sooner. A false
+ * positive is as harmless as a session expiry, because epochs fence a broker that is still alive.
+ */
+public final class BrokerLivenessProbe {
+  /** A single refusal may come from a broker that is just about to listen. */
+  private static final int REFUSAL_THRESHOLD = 2;
+
+  private static final int RETRY_MS = 50;
+  private static final int SLOW_RETRY_MS = 500;
+
+  /** Receives liveness changes on the lane. */
+  public interface LivenessListener {
+    /** Called when the broker refuses connections. */
+    void onDown();
+
+    /** Called when the broker responds again, as far as is known without having restarted. */
+    void onRecovered();
+  }
+
+  private final InterBrokerClient client;
+  private final Lane lane;
+  private final LivenessListener listener;
+
+  /**
+   * Until this time on {@link Lane#clock()}, refusals are ignored if the broker has never
+   * responded.
+   */
+  private final long graceDeadlineMs;
+
+  private boolean everResponded;
+  private int refusals;
+  private boolean probing;
+  private boolean stopped;
+
+  /**
+   * Starts probing.
+   *
+   * @param startupGraceMs how long a broker that has never responded is not considered down; {@link
+   *     Long#MAX_VALUE} for no limit, so that a wrong address cannot make a healthy broker look
+   *     dead
+   */
+  public BrokerLivenessProbe(
+      InterBrokerClient client, Lane lane, long startupGraceMs, LivenessListener listener) {
+    this.graceDeadlineMs =
+        startupGraceMs == Long.MAX_VALUE
+            ? startupGraceMs
+            : lane.clock().monotonicMs() + startupGraceMs;
+    this.client = client;
+    this.lane = lane;
+    this.listener = listener;
+    client.setDisconnectListener(() -> lane.execute(this::probe));
+    probe();
+  }
+
+  /** Returns whether the broker is currently considered down. */
+  boolean isDown() {
+    return refusals >= REFUSAL_THRESHOLD;
+  }
+
+  /** Stops probing and reporting. */
+  public void stop() {
+    stopped = true;
+  }
+
+  private void probe() {
+    if (stopped || probing) {
+      return;
+    }
+    probing = true;
+    client.send(
+        ApiKey.API_VERSIONS,
+        0,
+        new ApiVersions.Request("", "", null, -1),
+        ApiVersions.Response.class,
+        new InterBrokerCallback<ApiVersions.Response>() {
+          @Override
+          public void onResponse(ApiVersions.Response response) {
+            lane.execute(BrokerLivenessProbe.this::onAlive);
+          }
+
+          @Override
+          public void onConnectionRefused(String reason) {
+            lane.execute(BrokerLivenessProbe.this::onRefused);
+          }
+
+          @Override
+          public void onFailure(String reason) {
+            lane.execute(() -> scheduleProbe(SLOW_RETRY_MS)); // Other failures are inconclusive.
+          }
+        });
+  }
+
+  private void onAlive() {
+    boolean wasDown = isDown();
+    probing = false;
+    everResponded = true;
+    refusals = 0;
+    if (wasDown && !stopped) {
+      listener.onRecovered();
+    }
+  }
+
+  private void onRefused() {
+    refusals += everResponded || lane.clock().monotonicMs() >= graceDeadlineMs ? 1 : 0;
+    if (refusals == REFUSAL_THRESHOLD && !stopped) {
+      listener.onDown();
+    }
+    scheduleProbe(refusals < REFUSAL_THRESHOLD ? RETRY_MS : SLOW_RETRY_MS);
+  }
+
+  private void scheduleProbe(int delayMs) {
+    var unused =
+        lane.schedule(
+            delayMs,
+            () -> {
+              probing = false;
+              probe();
+            });
+  }
+}

@@ -1,0 +1,162 @@
+package io.castellan.server.kafka.controller.channel;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.BrokerRequestQueue;
+import io.castellan.server.kafka.controller.core.BrokerRequestQueues;
+import io.castellan.server.kafka.controller.core.ControllerOutput;
+import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
+import io.castellan.server.kafka.interbroker.ControlRequestVersions;
+import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.lane.Lane;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends the controller's LeaderAndIsr, UpdateMetadata and StopReplica requests to all other live
+ * brokers. An instance lives from election to resignation. Owned by the controller lane.
+ */
+public final class ControllerChannelManager {
+  private static final Logger log = LoggerFactory.getLogger(ControllerChannelManager.class);
+
+  /** Receives the brokers' responses on the controller lane. */
+  public interface ResponseListener {
+    /**
+     * Handles a LeaderAndIsr response.
+     *
+     * @param errors the error codes by partition; a missing partition succeeded
+     */
+    void onLeaderAndIsrResponse(
+        int brokerId, List<LeaderAndIsrUpdate> updates, Map<TopicPartition, ErrorCode> errors);
+
+    /**
+     * Handles a StopReplica response.
+     *
+     * @param errors the error codes by partition; a missing partition succeeded
+     */
+    void onStopReplicaResponse(
+        int brokerId, List<StopReplica> stops, Map<TopicPartition, ErrorCode> errors);
+
+    /**
+     * Reports that a broker's process is down although its session has not expired, or that it is
+     * reachable again.
+     *
+     * @param gone true if the broker is down
+     */
+    void onLivenessChanged(int brokerId, boolean gone);
+  }
+
+  /**
+   * The config of the controller's channels.
+   *
+   * @param controllerId this broker, which gets no channel
+   * @param controllerEpoch fences earlier controllers
+   * @param interBrokerListener the listener through which followers reach leaders
+   * @param controlListener the listener through which the controller reaches brokers; for a broker
+   *     without it, the inter-broker listener is used
+   */
+  public record Config(
+      int controllerId,
+      int controllerEpoch,
+      ControlRequestVersions versions,
+      String interBrokerListener,
+      String controlListener,
+      InterBrokerClientConfig clientConfig) {
+
+    @Nullable BrokerEndpoint endpoint(BrokerImage broker) {
+      return broker.endpoint(controlListener, interBrokerListener);
+    }
+  }
+
+  /** Recent Apache Kafka brokers register some time before they accept connections. */
+  private static final int STARTUP_GRACE_MS = 5_000;
+
+  private final Config config;
+  private final InterBrokerClientFactory clientFactory;
+  private final ResponseListener listener;
+  private final Lane lane;
+  private final ControlRequestBuilder requestBuilder;
+  private final BrokerRequestQueues queues;
+  private final Map<Integer, BrokerChannel> channels = new TreeMap<>();
+  private boolean started;
+
+  /** Creates a manager without channels. */
+  public ControllerChannelManager(
+      Config config, InterBrokerClientFactory clientFactory, ResponseListener listener, Lane lane) {
+    this.config = config;
+    this.clientFactory = clientFactory;
+    this.listener = listener;
+    this.lane = lane;
+    this.queues = new BrokerRequestQueues(config.controllerId());
+    this.requestBuilder =
+        new ControlRequestBuilder(
+            config.controllerId(),
+            config.controllerEpoch(),
+            config.versions(),
+            config.interBrokerListener());
+  }
+
+  /** Queues and sends each broker's part of a controller output. */
+  public void send(ControllerOutput output) {
+    queues.add(output);
+    if (output.delta().brokers() != null) {
+      channels.values().removeIf(this::closeIfStale);
+      queues.all().forEach(this::ensureChannel);
+      started = true;
+    }
+    channels.values().forEach(BrokerChannel::sendNext);
+  }
+
+  /** Closes all channels on resignation. The next controller sends whatever is still queued. */
+  public void close() {
+    channels.values().forEach(BrokerChannel::close);
+    channels.clear();
+  }
+
+  private boolean closeIfStale(BrokerChannel channel) {
+    boolean gone = !channel.usesQueue(queues.all().get(channel.broker().id()));
+    if (gone) {
+      channel.close();
+    }
+    return gone;
+  }
+
+  private void ensureChannel(int id, BrokerRequestQueue queue) {
+    BrokerImage broker = Objects.requireNonNull(queues.liveBrokers().get(id));
+    BrokerEndpoint endpoint = config.endpoint(broker);
+    if (endpoint == null) {
+      log.error(
+          "Cannot send controller requests to broker {} because it has no listener named {}. Every"
+              + " broker must have the listener in inter.broker.listener.name",
+          id,
+          config.interBrokerListener());
+      return;
+    }
+    BrokerChannel existing = channels.get(id);
+    if (existing == null) {
+      channels.put(
+          id,
+          new BrokerChannel(
+              broker,
+              queue,
+              clientFactory.newClient(endpoint, config.clientConfig()),
+              requestBuilder,
+              queues::liveBrokers,
+              listener,
+              lane,
+              // Brokers registered before this controller are already listening.
+              started ? STARTUP_GRACE_MS : 0));
+    } else if (!endpoint.equals(config.endpoint(existing.broker()))) {
+      existing.onEndpointChanged(broker, clientFactory.newClient(endpoint, config.clientConfig()));
+    }
+  }
+}

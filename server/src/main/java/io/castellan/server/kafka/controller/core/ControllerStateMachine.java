@@ -1,0 +1,653 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.zk.data.TopicZnode;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The decision logic of the elected controller: leader elections, ISR changes, reassignments, and
+ * topic creation and deletion. An instance lives from election to resignation. It is a pure state
+ * machine, owned by the one thread that feeds it events.
+ *
+ * <p>Each event is routed to {@link PartitionStateMachine}, {@link ReassignmentManager}, {@link
+ * IsrChangeProcessor}, {@link PartitionElectionManager} or {@link TopicDeletionManager}, which
+ * share a {@link ControllerContext}. Their effects are returned as one {@link ControllerOutput}.
+ */
+public final class ControllerStateMachine {
+  /** The sentinel leader epoch in a StopReplica request for a topic that is being deleted. */
+  public static final int EPOCH_DURING_DELETE = -2;
+
+  private final ControllerContext context;
+  private final TopicZnodeWriter topicWriter;
+  private final ReassignmentManager reassignments;
+  private final PartitionStateMachine partitionStateMachine;
+  private final IsrChangeProcessor isrChanges;
+  private final PartitionElectionManager elections;
+  private final TopicDeletionManager deletions;
+
+  public ControllerStateMachine(ControllerConfig config) {
+    this.context = new ControllerContext(config);
+    this.topicWriter = new TopicZnodeWriter(context);
+    this.reassignments = new ReassignmentManager(context, topicWriter);
+    this.partitionStateMachine = new PartitionStateMachine(context, reassignments);
+    this.isrChanges = new IsrChangeProcessor(context, partitionStateMachine);
+    this.elections = new PartitionElectionManager(context, partitionStateMachine);
+    this.deletions = new TopicDeletionManager(context, reassignments);
+  }
+
+  /** Returns the controller epoch. */
+  public int epoch() {
+    return context.config.epoch();
+  }
+
+  /** Returns whether the topic exists, even if it is not visible to clients. */
+  public boolean knowsTopic(String topic) {
+    return context.topics.containsKey(topic);
+  }
+
+  /** Returns the name of the topic with this ID, even if it is not visible to clients, or null. */
+  public @Nullable String topicName(Uuid id) {
+    for (ControllerTopic topic : context.topics.values()) {
+      if (id.equals(topic.id)) {
+        return topic.name;
+      }
+    }
+    return null;
+  }
+
+  /** Returns the names of all topics, including those not visible to clients. */
+  public Set<String> topicNames() {
+    return Set.copyOf(context.topics.keySet());
+  }
+
+  public boolean isMarkedForDeletion(String topic) {
+    return context.topicsToDelete.contains(topic);
+  }
+
+  /** Returns whether the topic's deletion is waiting for an offline broker or log directory. */
+  public boolean isDeletionBlocked(String topic) {
+    return deletions.isBlocked(topic);
+  }
+
+  /**
+   * Returns whether the partition has no write in flight. Completion is reported in {@link
+   * ControllerOutput#completedWrites()}.
+   */
+  public boolean hasNoPendingWrite(TopicPartition topicPartition) {
+    ControllerTopic topic = context.topics.get(topicPartition.topic());
+    ControllerPartition partition = context.find(topicPartition);
+    return topic == null
+        || partition == null
+        || (partition.pendingState == null && !topic.hasPendingAssignment(partition));
+  }
+
+  /**
+   * Returns the partition's replica count before any ongoing reassignment, or 0 if the partition
+   * does not exist.
+   */
+  public int replicaCount(TopicPartition topicPartition) {
+    return reassignments.replicaCount(topicPartition);
+  }
+
+  /**
+   * Takes over the cluster state read from ZooKeeper after the election. Sends every live replica
+   * its current state and fixes partitions that need a new leader or ISR.
+   */
+  public ControllerOutput start(
+      Map<Integer, BrokerImage> brokers,
+      Collection<TopicSnapshot> snapshots,
+      Set<String> deleteRequests) {
+    return process(
+        output -> {
+          context.liveBrokers.putAll(brokers);
+          output.delta().setBrokers(context.liveBrokers);
+          output.delta().setController(context.config.brokerId());
+          snapshots.stream()
+              .map(TopicSnapshot::name)
+              .filter(name -> context.config.deleteTopicEnabled() && deleteRequests.contains(name))
+              .forEach(context.topicsToDelete::add);
+          addTopics(snapshots, output);
+          deletions.onDeleteRequests(deleteRequests, output);
+          deletions.resumeDeletions(output);
+        });
+  }
+
+  /** Handles a change in the set of live brokers. */
+  public ControllerOutput onBrokersChanged(Map<Integer, BrokerImage> brokers) {
+    return process(
+        output -> {
+          Set<Integer> deadBrokers = new HashSet<>();
+          context.liveBrokers.forEach(
+              (id, broker) -> {
+                BrokerImage current = brokers.get(id);
+                if (current == null || current.epoch() != broker.epoch()) {
+                  // A restarted broker counts as dead and new, because it lost its state.
+                  deadBrokers.add(id);
+                }
+              });
+          Set<Integer> newBrokers = new HashSet<>(brokers.keySet());
+          newBrokers.removeIf(
+              id -> context.liveBrokers.containsKey(id) && !deadBrokers.contains(id));
+          output.delta().setBrokers(brokers);
+          deadBrokers.forEach(context::removeBroker);
+          reconcilePartitionsOn(deadBrokers, output);
+          context.liveBrokers.putAll(brokers);
+          Set<Integer> dataLossSuspects = context.withPossibleDataLoss(newBrokers);
+          if (!dataLossSuspects.isEmpty()) {
+            for (ControllerTopic topic : context.topics.values()) {
+              topic
+                  .partitions
+                  .values()
+                  .forEach(partition -> partition.addDataLossSuspects(dataLossSuspects));
+            }
+          }
+          reconcilePartitionsOn(newBrokers, output);
+          context
+              .topics
+              .values()
+              .forEach(
+                  topic -> partitionStateMachine.sendStatesToBrokers(topic, newBrokers, output));
+          deletions.resendToBrokers(newBrokers, output);
+        });
+  }
+
+  /** Handles topics that were newly read from ZooKeeper. */
+  public ControllerOutput onNewTopics(Collection<TopicSnapshot> snapshots) {
+    return process(output -> addTopics(snapshots, output));
+  }
+
+  /** Handles a change of a topic's znode, which may add partitions. */
+  public ControllerOutput onTopicChanged(String name, TopicZnode znode, int version) {
+    return onTopic(
+        name,
+        (topic, output) -> {
+          if (topic.writeInFlight) {
+            // If the change came from elsewhere, the pending write fails and the znode is read
+            // again.
+            return;
+          }
+          topic.version = version;
+          if (context.topicsToDelete.contains(name)) {
+            // A topic marked for deletion cannot grow, so restore its previous assignment.
+            if (!topic.partitions.keySet().containsAll(znode.partitions().keySet())) {
+              topicWriter.write(topic, output);
+            }
+            return;
+          }
+          topic.id = topic.id == null ? znode.topicId() : topic.id;
+          topic.addPartitions(znode);
+          topicWriter.writePending(topic, output);
+          startTopic(topic, output);
+        });
+  }
+
+  /** Handles a topic config change, which may enable unclean leader election. */
+  public ControllerOutput onTopicConfigChanged(String name) {
+    return onTopic(
+        name,
+        (topic, output) ->
+            partitionStateMachine.reconcile(topic, topic.partitions.values(), output));
+  }
+
+  /** Handles a change of the cluster-wide topic defaults. */
+  public ControllerOutput onClusterConfigChanged() {
+    return process(
+        output ->
+            context
+                .topics
+                .values()
+                .forEach(
+                    topic ->
+                        partitionStateMachine.reconcile(topic, topic.partitions.values(), output)));
+  }
+
+  /**
+   * Handles topic znodes that were removed externally. The replicas are stopped but keep their
+   * logs.
+   */
+  public ControllerOutput onTopicZnodesRemoved(Collection<String> names) {
+    return process(
+        output -> {
+          for (String name : names) {
+            ControllerTopic topic = context.topics.get(name);
+            boolean deletedByController =
+                topic != null && topic.deleting && !deletions.hasPendingReplicas(name);
+            if (topic != null && !deletedByController) {
+              context.topics.remove(name);
+              output.removeTopic(topic.image(context));
+              deletions.stopReplicas(topic, false, output);
+              reassignments.onTopicRemoved(name, output);
+              topic
+                  .partitions
+                  .values()
+                  .forEach(removed -> output.markWriteCompleted(removed.topicPartition));
+              if (context.topicsToDelete.contains(name)) {
+                deletions.onTopicDeleted(name);
+                output.write(new ControllerWrite.RemoveDeleteRequest(name));
+              }
+            }
+          }
+        });
+  }
+
+  /** Handles topic deletion requests. */
+  public ControllerOutput onDeleteRequests(Collection<String> names) {
+    return process(output -> deletions.onDeleteRequests(names, output));
+  }
+
+  /**
+   * Handles the result of writing a topic's znode.
+   *
+   * @param version the new data version, or -1 if the write failed on a concurrent change, which
+   *     {@link #onTopicChanged} then reports
+   */
+  public ControllerOutput onTopicWritten(String name, int version) {
+    return onTopic(
+        name,
+        (topic, output) -> {
+          Map<Integer, TopicZnode.Assignment> assigned = topicWriter.onWritten(topic, version);
+          topic.partitions.forEach(
+              (partitionIndex, partition) -> {
+                TopicZnode.Assignment assignment = assigned.get(partitionIndex);
+                if (assignment != null) {
+                  reassignments.onAssignmentWritten(partition, assignment, output);
+                }
+              });
+          if (version >= 0) {
+            topicWriter.writePending(topic, output);
+            output.markTopicChanged(topic);
+            startTopic(topic, output);
+            for (int partitionIndex : assigned.keySet()) {
+              output.markCompletedIfNoPendingWrite(topic.partitions.get(partitionIndex));
+            }
+          }
+          deletions.tryDelete(name, output);
+        });
+  }
+
+  /**
+   * Handles a topic znode write that exceeded ZooKeeper's size limit. Its reassignments are
+   * dropped, and {@link #onTopicChanged} retries the other changes.
+   */
+  public ControllerOutput onTopicZnodeTooLarge(String name) {
+    return onTopic(
+        name,
+        (topic, output) -> {
+          List<ControllerPartition> rejected = topicWriter.onTooLarge(topic);
+          reassignments.onWriteTooLarge(rejected, output);
+          // These partitions were skipped while the write was pending.
+          partitionStateMachine.reconcile(topic, rejected, output);
+          topicWriter.onWritten(topic, -1);
+          rejected.forEach(output::markCompletedIfNoPendingWrite);
+          deletions.tryDelete(name, output);
+        });
+  }
+
+  /**
+   * Handles a successful write of a partition's state.
+   *
+   * @param version the znode's new data version
+   */
+  public ControllerOutput onStateWritten(TopicPartition topicPartition, int version) {
+    return onStatesWritten(Map.of(topicPartition, version));
+  }
+
+  /** Handles a batch of successful state writes; see {@link #onStateWritten}. */
+  public ControllerOutput onStatesWritten(Map<TopicPartition, Integer> versions) {
+    return process(
+        output ->
+            versions.forEach(
+                (topicPartition, version) ->
+                    onPartition(
+                        topicPartition,
+                        partition -> partitionStateMachine.onWritten(partition, version, output),
+                        output)));
+  }
+
+  /**
+   * Handles a partition state write that failed on a version conflict.
+   *
+   * @param found the state now in ZooKeeper, or null if there is none
+   */
+  public ControllerOutput onStateConflict(
+      TopicPartition topicPartition, TopicSnapshot.@Nullable VersionedState found) {
+    return process(
+        output ->
+            onPartition(
+                topicPartition,
+                partition -> partitionStateMachine.onConflict(partition, found, output),
+                output));
+  }
+
+  /**
+   * Handles a partition state write that failed because the existing znode cannot be parsed. The
+   * partition stays unchanged until another event affects it, and its waiters are released.
+   */
+  public ControllerOutput onStateUnreadable(TopicPartition topicPartition) {
+    return process(
+        output ->
+            onPartition(
+                topicPartition,
+                partition -> {
+                  partition.stateUnreadable = true;
+                  PartitionStateMachine.abortWrite(partition, output);
+                },
+                output));
+  }
+
+  /**
+   * Handles a state that a leader wrote to ZooKeeper directly and announced with an ISR change
+   * notification.
+   */
+  public ControllerOutput onIsrChangeNotification(
+      TopicPartition topicPartition, TopicSnapshot.VersionedState read) {
+    return process(
+        output ->
+            onPartition(
+                topicPartition,
+                partition -> partitionStateMachine.onIsrChangeNotification(partition, read, output),
+                output));
+  }
+
+  /**
+   * Handles ISR change requests from partition leaders.
+   *
+   * @param resultConsumer receives the result of each request, or null if the request must be
+   *     resubmitted once its partition appears in {@link ControllerOutput#completedWrites()}
+   */
+  public ControllerOutput onAlterPartition(
+      Collection<IsrChangeRequest> requests,
+      BiConsumer<IsrChangeRequest, @Nullable IsrChangeResult> resultConsumer) {
+    return process(
+        output ->
+            requests.forEach(
+                request -> resultConsumer.accept(request, isrChanges.process(request, output))));
+  }
+
+  /**
+   * Handles the result of deleting a replica's log.
+   *
+   * @param deleted false if the deletion failed; the topic then stays partly deleted until the
+   *     broker returns
+   */
+  public ControllerOutput onReplicaDeleted(
+      int replica, TopicPartition topicPartition, boolean deleted) {
+    return process(
+        output -> {
+          if (deleted) {
+            deletions.onReplicaDeleted(replica, topicPartition, output);
+          }
+        });
+  }
+
+  /** Handles the completed deletion of a topic's znodes. */
+  public ControllerOutput onTopicDeleted(String name) {
+    return process(
+        output -> {
+          context.topics.remove(name);
+          deletions.onTopicDeleted(name);
+          // Already removed from the image, but this wakes callers that wait for the name.
+          output.delta().removeTopic(name);
+        });
+  }
+
+  /**
+   * Handles the failure or recovery of a broker's log directory. Resends LeaderAndIsr to learn
+   * which replicas are online.
+   */
+  public ControllerOutput onLogDirEvent(int broker) {
+    return process(
+        output -> {
+          Set<Integer> brokerIds = Set.of(broker);
+          context
+              .topics
+              .values()
+              .forEach(
+                  topic -> partitionStateMachine.sendStatesToBrokers(topic, brokerIds, output));
+          deletions.resendToBrokers(brokerIds, output);
+        });
+  }
+
+  /**
+   * Handles a broker's report of which replicas are in a failed log directory.
+   *
+   * @param failed whether each partition's replica has failed
+   */
+  public ControllerOutput onLeaderAndIsrResponse(int broker, Map<TopicPartition, Boolean> failed) {
+    return process(
+        output ->
+            failed.forEach(
+                (topicPartition, isFailed) -> {
+                  ControllerTopic topic = context.topics.get(topicPartition.topic());
+                  if (topic != null && context.setFailed(broker, topicPartition, isFailed)) {
+                    output.markTopicChanged(topic);
+                    onPartition(
+                        topicPartition,
+                        partition ->
+                            partitionStateMachine.reconcile(topic, List.of(partition), output),
+                        output);
+                  }
+                }));
+  }
+
+  /**
+   * Starts moving leadership away from a broker that is shutting down. Once its partitions have no
+   * pending writes, {@link #partitionsLedBy} returns those that could not be moved.
+   */
+  public ControllerOutput onControlledShutdown(int broker) {
+    return process(
+        output -> {
+          if (context.liveBrokers.containsKey(broker) && context.shuttingDownBrokers.add(broker)) {
+            reconcilePartitionsOn(Set.of(broker), output);
+          }
+        });
+  }
+
+  /**
+   * Reverts {@link #onControlledShutdown} for a broker that keeps running. Resends its partition
+   * states, because its replicas may have been stopped.
+   */
+  public ControllerOutput onControlledShutdownCancelled(int broker) {
+    return process(
+        output -> {
+          if (context.shuttingDownBrokers.remove(broker)) {
+            reconcilePartitionsOn(Set.of(broker), output);
+            context
+                .topics
+                .values()
+                .forEach(
+                    topic ->
+                        partitionStateMachine.sendStatesToBrokers(topic, Set.of(broker), output));
+          }
+        });
+  }
+
+  /** Returns the replicated partitions that the broker leads. */
+  public List<TopicPartition> partitionsLedBy(int broker) {
+    return elections.partitionsLedBy(broker);
+  }
+
+  /** Returns the broker's partitions that have a write in flight. */
+  public List<TopicPartition> partitionsWithPendingWrite(int broker) {
+    return elections.partitionsWithPendingWrite(broker);
+  }
+
+  /** Returns the epoch of a live broker, or -1 if it is not live. */
+  public long brokerEpoch(int broker) {
+    BrokerImage known = context.liveBrokers.get(broker);
+    return known == null ? -1 : known.epoch();
+  }
+
+  /**
+   * Starts leader elections. {@link PartitionElectionManager#electionStatus} returns the outcome
+   * once the partitions have no pending writes.
+   */
+  public ControllerOutput onElection(ElectionType type, Collection<TopicPartition> partitions) {
+    return process(output -> elections.elect(type, partitions, output));
+  }
+
+  public PartitionElectionManager elections() {
+    return elections;
+  }
+
+  /** Handles reassignments requested through the {@code /admin/reassign_partitions} znode. */
+  public ControllerOutput onReassignmentZnode(Map<TopicPartition, List<Integer>> targets) {
+    return process(output -> reassignments.onReassignmentZnode(targets, output));
+  }
+
+  /**
+   * Handles a reassignment request. Does nothing if {@link #validateReassignment} rejects it.
+   *
+   * @param target the target replicas, or null to cancel the ongoing reassignment
+   */
+  public ControllerOutput onReassignment(
+      TopicPartition topicPartition, @Nullable List<Integer> target) {
+    return process(output -> reassignments.onRequest(topicPartition, target, output));
+  }
+
+  /** Returns why a reassignment is invalid, or null if it is valid. */
+  public @Nullable ReassignmentError validateReassignment(
+      TopicPartition topicPartition, @Nullable List<Integer> target) {
+    return reassignments.validate(topicPartition, target);
+  }
+
+  /**
+   * Returns why the partition's last requested reassignment did not start, or null if it started.
+   */
+  public @Nullable ReassignmentError reassignmentFailure(TopicPartition topicPartition) {
+    return reassignments.lastFailure(topicPartition);
+  }
+
+  /** Returns the operations that are waiting for offline brokers or log directories. */
+  public List<StalledOperation> stalledOperations() {
+    return StalledOperation.findAll(context, deletions);
+  }
+
+  /** Returns the ids of the registered brokers. */
+  public Set<Integer> liveBrokers() {
+    return new TreeSet<>(context.liveBrokers.keySet());
+  }
+
+  /** Returns the ongoing reassignments. */
+  public Map<TopicPartition, TopicZnode.Assignment> reassignments() {
+    return reassignments.ongoing();
+  }
+
+  private void addTopics(Collection<TopicSnapshot> snapshots, ControllerOutput output) {
+    Set<Integer> dataLossSuspects = context.withPossibleDataLoss(context.liveBrokers.keySet());
+    for (TopicSnapshot snapshot : snapshots) {
+      ControllerTopic topic =
+          new ControllerTopic(snapshot.name(), snapshot.znode(), snapshot.version());
+      if (context.topics.putIfAbsent(topic.name, topic) != null) {
+        continue;
+      }
+      snapshot
+          .states()
+          .forEach(
+              (partitionIndex, found) -> {
+                ControllerPartition partition = topic.partitions.get(partitionIndex);
+                if (partition != null) {
+                  partition.state = found.state();
+                  partition.version = found.version();
+                  partition.addDataLossSuspects(dataLossSuspects);
+                  // The previous controller may have cancelled a reassignment without deleting the
+                  // added replicas.
+                  partition.abandonedReplicas =
+                      found.state().isr().stream()
+                          .filter(id -> !partition.assignment.replicas().contains(id))
+                          .toList();
+                }
+              });
+      // The previous controller may have started a reassignment without bumping the leader epoch,
+      // and the leader ignores added replicas until it is bumped.
+      topic.partitions.values().forEach(p -> p.needsEpochBump = p.assignment.isBeingReassigned());
+      startTopic(topic, output);
+    }
+  }
+
+  /**
+   * Starts managing a topic. Requests to brokers carry the topic ID, so a topic without one waits
+   * until it is assigned. A topic marked for deletion is not started, because that would recreate
+   * deleted replicas and make it visible to clients again.
+   */
+  private void startTopic(ControllerTopic topic, ControllerOutput output) {
+    if (context.topicsToDelete.contains(topic.name)) {
+      return;
+    }
+    if (context.config.assignTopicIds() && topic.id == null) {
+      topicWriter.assignTopicId(topic, output);
+      return;
+    }
+    boolean first = !topic.started;
+    topic.started = true;
+    partitionStateMachine.reconcile(topic, topic.partitions.values(), output);
+    if (first) {
+      output.markTopicChanged(topic);
+      partitionStateMachine.sendStatesToBrokers(topic, context.liveBrokers.keySet(), output);
+    }
+  }
+
+  /**
+   * Reconciles the partitions on these brokers, starting with those they lead, because clients are
+   * waiting for them.
+   */
+  private void reconcilePartitionsOn(Set<Integer> brokers, ControllerOutput output) {
+    if (!brokers.isEmpty()) {
+      reconcile(p -> p.state != null && brokers.contains(p.state.leader()), output);
+      reconcile(p -> p.assignment.replicas().stream().anyMatch(brokers::contains), output);
+    }
+  }
+
+  private void reconcile(Predicate<ControllerPartition> filter, ControllerOutput output) {
+    for (ControllerTopic topic : context.topics.values()) {
+      partitionStateMachine.reconcile(
+          topic, topic.partitions.values().stream().filter(filter).toList(), output);
+    }
+  }
+
+  private ControllerOutput process(Consumer<ControllerOutput> event) {
+    ControllerOutput output = new ControllerOutput();
+    event.accept(output);
+    return output.build(context);
+  }
+
+  private ControllerOutput onTopic(String name, TopicEvent event) {
+    ControllerTopic topic = context.topics.get(name);
+    return process(
+        output -> {
+          if (topic != null) {
+            event.apply(topic, output);
+          }
+        });
+  }
+
+  private interface TopicEvent {
+    void apply(ControllerTopic topic, ControllerOutput output);
+  }
+
+  /**
+   * Applies an event to a partition, then retries a topic deletion that the event may have
+   * unblocked.
+   */
+  private void onPartition(
+      TopicPartition topicPartition, Consumer<ControllerPartition> event, ControllerOutput output) {
+    ControllerPartition partition = context.find(topicPartition);
+    if (partition != null) {
+      event.accept(partition);
+      if (context.topicsToDelete.contains(topicPartition.topic())) {
+        deletions.tryDelete(topicPartition.topic(), output);
+      }
+    }
+  }
+}

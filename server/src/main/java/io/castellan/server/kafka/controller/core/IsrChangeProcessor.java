@@ -1,0 +1,147 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import java.util.HashSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Processes ISR change requests from partition leaders. Part of the {@link ControllerStateMachine}.
+ *
+ * <p>A request is validated against the current state, written if valid, and then validated again.
+ * A request that equals the current state succeeds regardless of who wrote that state, so lost
+ * responses and lost writes need no bookkeeping.
+ */
+final class IsrChangeProcessor {
+  private final ControllerContext context;
+  private final PartitionStateMachine partitionStateMachine;
+
+  IsrChangeProcessor(ControllerContext context, PartitionStateMachine partitionStateMachine) {
+    this.context = context;
+    this.partitionStateMachine = partitionStateMachine;
+  }
+
+  /**
+   * Validates a request and starts the write if it is valid.
+   *
+   * @return null if the partition has a write in flight; resubmit the request when it completes
+   */
+  @Nullable IsrChangeResult process(IsrChangeRequest request, ControllerOutput output) {
+    ControllerTopic topic = context.topics.get(request.topicPartition().topic());
+    ControllerPartition partition = context.find(request.topicPartition());
+    PartitionStateZnode state = partition == null ? null : partition.state;
+    if (topic != null && !topic.started) {
+      // The topic is waiting for its ID. An Apache Kafka leader would not retry after
+      // UNKNOWN_TOPIC_OR_PARTITION.
+      return new IsrChangeResult(ErrorCode.NOT_CONTROLLER, null, -1);
+    }
+    if (topic == null || partition == null || state == null || !context.isActive(topic)) {
+      return new IsrChangeResult(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, null, -1);
+    }
+    if (partition.pendingState != null || topic.hasPendingAssignment(partition)) {
+      return null; // The pending write may remove the joining replica from the assignment.
+    }
+    if (partition.stateUnreadable) {
+      partition.stateUnreadable = false; // The leader retries later, which retries the write.
+      return new IsrChangeResult(ErrorCode.UNKNOWN_SERVER_ERROR, null, -1);
+    }
+    PartitionStateZnode proposed =
+        new PartitionStateZnode(
+            context.config.epoch(),
+            request.leader(),
+            request.leaderEpoch(),
+            request.isr(),
+            request.recovering());
+    ErrorCode error = validate(request, proposed, partition, state);
+    if (error != null) {
+      if (error == ErrorCode.INELIGIBLE_REPLICA && hasStaleBrokerEpoch(request)) {
+        output.addRejectedIsrExpansion(request.topicPartition());
+      }
+      if (error == ErrorCode.INELIGIBLE_REPLICA && request.needsEpochBumpOnFailure()) {
+        partitionStateMachine.bumpLeaderEpoch(topic, partition, output);
+        if (partition.pendingState != null) {
+          return null;
+        }
+      }
+      return new IsrChangeResult(error, state, partition.version);
+    }
+    partitionStateMachine.alterIsr(partition, proposed, output);
+    return null;
+  }
+
+  /** Returns the error code to respond with, or null if the proposed state should be written. */
+  private @Nullable ErrorCode validate(
+      IsrChangeRequest request,
+      PartitionStateZnode proposed,
+      ControllerPartition partition,
+      PartitionStateZnode state) {
+    if (request.leaderEpoch() > state.leaderEpoch()
+        || request.partitionEpoch() > partition.version) {
+      return ErrorCode.NOT_CONTROLLER; // The leader has heard from a newer controller.
+    }
+    if (request.leaderEpoch() < state.leaderEpoch()) {
+      return ErrorCode.FENCED_LEADER_EPOCH;
+    }
+    if (isSame(proposed, state)) {
+      return ErrorCode.NONE;
+    }
+    if (request.partitionEpoch() < partition.version) {
+      return ErrorCode.INVALID_UPDATE_VERSION;
+    }
+    // KIP-704: a recovering leader is the only ISR member, and a recovered leader cannot become
+    // recovering again.
+    if (request.leader() != state.leader()
+        || !request.isr().contains(request.leader())
+        || (request.recovering() && (request.isr().size() > 1 || !state.recovering()))) {
+      return ErrorCode.INVALID_REQUEST;
+    }
+    return areEligible(request, partition, state) ? null : ErrorCode.INELIGIBLE_REPLICA;
+  }
+
+  private static boolean isSame(PartitionStateZnode proposed, PartitionStateZnode state) {
+    return proposed.leader() == state.leader()
+        && new HashSet<>(proposed.isr()).equals(new HashSet<>(state.isr()))
+        && proposed.recovering() == state.recovering();
+  }
+
+  /**
+   * Returns whether every proposed member is an online replica with a current broker epoch. A
+   * joining member must also not be shutting down.
+   */
+  private boolean areEligible(
+      IsrChangeRequest request, ControllerPartition partition, PartitionStateZnode state) {
+    List<Integer> isr = request.isr();
+    for (int i = 0; i < isr.size(); i++) {
+      int member = isr.get(i);
+      boolean isJoining = !state.isr().contains(member);
+      if (!partition.assignment.replicas().contains(member)
+          || !context.isOnline(member, partition.topicPartition)
+          || isStaleBrokerEpoch(request, i)
+          || (isJoining && !context.isNotShuttingDown(member))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean hasStaleBrokerEpoch(IsrChangeRequest request) {
+    for (int i = 0; i < request.isr().size(); i++) {
+      if (isStaleBrokerEpoch(request, i)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Returns whether a proposed member has restarted since its last fetch, and so may have lost
+   * records (KIP-903).
+   */
+  private boolean isStaleBrokerEpoch(IsrChangeRequest request, int index) {
+    BrokerImage broker = context.liveBrokers.get(request.isr().get(index));
+    long epoch = index < request.brokerEpochs().size() ? request.brokerEpochs().get(index) : -1;
+    return broker != null && epoch != -1 && epoch != broker.epoch();
+  }
+}

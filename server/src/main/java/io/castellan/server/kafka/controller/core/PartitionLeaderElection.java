@@ -1,0 +1,168 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules for electing a partition's leader and shrinking its ISR, as pure functions.
+ *
+ * @param replicas the replicas that may lead or be in the ISR, in order of preference
+ * @param online whether a replica is online
+ * @param notShuttingDown whether a replica's broker is not in controlled shutdown
+ * @param controllerEpoch the epoch to put in new states
+ */
+record PartitionLeaderElection(
+    List<Integer> replicas,
+    IntPredicate online,
+    IntPredicate notShuttingDown,
+    int controllerEpoch) {
+
+  /**
+   * Returns the initial state of a partition: all online replicas are in the ISR and the first one
+   * leads. Replicas that are shutting down are used only if there are no others.
+   *
+   * @return null if no replica is online
+   */
+  @Nullable PartitionStateZnode initialState() {
+    List<Integer> isr = preferNotShuttingDown(replicas.stream().filter(online::test).toList());
+    return isr.isEmpty()
+        ? null
+        : new PartitionStateZnode(controllerEpoch, isr.get(0), 0, isr, false);
+  }
+
+  private List<Integer> preferNotShuttingDown(List<Integer> alive) {
+    List<Integer> remaining = alive.stream().filter(notShuttingDown::test).toList();
+    return remaining.isEmpty() ? alive : remaining;
+  }
+
+  /**
+   * Returns whether no rule would change the state: all ISR members are online and not shutting
+   * down, one of them leads, and there are no eligible leader replicas. This is the fast path for
+   * most partitions, all of which a new controller checks.
+   */
+  boolean isStable(PartitionStateZnode state) {
+    List<Integer> isr = state.isr();
+    for (int i = 0; i < isr.size(); i++) {
+      int id = isr.get(i);
+      if (!replicas.contains(id) || !online.test(id) || !notShuttingDown.test(id)) {
+        return false;
+      }
+    }
+    return isr.contains(state.leader()) && state.eligible().isEmpty();
+  }
+
+  /**
+   * Returns the state after brokers have joined or left. Replicas that are offline or shutting down
+   * leave the ISR unless it would become empty, because only its members have all acknowledged
+   * records. A leader outside the ISR is replaced by the first replica in it. If no ISR member is
+   * online and unclean election is allowed, the first online replica is elected, eligible leader
+   * replicas first, and starts as recovering (KIP-704).
+   *
+   * @return the same instance if nothing changes
+   */
+  PartitionStateZnode removeOfflineReplicas(PartitionStateZnode state, boolean unclean) {
+    List<Integer> alive =
+        state.isr().stream().filter(id -> replicas.contains(id) && online.test(id)).toList();
+    if (alive.isEmpty()) {
+      Integer next = unclean ? uncleanCandidate(state.eligible()) : null;
+      return next == null
+          ? withLeaderAndIsr(state, PartitionImage.NO_LEADER, state.isr(), state.recovering())
+          : withLeaderAndIsr(state, next, List.of(next), true);
+    }
+    List<Integer> isr = preferNotShuttingDown(alive);
+    int leader =
+        isr.contains(state.leader())
+            ? state.leader()
+            : replicas.stream().filter(isr::contains).findFirst().orElse(state.leader());
+    return withLeaderAndIsr(state, leader, isr, state.recovering());
+  }
+
+  /**
+   * Removes the ISR members that may have lost records (KIP-966). If none is left, the eligible
+   * leader replicas take their place, because they have everything acknowledged with acks=all. They
+   * need not be online: waiting for them loses nothing, and an unclean election ends the wait.
+   *
+   * @param dataLossSuspects the replicas that may have lost records
+   * @return the same instance if no replica can take their place
+   */
+  PartitionStateZnode excludeDataLossSuspects(
+      PartitionStateZnode state, Set<Integer> dataLossSuspects) {
+    if (state.isr().stream().noneMatch(dataLossSuspects::contains)) {
+      return state;
+    }
+    List<Integer> safeReplicas = withoutSuspects(state.isr(), dataLossSuspects);
+    if (safeReplicas.isEmpty()) {
+      safeReplicas = withoutSuspects(state.eligible(), dataLossSuspects);
+    }
+    return safeReplicas.isEmpty() ? state : state.withIsr(safeReplicas);
+  }
+
+  private List<Integer> withoutSuspects(List<Integer> members, Set<Integer> dataLossSuspects) {
+    return replicas.stream()
+        .filter(id -> members.contains(id) && !dataLossSuspects.contains(id))
+        .toList();
+  }
+
+  /**
+   * Returns the eligible leader replicas (ELR) after a state transition (KIP-966). While the ISR is
+   * below {@code min.insync.replicas}, no acks=all write is acknowledged, so a replica that leaves
+   * it then still has all acknowledged records.
+   *
+   * @param dataLossSuspects the replicas that may have lost records
+   */
+  List<Integer> eligibleLeaderReplicas(
+      PartitionStateZnode before,
+      PartitionStateZnode next,
+      int minIsr,
+      Set<Integer> dataLossSuspects) {
+    return next.recovering() || next.isr().size() >= Math.min(minIsr, replicas.size())
+        ? List.of()
+        : replicas.stream()
+            .filter(id -> before.isr().contains(id) || before.eligible().contains(id))
+            .filter(id -> !next.isr().contains(id) && !dataLossSuspects.contains(id))
+            .toList();
+  }
+
+  /** Makes the preferred replica the leader if it is in the ISR, online and not shutting down. */
+  PartitionStateZnode electPreferred(PartitionStateZnode state) {
+    int preferred = replicas.get(0);
+    return state.isr().contains(preferred)
+            && online.test(preferred)
+            && notShuttingDown.test(preferred)
+        ? withLeaderAndIsr(state, preferred, state.isr(), state.recovering())
+        : state;
+  }
+
+  /** Returns the result with the leader epoch that follows that of the current state. */
+  PartitionStateZnode withNextEpoch(PartitionStateZnode state, PartitionStateZnode result) {
+    return new PartitionStateZnode(
+        controllerEpoch,
+        result.leader(),
+        state.leaderEpoch() + 1,
+        result.isr(),
+        result.recovering(),
+        result.eligible());
+  }
+
+  private @Nullable Integer uncleanCandidate(List<Integer> eligible) {
+    List<Integer> alive = replicas.stream().filter(online::test).toList();
+    return alive.stream()
+        .filter(eligible::contains)
+        .findFirst()
+        .or(() -> alive.stream().filter(notShuttingDown::test).findFirst())
+        .or(() -> alive.stream().findFirst())
+        .orElse(null);
+  }
+
+  private PartitionStateZnode withLeaderAndIsr(
+      PartitionStateZnode state, int leader, List<Integer> isr, boolean recovering) {
+    return leader == state.leader() && isr.equals(state.isr())
+        ? state
+        : new PartitionStateZnode(
+            controllerEpoch, leader, state.leaderEpoch() + 1, isr, recovering);
+  }
+}

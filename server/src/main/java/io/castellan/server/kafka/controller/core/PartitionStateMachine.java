@@ -1,0 +1,351 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves partitions from new (assigned, without a state) to online, and between online and offline
+ * as brokers join and leave. Part of the {@link ControllerStateMachine}.
+ *
+ * <p>Every event calls {@link #reconcile} for the partitions that it affects. That method compares
+ * each state with the result of the {@link PartitionLeaderElection} rules and starts a write where
+ * they differ. A partition is skipped while its write is in flight and reconciled again when the
+ * write completes, so no event is lost.
+ */
+final class PartitionStateMachine {
+  private final ControllerContext context;
+  private final ReassignmentManager reassignments;
+
+  PartitionStateMachine(ControllerContext context, ReassignmentManager reassignments) {
+    this.context = context;
+    this.reassignments = reassignments;
+  }
+
+  /**
+   * Applies the election rules to the partitions and starts a write for each state that must
+   * change.
+   */
+  void reconcile(
+      ControllerTopic topic, Collection<ControllerPartition> partitions, ControllerOutput output) {
+    if (!context.isActive(topic)) {
+      return;
+    }
+    Map<Integer, PartitionStateZnode> initialStates = new TreeMap<>();
+    for (ControllerPartition partition : partitions) {
+      PartitionStateZnode desired =
+          partition.pendingState == null && !topic.hasPendingReplicaRemoval(partition)
+              ? desiredState(topic, partition, output)
+              : null;
+      if (desired != null) {
+        partition.pendingState = desired;
+        if (partition.state == null) {
+          initialStates.put(partition.topicPartition.partition(), desired);
+        } else {
+          output.write(
+              new ControllerWrite.SetState(partition.topicPartition, desired, partition.version));
+        }
+      }
+    }
+    if (!initialStates.isEmpty()) {
+      output.write(new ControllerWrite.CreateStates(topic.name, initialStates));
+    }
+  }
+
+  /**
+   * Returns the state that the partition should have, or null if it needs no change or no replica
+   * can lead yet.
+   */
+  private @Nullable PartitionStateZnode desiredState(
+      ControllerTopic topic, ControllerPartition partition, ControllerOutput output) {
+    PartitionStateZnode state = partition.state;
+    partition.completingReassignment =
+        partition.canCompleteReassignment()
+            && !topic.hasPendingAssignment(partition)
+            && areTargetReplicasAvailable(partition);
+    PartitionLeaderElection election =
+        election(
+            partition,
+            partition.completingReassignment
+                ? partition.targetReplicas()
+                : partition.assignment.replicas());
+    if (state == null) {
+      return election.initialState();
+    }
+    if (partition.hasNoPendingTriggers() && election.isStable(state)) {
+      return null;
+    }
+    if (reassignments.needsRemovedIsrMembers(partition, state)) {
+      reassignments.restoreIsrMembers(topic, partition, state, output);
+      return null;
+    }
+    ElectionType requestedElection = partition.requestedElection;
+    partition.requestedElection = null;
+    Set<Integer> dataLossSuspects = partition.dataLossSuspects;
+    partition.dataLossSuspects = Set.of();
+    // Bump the epoch even if the leader stays. Otherwise followers could not distinguish its new
+    // records from those it lost, and would keep the lost ones.
+    partition.needsEpochBump |= dataLossSuspects.contains(state.leader());
+    int minIsr = context.minIsr(partition);
+    // Recompute the ELR with the current min ISR: if it was lowered, the ISR may have acknowledged
+    // more since.
+    PartitionStateZnode withCurrentElr =
+        state.withEligible(election.eligibleLeaderReplicas(state, state, minIsr, dataLossSuspects));
+    PartitionStateZnode withoutSuspects =
+        election.excludeDataLossSuspects(withCurrentElr, dataLossSuspects);
+    if (!withoutSuspects.equals(withCurrentElr)
+        && dataLossSuspects.contains(election.removeOfflineReplicas(state, false).leader())) {
+      output.addSkippedLeaderCandidate(partition.topicPartition);
+    }
+    PartitionStateZnode next =
+        election.removeOfflineReplicas(
+            withoutSuspects,
+            requestedElection == ElectionType.UNCLEAN
+                || context.config.uncleanElectionEnabled().test(topic.name));
+    if (requestedElection == ElectionType.PREFERRED) {
+      next = election.electPreferred(next);
+    }
+    next =
+        next.withEligible(
+            election.eligibleLeaderReplicas(withCurrentElr, next, minIsr, dataLossSuspects));
+    if (next.equals(state) && !partition.needsEpochBump && !partition.completingReassignment) {
+      return null;
+    }
+    partition.pendingTriggers =
+        new ControllerPartition.WriteTriggers(
+            partition.needsEpochBump, dataLossSuspects, requestedElection);
+    partition.needsEpochBump = false;
+    if (next.leader() != state.leader() && next.leader() != PartitionImage.NO_LEADER) {
+      output.addNewLeader(
+          partition.topicPartition, next.leader(), !withoutSuspects.isr().contains(next.leader()));
+    }
+    return election.withNextEpoch(state, next);
+  }
+
+  /**
+   * Returns whether all target replicas are online and not shutting down. The old replicas are not
+   * deleted before then.
+   */
+  private boolean areTargetReplicasAvailable(ControllerPartition partition) {
+    return partition.targetReplicas().stream()
+        .allMatch(
+            id -> context.isOnline(id, partition.topicPartition) && context.isNotShuttingDown(id));
+  }
+
+  private PartitionLeaderElection election(ControllerPartition partition, List<Integer> replicas) {
+    return new PartitionLeaderElection(
+        replicas,
+        id -> context.isOnline(id, partition.topicPartition),
+        context::isNotShuttingDown,
+        context.config.epoch());
+  }
+
+  /** Rewrites the state with a new leader epoch and notifies all replicas. */
+  void bumpLeaderEpoch(
+      ControllerTopic topic, ControllerPartition partition, ControllerOutput output) {
+    partition.needsEpochBump = true;
+    reconcile(topic, List.of(partition), output);
+  }
+
+  /**
+   * Starts writing a validated ISR change from the leader.
+   *
+   * @see IsrChangeProcessor
+   */
+  void alterIsr(
+      ControllerPartition partition, PartitionStateZnode proposed, ControllerOutput output) {
+    PartitionStateZnode before = partition.state == null ? proposed : partition.state;
+    int minIsr = context.minIsr(partition);
+    PartitionStateZnode desired =
+        proposed.withEligible(
+            election(partition, partition.assignment.replicas())
+                .eligibleLeaderReplicas(before, proposed, minIsr, partition.dataLossSuspects));
+    partition.pendingState = desired;
+    partition.changedByLeader = true;
+    output.write(
+        new ControllerWrite.SetState(partition.topicPartition, desired, partition.version));
+  }
+
+  /** Handles the successful write of the pending state. */
+  void onWritten(ControllerPartition partition, int version, ControllerOutput output) {
+    if (partition.pendingState != null) {
+      applyStoredState(partition, partition.pendingState, version, output);
+    }
+  }
+
+  /**
+   * Handles a write that found an unexpected version in ZooKeeper.
+   *
+   * @param found the stored state, or null if there is none
+   */
+  void onConflict(
+      ControllerPartition partition,
+      TopicSnapshot.@Nullable VersionedState found,
+      ControllerOutput output) {
+    if (found == null) {
+      recreateState(partition, output);
+      return;
+    }
+    if (!found.state().equals(partition.pendingState)) {
+      // This is another writer's state, not this controller's write with a lost response.
+      partition.onWriteFailed(true);
+      // A leader that may have lost records must not start under its old epoch, so replicas are
+      // sent only the next one.
+      partition.changedByLeader = partition.dataLossSuspects.contains(found.state().leader());
+    }
+    applyStoredState(partition, found.state(), found.version(), output);
+  }
+
+  /** Handles an ISR change that a leader wrote directly to ZooKeeper (before KIP-497). */
+  void onIsrChangeNotification(
+      ControllerPartition partition, TopicSnapshot.VersionedState read, ControllerOutput output) {
+    // If a write is in flight, its version conflict will reveal the same state.
+    if (partition.pendingState == null
+        && partition.state != null
+        && read.version() > partition.version) {
+      partition.changedByLeader = true;
+      applyStoredState(partition, read.state(), read.version(), output);
+    }
+  }
+
+  /**
+   * Recreates an externally deleted state znode from the pending state. Unlike an initial state, it
+   * has a leader epoch that no replica has seen and the ISR that holds all acknowledged records.
+   */
+  private void recreateState(ControllerPartition partition, ControllerOutput output) {
+    ControllerTopic topic = context.topics.get(partition.topicPartition.topic());
+    PartitionStateZnode desired = partition.pendingState;
+    if (desired == null || topic == null || context.topicsToDelete.contains(topic.name)) {
+      abortWrite(partition, output);
+      return;
+    }
+    output.write(
+        new ControllerWrite.CreateStates(
+            topic.name, Map.of(partition.topicPartition.partition(), desired)));
+  }
+
+  /**
+   * Abandons the pending write. The state is computed again when the partition is next reconciled.
+   */
+  static void abortWrite(ControllerPartition partition, ControllerOutput output) {
+    partition.onWriteFailed(false);
+    partition.pendingState = null;
+    output.markWriteCompleted(partition.topicPartition);
+  }
+
+  /**
+   * Adopts a state stored in ZooKeeper, notifies the replicas and all brokers, and reconciles the
+   * partition again.
+   */
+  private void applyStoredState(
+      ControllerPartition partition,
+      PartitionStateZnode state,
+      int version,
+      ControllerOutput output) {
+    PartitionStateZnode previous = partition.state;
+    final boolean isNew = previous == null;
+    final int previousLeader = previous == null ? PartitionImage.NO_LEADER : previous.leader();
+    partition.state = state;
+    partition.version = version;
+    partition.pendingState = null;
+    partition.pendingTriggers = null;
+    partition.stateUnreadable = false;
+    ControllerTopic topic = context.topics.get(partition.topicPartition.topic());
+    if (topic == null || topic.deleting) {
+      return;
+    }
+    if (partition.completingReassignment
+        && !topic.hasPendingAssignment(partition)
+        && areTargetReplicasAvailable(partition)) {
+      reassignments.complete(topic, partition, output);
+    }
+    partition.completingReassignment = false;
+    reassignments.deleteAbandonedReplicas(partition, state, output);
+    if (!partition.changedByLeader) {
+      notifyReplicas(topic, partition, isNew, previousLeader, output);
+    }
+    partition.changedByLeader = false;
+    output.markTopicChanged(topic);
+    reconcile(topic, List.of(partition), output);
+    output.markCompletedIfNoPendingWrite(partition);
+  }
+
+  /**
+   * Sends LeaderAndIsr to the live replicas, and StopReplica to those that are shutting down and
+   * outside the ISR. The previous leader always gets LeaderAndIsr, because an Apache Kafka broker
+   * that only gets StopReplica keeps accepting records.
+   */
+  private void notifyReplicas(
+      ControllerTopic topic,
+      ControllerPartition partition,
+      boolean isNew,
+      int previousLeader,
+      ControllerOutput output) {
+    PartitionStateZnode state = partition.state;
+    if (state == null) {
+      return;
+    }
+    LeaderAndIsrUpdate update = leaderAndIsrUpdate(topic, partition, state);
+    for (int replica : update.replicas()) {
+      if (!context.liveBrokers.containsKey(replica)) {
+        continue;
+      }
+      if (context.isNotShuttingDown(replica)
+          || state.isr().contains(replica)
+          || replica == previousLeader) {
+        // An ISR member is never marked as new, or it could become leader with an empty log.
+        boolean isJoining = update.adding().contains(replica) && !state.isr().contains(replica);
+        output.addLeaderAndIsr(replica, update.withNew(isNew || isJoining));
+      } else {
+        output.addStopReplica(
+            new StopReplica(replica, partition.topicPartition, state.leaderEpoch(), false));
+      }
+    }
+  }
+
+  /** Sends newly available brokers the current state of all their partitions. */
+  void sendStatesToBrokers(ControllerTopic topic, Set<Integer> brokerIds, ControllerOutput output) {
+    if (!topic.started || topic.deleting) {
+      return;
+    }
+    for (ControllerPartition partition : topic.partitions.values()) {
+      PartitionStateZnode state = partition.state;
+      if (state == null) {
+        continue;
+      }
+      if (partition.pendingState != null) {
+        // Make sure that the pending state is sent once stored, even if the leader requested it.
+        partition.changedByLeader &=
+            partition.assignment.replicas().stream().noneMatch(brokerIds::contains);
+      }
+      LeaderAndIsrUpdate update = null;
+      for (int replica : partition.assignment.replicas()) {
+        // Skip the leader while a write is pending, because it may be about to lose leadership.
+        if (brokerIds.contains(replica)
+            && (partition.pendingState == null || replica != state.leader())) {
+          update = update == null ? leaderAndIsrUpdate(topic, partition, state) : update;
+          output.addLeaderAndIsr(replica, update);
+        }
+      }
+    }
+  }
+
+  private static LeaderAndIsrUpdate leaderAndIsrUpdate(
+      ControllerTopic topic, ControllerPartition partition, PartitionStateZnode state) {
+    return new LeaderAndIsrUpdate(
+        partition.topicPartition,
+        topic.idOrZero(),
+        state,
+        partition.version,
+        partition.assignment.replicas(),
+        partition.assignment.adding(),
+        partition.assignment.removing(),
+        false);
+  }
+}

@@ -1,0 +1,320 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.zk.data.TopicZnode.Assignment;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs partition reassignments. Part of the {@link ControllerStateMachine}.
+ *
+ * <p>The topic's znode first lists the old and new replicas together, and a new leader epoch
+ * notifies all of them. Once the new replicas are in the ISR, the state is written without the old
+ * ones, the old ones are deleted, and the znode is set to the target. Every step is visible in
+ * ZooKeeper, so another controller can resume from it.
+ *
+ * <p>A cancelled or replaced reassignment leaves behind the replicas that it added. They are
+ * deleted as soon as a stored state excludes them. If no other ISR member is available by then,
+ * they are restored to the assignment until others have caught up.
+ */
+final class ReassignmentManager {
+
+  private final ControllerContext context;
+  private final TopicZnodeWriter topicWriter;
+
+  /** The reassignments requested through the znode, which is updated as they complete. */
+  private final Map<TopicPartition, List<Integer>> znodeReassignments = new LinkedHashMap<>();
+
+  ReassignmentManager(ControllerContext context, TopicZnodeWriter topicWriter) {
+    this.context = context;
+    this.topicWriter = topicWriter;
+  }
+
+  /**
+   * Validates a reassignment request.
+   *
+   * @param target the target replicas, preferred leader first; null to cancel the ongoing
+   *     reassignment
+   * @return null if the request is valid
+   */
+  @Nullable ReassignmentError validate(
+      TopicPartition topicPartition, @Nullable List<Integer> target) {
+    ControllerPartition partition = context.find(topicPartition);
+    if (partition == null || context.topicsToDelete.contains(topicPartition.topic())) {
+      return new ReassignmentError(
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "The partition does not exist.");
+    }
+    Assignment latest = latestAssignment(partition);
+    if (target == null) {
+      return latest.isBeingReassigned()
+          ? checkKeepsIsrMember(partition, originalReplicas(latest))
+          : new ReassignmentError(
+              ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, "No partition reassignment is in progress.");
+    }
+    if (target.isEmpty()) {
+      return invalidAssignment("Empty replica list specified in partition reassignment.");
+    }
+    if (new HashSet<>(target).size() != target.size()) {
+      return invalidAssignment(
+          "Duplicate replica ids in partition reassignment replica list: " + target);
+    }
+    if (target.stream().anyMatch(id -> id < 0)) {
+      return invalidAssignment("Invalid broker id in replica list: " + target);
+    }
+    List<Integer> added =
+        target.stream().filter(id -> !originalReplicas(latest).contains(id)).toList();
+    if (!context.liveBrokers.keySet().containsAll(added)) {
+      return invalidAssignment(
+          "Replica assignment has brokers that are not alive. Replica list: "
+              + added
+              + ", live broker list: "
+              + context.liveBrokers.keySet());
+    }
+    List<Integer> kept = new ArrayList<>(target);
+    kept.addAll(originalReplicas(latest));
+    return checkKeepsIsrMember(partition, kept);
+  }
+
+  /**
+   * Rejects a change that would delete every ISR member, which can happen because replacing a
+   * reassignment deletes the replicas that it added. Apache Kafka has no such check.
+   */
+  private static @Nullable ReassignmentError checkKeepsIsrMember(
+      ControllerPartition partition, List<Integer> kept) {
+    // The pending state may be stored before the new assignment is.
+    for (PartitionStateZnode state : Arrays.asList(partition.state, partition.pendingState)) {
+      if (state != null
+          && !state.isr().isEmpty()
+          && state.isr().stream().noneMatch(kept::contains)) {
+        return invalidAssignment(
+            "Unable to revert partition assignment because it would delete all replicas in sync: "
+                + state.isr());
+      }
+    }
+    return null;
+  }
+
+  private static ReassignmentError invalidAssignment(String message) {
+    return new ReassignmentError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
+  }
+
+  /**
+   * Handles an AlterPartitionReassignments request, which overrides a reassignment requested
+   * through the znode.
+   */
+  void onRequest(
+      TopicPartition topicPartition, @Nullable List<Integer> target, ControllerOutput output) {
+    if (validate(topicPartition, target) == null) {
+      if (znodeReassignments.remove(topicPartition) != null) {
+        output.write(new ControllerWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+      }
+      start(topicPartition, target, output);
+    }
+  }
+
+  /** Starts, replaces or cancels a partition's reassignment. */
+  private void start(
+      TopicPartition topicPartition, @Nullable List<Integer> target, ControllerOutput output) {
+    ControllerTopic topic = context.topics.get(topicPartition.topic());
+    ControllerPartition partition = context.find(topicPartition);
+    if (topic == null || partition == null) {
+      return;
+    }
+    partition.reassignmentTooLarge = false;
+    List<Integer> originalReplicas = originalReplicas(latestAssignment(partition));
+    List<Integer> targetReplicas = target == null ? originalReplicas : target;
+    Set<Integer> all = new LinkedHashSet<>(targetReplicas);
+    all.addAll(originalReplicas);
+    topic.pendingAssignments.put(
+        topicPartition.partition(),
+        new Assignment(
+            List.copyOf(all),
+            all.stream().filter(id -> !originalReplicas.contains(id)).toList(),
+            all.stream().filter(id -> !targetReplicas.contains(id)).toList()));
+    topicWriter.write(topic, output);
+  }
+
+  /** Starts the reassignments listed in the znode and removes invalid ones from it. */
+  void onReassignmentZnode(Map<TopicPartition, List<Integer>> targets, ControllerOutput output) {
+    // Delete an empty znode, because tools submit nothing while it exists.
+    boolean changed = targets.isEmpty();
+    for (var entry : targets.entrySet()) {
+      if (znodeReassignments.putIfAbsent(entry.getKey(), entry.getValue()) != null) {
+        continue;
+      }
+      ControllerPartition partition = context.find(entry.getKey());
+      if (validate(entry.getKey(), entry.getValue()) != null
+          || (partition != null
+              && latestAssignment(partition).equals(Assignment.of(entry.getValue())))) {
+        znodeReassignments.remove(entry.getKey());
+        changed = true;
+      } else if (partition != null && !partition.targetReplicas().equals(entry.getValue())) {
+        start(entry.getKey(), entry.getValue(), output);
+      }
+    }
+    if (changed) {
+      output.write(new ControllerWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+    }
+  }
+
+  /** Adopts an assignment that has been written to the topic's znode. */
+  void onAssignmentWritten(
+      ControllerPartition partition, Assignment assignment, ControllerOutput output) {
+    if (!partition.assignment.equals(assignment)) {
+      Set<Integer> previousReplicas = partition.allReplicas();
+      assignment.replicas().forEach(previousReplicas::remove);
+      partition.abandonedReplicas = List.copyOf(previousReplicas);
+      partition.assignment = assignment;
+      partition.needsEpochBump = true;
+    }
+    if (!assignment.isBeingReassigned()
+        && znodeReassignments.remove(partition.topicPartition) != null) {
+      output.write(new ControllerWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+    }
+  }
+
+  /** Drops reassignments that do not fit in the topic's znode. */
+  void onWriteTooLarge(Collection<ControllerPartition> partitions, ControllerOutput output) {
+    boolean znodeChanged = false;
+    for (ControllerPartition partition : partitions) {
+      partition.reassignmentTooLarge = true;
+      znodeChanged |= znodeReassignments.remove(partition.topicPartition) != null;
+    }
+    if (znodeChanged) {
+      output.write(new ControllerWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+    }
+  }
+
+  /** Returns why the last requested reassignment did not start, or null if it started. */
+  @Nullable ReassignmentError lastFailure(TopicPartition topicPartition) {
+    ControllerPartition partition = context.find(topicPartition);
+    return partition != null && partition.reassignmentTooLarge
+        ? new ReassignmentError(
+            ErrorCode.POLICY_VIOLATION,
+            "The topic's assignment would exceed the maximum znode size (jute.maxbuffer). Reassign"
+                + " fewer partitions at a time.")
+        : null;
+  }
+
+  /**
+   * Returns whether the ISR contains brokers that are no longer assigned, while no assigned ISR
+   * member can lead. This happens if a replica fails during a cancellation, a leader writes the ISR
+   * directly, or the assignment is edited manually.
+   */
+  boolean needsRemovedIsrMembers(ControllerPartition partition, PartitionStateZnode state) {
+    List<Integer> replicas = partition.assignment.replicas();
+    return !replicas.containsAll(state.isr())
+        && state.isr().stream()
+            .noneMatch(
+                id ->
+                    replicas.contains(id)
+                        && context.isOnline(id, partition.topicPartition)
+                        && context.isNotShuttingDown(id));
+  }
+
+  /**
+   * Adds unassigned ISR members back to the assignment as removing replicas, until others have
+   * caught up.
+   */
+  void restoreIsrMembers(
+      ControllerTopic topic,
+      ControllerPartition partition,
+      PartitionStateZnode state,
+      ControllerOutput output) {
+    Set<Integer> all = new LinkedHashSet<>(partition.assignment.replicas());
+    Set<Integer> removing = new LinkedHashSet<>(partition.assignment.removing());
+    for (int member : state.isr()) {
+      if (all.add(member)) {
+        removing.add(member);
+      }
+    }
+    topic.pendingAssignments.put(
+        partition.topicPartition.partition(),
+        new Assignment(List.copyOf(all), partition.assignment.adding(), List.copyOf(removing)));
+    topicWriter.write(topic, output);
+  }
+
+  /** Deletes the replicas of a cancelled reassignment once the stored ISR contains none of them. */
+  void deleteAbandonedReplicas(
+      ControllerPartition partition, PartitionStateZnode state, ControllerOutput output) {
+    if (!partition.needsEpochBump
+        && partition.abandonedReplicas.stream().noneMatch(state.isr()::contains)) {
+      deleteReplicas(partition, partition.abandonedReplicas, output);
+      partition.abandonedReplicas = List.of();
+    }
+  }
+
+  /**
+   * Completes a reassignment whose stored state excludes the old replicas: deletes them and updates
+   * the topic's znode.
+   */
+  void complete(ControllerTopic topic, ControllerPartition partition, ControllerOutput output) {
+    List<Integer> removed = partition.assignment.removing();
+    partition.assignment = Assignment.of(partition.targetReplicas());
+    deleteReplicas(partition, removed, output);
+    topic.pendingAssignments.put(partition.topicPartition.partition(), partition.assignment);
+    topicWriter.write(topic, output);
+  }
+
+  /** Drops the reassignments of a removed topic from the znode. */
+  void onTopicRemoved(String topic, ControllerOutput output) {
+    if (znodeReassignments.keySet().removeIf(partition -> partition.topic().equals(topic))) {
+      output.write(new ControllerWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+    }
+  }
+
+  private static void deleteReplicas(
+      ControllerPartition partition, Collection<Integer> replicas, ControllerOutput output) {
+    int epoch = partition.state == null ? -1 : partition.state.leaderEpoch();
+    for (int replica : replicas) {
+      output.addStopReplica(new StopReplica(replica, partition.topicPartition, epoch, false));
+      output.addStopReplica(new StopReplica(replica, partition.topicPartition, epoch, true));
+    }
+  }
+
+  /** Returns all ongoing reassignments. */
+  Map<TopicPartition, Assignment> ongoing() {
+    Map<TopicPartition, Assignment> reassignments = new LinkedHashMap<>();
+    for (ControllerTopic topic : context.topics.values()) {
+      for (ControllerPartition partition : topic.partitions.values()) {
+        if (partition.assignment.isBeingReassigned()) {
+          reassignments.put(partition.topicPartition, partition.assignment);
+        }
+      }
+    }
+    return reassignments;
+  }
+
+  /** Returns the pending assignment if there is one, otherwise the stored one. */
+  private Assignment latestAssignment(ControllerPartition partition) {
+    ControllerTopic topic = context.topics.get(partition.topicPartition.topic());
+    return topic == null
+        ? partition.assignment
+        : topic.pendingAssignments.getOrDefault(
+            partition.topicPartition.partition(), partition.assignment);
+  }
+
+  /** Returns the partition's replica count before any ongoing reassignment. */
+  int replicaCount(TopicPartition topicPartition) {
+    ControllerPartition partition = context.find(topicPartition);
+    return partition == null ? 0 : originalReplicas(latestAssignment(partition)).size();
+  }
+
+  /** Returns the replicas without those that an ongoing reassignment is adding. */
+  private static List<Integer> originalReplicas(Assignment assignment) {
+    List<Integer> originalReplicas = new ArrayList<>(assignment.replicas());
+    originalReplicas.removeAll(assignment.adding());
+    return originalReplicas;
+  }
+}

@@ -1,0 +1,168 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Deletes topics in three steps: hide the topic from clients, delete every replica's log, and
+ * delete the znodes once all brokers have confirmed. An offline broker blocks only the last step
+ * and deletes its logs when it returns. Part of the {@link ControllerStateMachine}.
+ */
+final class TopicDeletionManager {
+  private final ControllerContext context;
+  private final ReassignmentManager reassignments;
+
+  /** Replicas whose deletion has not been confirmed, by topic. */
+  private final Map<String, Set<StopReplica>> pendingReplicaDeletions = new HashMap<>();
+
+  TopicDeletionManager(ControllerContext context, ReassignmentManager reassignments) {
+    this.context = context;
+    this.reassignments = reassignments;
+  }
+
+  /** Handles topic deletion requests. */
+  void onDeleteRequests(Collection<String> names, ControllerOutput output) {
+    for (String name : names) {
+      if (!context.config.deleteTopicEnabled() || !context.topics.containsKey(name)) {
+        output.write(new ControllerWrite.RemoveDeleteRequest(name));
+      } else if (context.topicsToDelete.add(name)) {
+        tryDelete(name, output);
+      }
+    }
+  }
+
+  /** Resumes all requested deletions, which a previous controller may have started. */
+  void resumeDeletions(ControllerOutput output) {
+    context.topicsToDelete.forEach(topic -> tryDelete(topic, output));
+  }
+
+  /**
+   * Starts deleting a topic unless it has a write in flight, which could recreate a deleted znode.
+   */
+  void tryDelete(String name, ControllerOutput output) {
+    ControllerTopic topic = context.topics.get(name);
+    if (topic == null
+        || !context.topicsToDelete.contains(name)
+        || topic.deleting
+        || topic.hasAnyWriteInFlight()) {
+      return;
+    }
+    topic.deleting = true;
+    reassignments.onTopicRemoved(name, output);
+    output.removeTopic(topic.image(context));
+    stopReplicas(topic, false, output);
+    Set<StopReplica> stops = stopReplicas(topic, true, output);
+    pendingReplicaDeletions.put(name, stops);
+    Set<Integer> offlineBrokers = new TreeSet<>();
+    stops.stream().filter(this::isBlocked).forEach(stop -> offlineBrokers.add(stop.brokerId()));
+    if (!offlineBrokers.isEmpty()) {
+      output.addBlockedDeletion(name, offlineBrokers);
+    }
+    maybeDeleteZnodes(name, output);
+  }
+
+  /**
+   * Stops a topic's replicas and optionally deletes their logs.
+   *
+   * @return the instructions for all replicas, including offline ones
+   */
+  Set<StopReplica> stopReplicas(ControllerTopic topic, boolean delete, ControllerOutput output) {
+    Set<StopReplica> stops = new HashSet<>();
+    for (ControllerPartition partition : topic.partitions.values()) {
+      for (int replica : partition.allReplicas()) {
+        StopReplica stop =
+            new StopReplica(
+                replica,
+                partition.topicPartition,
+                ControllerStateMachine.EPOCH_DURING_DELETE,
+                delete);
+        stops.add(stop);
+        if (context.liveBrokers.containsKey(replica)) {
+          output.addStopReplica(stop);
+        }
+      }
+    }
+    return stops;
+  }
+
+  /**
+   * Resends unconfirmed deletions to brokers that have returned or recovered a log directory. The
+   * topics are also removed from the metadata again, because a broker that only lost its session
+   * still has them.
+   */
+  void resendToBrokers(Set<Integer> brokerIds, ControllerOutput output) {
+    if (brokerIds.isEmpty()) {
+      return;
+    }
+    pendingReplicaDeletions.forEach(
+        (name, stops) -> {
+          ControllerTopic topic = context.topics.get(name);
+          if (topic != null) {
+            output.removeTopic(topic.image(context));
+          }
+          stops.stream()
+              .filter(stop -> brokerIds.contains(stop.brokerId()))
+              .forEach(output::addStopReplica);
+        });
+  }
+
+  /** Returns whether the topic's deletion is waiting for an offline broker or log directory. */
+  boolean isBlocked(String topic) {
+    return pendingReplicaDeletions.getOrDefault(topic, Set.of()).stream().anyMatch(this::isBlocked);
+  }
+
+  /**
+   * Calls the action for each replica whose deletion is waiting for an offline broker or log
+   * directory.
+   */
+  void forEachBlockedReplica(Consumer<StopReplica> action) {
+    pendingReplicaDeletions
+        .values()
+        .forEach(stops -> stops.stream().filter(this::isBlocked).forEach(action));
+  }
+
+  private boolean isBlocked(StopReplica stop) {
+    return !context.isOnline(stop.brokerId(), stop.topicPartition());
+  }
+
+  /** Returns whether any replica of the topic has yet to confirm its deletion. */
+  boolean hasPendingReplicas(String topic) {
+    return pendingReplicaDeletions.containsKey(topic);
+  }
+
+  /** Handles the confirmed deletion of a replica's log. */
+  void onReplicaDeleted(int replica, TopicPartition topicPartition, ControllerOutput output) {
+    Set<StopReplica> stops = pendingReplicaDeletions.get(topicPartition.topic());
+    if (stops != null
+        && stops.remove(
+            new StopReplica(
+                replica, topicPartition, ControllerStateMachine.EPOCH_DURING_DELETE, true))) {
+      maybeDeleteZnodes(topicPartition.topic(), output);
+    }
+  }
+
+  private void maybeDeleteZnodes(String name, ControllerOutput output) {
+    ControllerTopic topic = context.topics.get(name);
+    Set<StopReplica> stops = pendingReplicaDeletions.get(name);
+    if (topic != null && stops != null && stops.isEmpty()) {
+      pendingReplicaDeletions.remove(name);
+      output.write(new ControllerWrite.DeleteTopic(name, Set.copyOf(topic.partitions.keySet())));
+    }
+  }
+
+  /**
+   * Clears the deletion state of a topic whose znodes were removed by this controller or
+   * externally.
+   */
+  void onTopicDeleted(String name) {
+    pendingReplicaDeletions.remove(name);
+    context.topicsToDelete.remove(name);
+  }
+}

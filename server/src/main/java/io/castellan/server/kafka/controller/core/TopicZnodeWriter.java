@@ -1,0 +1,88 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.server.kafka.zk.data.TopicZnode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Serializes the writes of each topic's znode. Changes made while a write is in flight go into the
+ * next one. Part of the {@link ControllerStateMachine}.
+ */
+final class TopicZnodeWriter {
+  private final ControllerContext context;
+
+  TopicZnodeWriter(ControllerContext context) {
+    this.context = context;
+  }
+
+  /** Assigns an ID to a topic that an older tool or broker created without one (KIP-516). */
+  void assignTopicId(ControllerTopic topic, ControllerOutput output) {
+    if (!topic.writeInFlight) {
+      topic.pendingId = context.config.newTopicId().get();
+      write(topic, output);
+    }
+  }
+
+  /** Writes the topic's znode unless a write is already in flight. */
+  void write(ControllerTopic topic, ControllerOutput output) {
+    if (!topic.writeInFlight) {
+      topic.writeInFlight = true;
+      topic.assignmentsInFlight = new TreeMap<>(topic.pendingAssignments);
+      output.write(new ControllerWrite.SetTopic(topic.name, topic.znode(), topic.version));
+    }
+  }
+
+  /**
+   * Handles a completed write. The caller must apply the returned assignments before it calls
+   * {@link #writePending}, or the old ones would be written back.
+   *
+   * @param version the znode's new data version, or -1 after a version conflict
+   * @return the assignments that were stored
+   */
+  Map<Integer, TopicZnode.Assignment> onWritten(ControllerTopic topic, int version) {
+    Map<Integer, TopicZnode.Assignment> written = topic.assignmentsInFlight;
+    topic.writeInFlight = false;
+    topic.assignmentsInFlight = Map.of();
+    if (version < 0) {
+      topic.pendingId = null;
+      return Map.of(); // The znode is read again before the write is retried.
+    }
+    topic.version = version;
+    topic.id = topic.id == null ? topic.pendingId : topic.id;
+    topic.pendingId = null;
+    topic
+        .pendingAssignments
+        .entrySet()
+        .removeIf(change -> change.getValue().equals(written.get(change.getKey())));
+    return written;
+  }
+
+  /**
+   * Drops the assignment changes of a write that exceeded ZooKeeper's size limit. Changes that are
+   * already in effect, such as a completed reassignment, stay pending.
+   *
+   * @return the partitions whose changes were dropped
+   */
+  List<ControllerPartition> onTooLarge(ControllerTopic topic) {
+    List<ControllerPartition> rejected = new ArrayList<>();
+    topic.assignmentsInFlight.forEach(
+        (partitionIndex, change) -> {
+          ControllerPartition partition = topic.partitions.get(partitionIndex);
+          if (partition != null
+              && !change.equals(partition.assignment)
+              && topic.pendingAssignments.remove(partitionIndex, change)) {
+            rejected.add(partition);
+          }
+        });
+    return rejected;
+  }
+
+  /** Writes the pending assignments, if there are any. */
+  void writePending(ControllerTopic topic, ControllerOutput output) {
+    if (!topic.pendingAssignments.isEmpty()) {
+      write(topic, output);
+    }
+  }
+}

@@ -1,0 +1,124 @@
+package io.castellan.server.kafka.coordinator;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.derived.DerivedMap;
+import io.castellan.server.derived.DerivedStore;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A checkpoint of one coordinator partition: the latest value of every key up to an offset. Losing
+ * it only costs a full log replay. One thread writes it; concurrent readers detect the rewrite.
+ */
+final class CoordinatorCheckpoint {
+  /** Returned by {@link #restore} if the checkpoint was rewritten during the read. */
+  static final long TORN = -1;
+
+  /** The size of a partition's entry in the prefixes map: a log prefix and a block count. */
+  private static final int HEADER_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
+
+  private final int partition;
+  private final CoordinatorLog log;
+  private final DerivedStore store;
+  private final byte[] name;
+  private final DerivedMap headers;
+  private final DerivedMap blocks;
+
+  /** The header of a checkpoint that matches the log. */
+  private record Header(LogPrefix prefix, int blockCount) {}
+
+  CoordinatorCheckpoint(String topic, int partition, CoordinatorLog log, DerivedStore store) {
+    String name = topic + "-" + partition;
+    this.partition = partition;
+    this.log = log;
+    this.store = store;
+    this.name = name.getBytes(StandardCharsets.UTF_8);
+    this.headers = store.map("prefixes");
+    this.blocks = store.map(name);
+  }
+
+  /**
+   * Replays the checkpoint into the sink if it matches the log.
+   *
+   * @return the offset from which to read the log; 0 if nothing was replayed; {@link #TORN} if the
+   *     sink must be discarded
+   */
+  long restore(CoordinatorRecordSink sink) {
+    byte[] header = headers.get(name);
+    Header validHeader = parseIfValid(header);
+    if (validHeader == null) {
+      return 0;
+    }
+    for (int i = 0; i < validHeader.blockCount; i++) {
+      byte[] block = blocks.get(key(i));
+      if (block == null) {
+        return TORN;
+      }
+      LatestRecordsByKey.read(block, sink);
+    }
+    return Arrays.equals(header, headers.get(name)) ? validHeader.prefix.offset() : TORN;
+  }
+
+  /** Returns whether a checkpoint is stored, whether or not it matches the log. */
+  boolean exists() {
+    return headers.get(name) != null;
+  }
+
+  /**
+   * Invalidates the checkpoint, so that a rejected one cannot match by chance once the log has
+   * grown again.
+   */
+  void invalidate() {
+    if (exists()) {
+      headers.remove(name);
+      store.commit();
+    }
+  }
+
+  /**
+   * Rewrites the checkpoint with the latest records up to an offset. Some later records may be
+   * included.
+   */
+  void write(LatestRecordsByKey latest, long offset) {
+    headers.remove(name); // concurrent readers detect the rewrite by the missing header
+    blocks.clear();
+    LogPrefix prefix = log.prefix(partition, offset);
+    if (prefix != null) {
+      int[] count = {0};
+      latest.forEachBlock(block -> blocks.put(key(count[0]++), block));
+      headers.put(name, encodeHeader(prefix, count[0]));
+    }
+    store.commit();
+  }
+
+  private static byte[] key(int block) {
+    return ByteBuffer.allocate(Integer.BYTES).putInt(block).array();
+  }
+
+  /** Parses a header; returns null if it is missing or does not match the log. */
+  private @Nullable Header parseIfValid(byte @Nullable [] header) {
+    if (header == null || header.length != HEADER_BYTES) {
+      return null;
+    }
+    ByteBuffer in = ByteBuffer.wrap(header);
+    LogPrefix prefix =
+        new LogPrefix(
+            new Uuid(in.getLong(), in.getLong()), in.getLong(), in.getInt(), in.getLong());
+    return prefix.equals(log.prefix(partition, prefix.offset()))
+        ? new Header(prefix, in.getInt())
+        : null;
+  }
+
+  private static byte[] encodeHeader(LogPrefix prefix, int blockCount) {
+    return ByteBuffer.allocate(HEADER_BYTES)
+        .putLong(prefix.topicId().mostSignificantBits())
+        .putLong(prefix.topicId().leastSignificantBits())
+        .putLong(prefix.startOffset())
+        .putInt(prefix.leaderEpoch())
+        .putLong(prefix.offset())
+        .putInt(blockCount)
+        .array();
+  }
+}

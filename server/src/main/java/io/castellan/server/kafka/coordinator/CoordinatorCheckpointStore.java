@@ -1,0 +1,264 @@
+package io.castellan.server.kafka.coordinator;
+
+import io.castellan.server.derived.DerivedStore;
+import io.castellan.server.derived.DerivedStores;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The checkpoints of an internal topic's partitions, stored in one file in the data directory. The
+ * file is created when a log first holds far more records than keys. On any failure it is deleted
+ * with a warning, and coordinators load from their logs until the next restart.
+ *
+ * <p>A single executor writes checkpoints, so loading a coordinator never waits for a write. A load
+ * that meets a checkpoint being rewritten falls back to the log.
+ */
+public final class CoordinatorCheckpointStore implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(CoordinatorCheckpointStore.class);
+
+  /** The number of appended records after which a checkpoint update is considered. */
+  static final int RECORDS_PER_ROUND = 100_000;
+
+  /**
+   * Opening the file takes about as long as replaying this many records, so a checkpoint that saves
+   * fewer would slow startup.
+   */
+  private static final int MIN_RECORDS_SAVED = 500_000;
+
+  /**
+   * The heap limit for building a checkpoint. A partition with more live data is loaded from its
+   * log, because the coordinator needs the memory.
+   */
+  private static final long MAX_BYTES =
+      Math.min(64 * 1024 * 1024, Runtime.getRuntime().maxMemory() / 16);
+
+  /** The number of rounds for which a partition is skipped after it exceeded the heap limit. */
+  private static final int OVERSIZED_SKIP_ROUNDS = 100;
+
+  private final String topic;
+  private final Path file;
+  private final CoordinatorLog shardLog;
+  private final Executor writer;
+  private final long minRecordsSaved;
+
+  /**
+   * Holds the open store, if any. A concurrent map, because several threads may open it at once.
+   */
+  private final Map<Path, DerivedStore> openStore = new ConcurrentHashMap<>();
+
+  /** The partitions whose checkpoint does not match the log and is not yet invalidated. */
+  private final Set<Integer> stalePartitions = ConcurrentHashMap.newKeySet();
+
+  /** The number of rounds that each partition still skips. Owned by the writer. */
+  private final Map<Integer, Integer> roundsToSkip = new HashMap<>();
+
+  private volatile boolean closed;
+
+  /**
+   * Creates a store.
+   *
+   * @param file the checkpoint file, which need not exist
+   * @param writer a single-threaded executor for checkpoint writes, which block on disk I/O
+   */
+  public CoordinatorCheckpointStore(
+      String topic, Path file, CoordinatorLog shardLog, Executor writer) {
+    this(topic, file, shardLog, writer, MIN_RECORDS_SAVED);
+  }
+
+  CoordinatorCheckpointStore(
+      String topic, Path file, CoordinatorLog shardLog, Executor writer, long minRecordsSaved) {
+    this.topic = topic;
+    this.file = file;
+    this.shardLog = shardLog;
+    this.writer = writer;
+    this.minRecordsSaved = minRecordsSaved;
+  }
+
+  /**
+   * Returns a store that keeps no checkpoints. Used for a topic with delta records, where the
+   * latest value of each key is not enough to rebuild the state.
+   */
+  public static CoordinatorCheckpointStore none(String topic, CoordinatorLog shardLog) {
+    CoordinatorCheckpointStore none =
+        new CoordinatorCheckpointStore(topic, Path.of(""), shardLog, Runnable::run);
+    none.stop();
+    return none;
+  }
+
+  /**
+   * Replays a partition's checkpoint into the sink if it matches the log. Thread-safe.
+   *
+   * @return the offset from which to read the log; 0 if nothing was replayed; -1 if the replay
+   *     failed partway and the sink must be discarded
+   */
+  long restore(int partition, CoordinatorRecordSink sink) {
+    if (closed || stalePartitions.contains(partition) || !fileExists()) {
+      return 0;
+    }
+    try {
+      CoordinatorCheckpoint checkpoint = checkpointFor(partition);
+      long offset = checkpoint.restore(sink);
+      if (offset == 0 && checkpoint.exists()) {
+        stalePartitions.add(partition);
+        writer.execute(() -> invalidateIfStale(partition));
+      }
+      return offset;
+    } catch (RuntimeException | LinkageError | AssertionError | OutOfMemoryError e) {
+      // MapDB throws an Error when it is closed, and may read any value in a corrupt file as an
+      // array length.
+      disableAfterFailure(e);
+      return -1;
+    }
+  }
+
+  private void invalidateIfStale(int partition) {
+    if (closed || !stalePartitions.contains(partition)) {
+      return;
+    }
+    try {
+      checkpointFor(partition).invalidate();
+      stalePartitions.remove(partition);
+    } catch (RuntimeException | LinkageError | AssertionError | OutOfMemoryError e) {
+      disableAfterFailure(e);
+    }
+  }
+
+  /** Called when a log has grown by {@link #RECORDS_PER_ROUND} records. Thread-safe. */
+  void onRound(int partition) {
+    if (!closed) {
+      writer.execute(
+          () -> {
+            int skipRounds = roundsToSkip.getOrDefault(partition, 0);
+            if (skipRounds > 0) {
+              roundsToSkip.put(partition, skipRounds - 1);
+            } else {
+              update(partition);
+            }
+          });
+    }
+  }
+
+  /** Brings a partition's checkpoint up to date. Runs on the writer. */
+  void update(int partition) {
+    invalidateIfStale(partition);
+    if (closed) {
+      return;
+    }
+    long startNanos = System.nanoTime();
+    try {
+      LatestRecordsByKey latest = new LatestRecordsByKey(MAX_BYTES, () -> closed);
+      long from = fileExists() ? restoreOrInvalidate(checkpointFor(partition), latest) : 0;
+      LatestRecordsByKey.ReadProgress progress = latest.readLog(shardLog, partition, from);
+      long missing = from > 0 ? 0 : minRecordsSaved - (progress.recordCount() - latest.count());
+      if (missing <= 0 && progress.offset() > from) {
+        checkpointFor(partition).write(latest, progress.offset());
+      }
+      // Each update rewrites all keys, so skip rounds to keep its cost small relative to the
+      // appends.
+      roundsToSkip.put(
+          partition, (int) (Math.max(missing, 2L * latest.count()) / RECORDS_PER_ROUND));
+      log.debug(
+          "Coordinator checkpoint update finished topic={} partition={} fromOffset={} toOffset={}"
+              + " written={} records={} ms={}",
+          topic,
+          partition,
+          from,
+          progress.offset(),
+          missing <= 0,
+          latest.count(),
+          (System.nanoTime() - startNanos) / 1_000_000);
+    } catch (CancellationException e) {
+      roundsToSkip.put(partition, OVERSIZED_SKIP_ROUNDS);
+      log.debug(
+          "Coordinator checkpoint update was cancelled topic={} partition={}: {}",
+          topic,
+          partition,
+          e.getMessage());
+    } catch (RuntimeException | LinkageError | AssertionError | OutOfMemoryError e) {
+      disableAfterFailure(e);
+    }
+  }
+
+  private static long restoreOrInvalidate(
+      CoordinatorCheckpoint checkpoint, LatestRecordsByKey latest) {
+    long from = checkpoint.restore(latest);
+    if (from == CoordinatorCheckpoint.TORN) {
+      // only this thread writes checkpoints, so the file is corrupt
+      throw new IllegalStateException("A block of the coordinator checkpoint is missing");
+    }
+    if (from == 0) {
+      checkpoint.invalidate();
+    }
+    return from;
+  }
+
+  /**
+   * Returns whether the checkpoint file exists. Checked first, because opening the store loads many
+   * classes.
+   */
+  private boolean fileExists() {
+    return !openStore.isEmpty() || DerivedStores.exists(file);
+  }
+
+  private CoordinatorCheckpoint checkpointFor(int partition) {
+    DerivedStore store =
+        openStore.computeIfAbsent(
+            file,
+            same -> {
+              if (closed) {
+                throw new IllegalStateException("The coordinator checkpoint store is closed");
+              }
+              return DerivedStores.open(same);
+            });
+    return new CoordinatorCheckpoint(topic, partition, shardLog, store);
+  }
+
+  /**
+   * Cancels any running checkpoint update. Call it before shutting down the writer. Thread-safe.
+   */
+  public void stop() {
+    closed = true;
+  }
+
+  private void disableAfterFailure(Throwable e) {
+    if (closed) {
+      return; // an interrupted update is repeated after the next start
+    }
+    log.warn(
+        "Deleting the unusable coordinator checkpoint file {}. Coordinators of {} load from their"
+            + " logs until the next restart",
+        file,
+        topic,
+        e);
+    close();
+    try {
+      DerivedStores.delete(file); // otherwise the next start would fail on it too
+    } catch (UncheckedIOException deleteFailure) {
+      log.warn(
+          "Failed to delete the coordinator checkpoint file {}; it is safe to delete manually",
+          file,
+          deleteFailure);
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    DerivedStore store = openStore.remove(file);
+    if (store != null) {
+      try {
+        store.close();
+      } catch (RuntimeException e) {
+        log.warn("Failed to close the coordinator checkpoint file {}", file, e);
+      }
+    }
+  }
+}

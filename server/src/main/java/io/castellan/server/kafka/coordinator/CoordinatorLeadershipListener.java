@@ -1,0 +1,86 @@
+package io.castellan.server.kafka.coordinator;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.partition.LeaderAndIsrState;
+import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Wraps the partition host and notifies the coordinator runtimes when this broker becomes, or stops
+ * being, the leader of a partition of their internal topic. Thread-safe.
+ */
+public final class CoordinatorLeadershipListener implements ReplicaLifecycle {
+  private final ReplicaLifecycle partitions;
+  private final int brokerId;
+  private final Map<String, CoordinatorRuntime<?>> runtimesByTopic;
+
+  /**
+   * Creates the wrapper.
+   *
+   * @param partitions the partition host to delegate to
+   * @param runtimesByTopic the coordinator runtimes by internal topic
+   */
+  public CoordinatorLeadershipListener(
+      ReplicaLifecycle partitions,
+      int brokerId,
+      Map<String, CoordinatorRuntime<?>> runtimesByTopic) {
+    this.partitions = partitions;
+    this.brokerId = brokerId;
+    this.runtimesByTopic = Map.copyOf(runtimesByTopic);
+  }
+
+  @Override
+  public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState decision) {
+    CompletionStage<ErrorCode> done = partitions.becomeLeaderOrFollower(decision);
+    CoordinatorRuntime<?> runtime = runtimesByTopic.get(decision.topicPartition().topic());
+    if (runtime == null) {
+      return done;
+    }
+    int partition = decision.topicPartition().partition();
+    return done.thenApply(
+        error -> {
+          if (error == ErrorCode.NONE && decision.leader() == brokerId) {
+            runtime.onElection(partition, decision.leaderEpoch());
+          } else {
+            resign(runtime, partition, decision.leaderEpoch(), error);
+          }
+          return error;
+        });
+  }
+
+  /**
+   * Unloads the coordinator. After a storage error it resigns regardless of the epoch, because the
+   * controller elects another leader on that error. If the log comes back, this broker may lead
+   * again in the same epoch.
+   */
+  private static void resign(
+      CoordinatorRuntime<?> runtime, int partition, int leaderEpoch, ErrorCode error) {
+    if (error == ErrorCode.NONE) {
+      runtime.onResignation(partition, leaderEpoch);
+    } else if (error == ErrorCode.KAFKA_STORAGE_ERROR) {
+      runtime.onResignation(partition, CoordinatorRuntime.ANY_EPOCH);
+    }
+  }
+
+  @Override
+  public CompletionStage<ErrorCode> stopReplica(
+      TopicPartition topicPartition, int leaderEpoch, boolean delete) {
+    CompletionStage<ErrorCode> done = partitions.stopReplica(topicPartition, leaderEpoch, delete);
+    CoordinatorRuntime<?> runtime = runtimesByTopic.get(topicPartition.topic());
+    if (runtime == null) {
+      return done;
+    }
+    return done.thenApply(
+        error -> {
+          resign(runtime, topicPartition.partition(), leaderEpoch, error);
+          return error;
+        });
+  }
+
+  @Override
+  public void updateTopicConfig(String topic, Map<String, String> topicConfig) {
+    partitions.updateTopicConfig(topic, topicConfig);
+  }
+}

@@ -1,0 +1,579 @@
+package io.castellan.server.kafka.coordinator;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.metrics.SharedSummary;
+import io.castellan.server.metrics.SummarySnapshot;
+import io.castellan.server.storage.StorageException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.PooledByteBufAllocator;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the coordinator shards of one internal topic. It loads a shard when this broker becomes
+ * leader of its partition, runs requests on the shard's lane, applies their effects and maintains
+ * the shard's timer.
+ *
+ * <p>Loading blocks on disk I/O, so it runs on another thread, into a shard that only that thread
+ * sees. The loaded shard is then handed to its lane. Until then requests get {@code
+ * COORDINATOR_LOAD_IN_PROGRESS}.
+ *
+ * @param <S> the shard type
+ */
+public final class CoordinatorRuntime<S extends CoordinatorShard> {
+  private static final Logger log = LoggerFactory.getLogger(CoordinatorRuntime.class);
+  private static final int INITIAL_BATCH_BYTES = 512;
+
+  /** A pseudo leader epoch that resigns unconditionally and resets the known epoch. */
+  static final int ANY_EPOCH = -1;
+
+  /**
+   * The maximum number of responses sent by a thread that has only borrowed the lane and has work
+   * of its own.
+   */
+  private static final int MAX_INLINE_RESPONSES = 16;
+
+  /** The backoff after the first failed load. It doubles with each further failure. */
+  private static final int MIN_RELOAD_BACKOFF_MS = 1000;
+
+  private static final int MAX_RELOAD_BACKOFF_MS = 60_000;
+
+  /**
+   * Delays checkpoint updates, so that they do not compete with other shards that are still
+   * loading.
+   */
+  private static final int CHECKPOINT_DELAY_MS = 60_000;
+
+  private final String topic;
+  private final LaneGroup lanes;
+  private final Executor loader;
+  private final Supplier<S> factory;
+  private final CoordinatorLog shardLog;
+  private final CoordinatorCheckpointStore checkpoints;
+  private final Compression compression;
+  private final LongAdder unreadable = new LongAdder();
+  private final Map<Integer, PartitionContext> contexts = new ConcurrentHashMap<>();
+  private final SharedSummary loadTimes = new SharedSummary();
+
+  /** An operation on a shard. */
+  public interface Task<S> {
+    /** Runs the operation on the shard's lane. */
+    void run(S shard, long nowMs, CoordinatorEffects out);
+  }
+
+  private record Marker(long producerId, long offset, boolean committed) {}
+
+  /** The runtime state of one partition. Owned by its lane. */
+  private final class PartitionContext {
+    final int partition;
+    final Lane lane;
+    int leaderEpoch = ANY_EPOCH;
+    boolean loading;
+
+    /**
+     * Incremented at the start of each load, so that the results of superseded loads are ignored.
+     */
+    int loadGeneration;
+
+    int reloadBackoffMs = MIN_RELOAD_BACKOFF_MS;
+    CoordinatorTimer timer;
+    @Nullable S shard;
+    int recordsInRound;
+    PendingTransactionalRecords openTransactions = new PendingTransactionalRecords();
+
+    /** The transaction markers that arrived during the load, which may not have read them. */
+    final List<Marker> earlyMarkers = new ArrayList<>();
+
+    PartitionContext(int partition) {
+      this.partition = partition;
+      this.lane = lanes.forHash(partition);
+      this.timer = new CoordinatorTimer(lane, () -> onTimer(this));
+    }
+  }
+
+  /**
+   * Creates a runtime.
+   *
+   * @param topic the internal topic's name, for logging
+   * @param lanes the lanes across which shards are distributed
+   * @param loader runs loads, which block on disk I/O, in parallel if it has several threads
+   * @param factory creates an empty shard
+   * @param compression the compression of appended batches
+   */
+  public CoordinatorRuntime(
+      String topic,
+      LaneGroup lanes,
+      Executor loader,
+      Supplier<S> factory,
+      CoordinatorLog shardLog,
+      CoordinatorCheckpointStore checkpoints,
+      Compression compression) {
+    this.topic = topic;
+    this.lanes = lanes;
+    this.loader = loader;
+    this.factory = factory;
+    this.shardLog = shardLog;
+    this.checkpoints = checkpoints;
+    this.compression = compression;
+  }
+
+  // ---- leadership ----
+
+  /**
+   * Loads the shard of a partition that this broker now leads. Stale leader epochs are ignored.
+   * Thread-safe.
+   */
+  public void onElection(int partition, int leaderEpoch) {
+    PartitionContext context = contexts.computeIfAbsent(partition, PartitionContext::new);
+    context.lane.execute(
+        () -> {
+          if (leaderEpoch > context.leaderEpoch) {
+            unload(context);
+            context.leaderEpoch = leaderEpoch;
+            context.loading = true;
+            context.reloadBackoffMs = MIN_RELOAD_BACKOFF_MS;
+            startLoad(context);
+          }
+        });
+  }
+
+  /**
+   * Unloads the shard of a partition that this broker no longer leads. Thread-safe.
+   *
+   * @param leaderEpoch ignored if stale, unless it is {@link #ANY_EPOCH} or less
+   */
+  public void onResignation(int partition, int leaderEpoch) {
+    PartitionContext context = contexts.get(partition);
+    if (context != null) {
+      context.lane.execute(
+          () -> {
+            if (leaderEpoch < 0 || leaderEpoch >= context.leaderEpoch) {
+              // A deleted partition may be recreated, with leader epochs starting over.
+              context.leaderEpoch = Math.max(leaderEpoch, ANY_EPOCH);
+              unload(context);
+            }
+          });
+    }
+  }
+
+  private void startLoad(PartitionContext context) {
+    context.earlyMarkers.clear(); // these markers are in the log that is about to be read
+    context.timer.cancel();
+    context.timer = new CoordinatorTimer(context.lane, () -> onTimer(context));
+    int generation = ++context.loadGeneration;
+    loader.execute(() -> load(context, generation));
+  }
+
+  private void load(PartitionContext context, int generation) {
+    CoordinatorLoadResult<S> loadResult =
+        CoordinatorLoadResult.load(
+            topic, context.partition, factory, checkpoints, shardLog, unreadable);
+    Consumer<ErrorCode> onLoaded =
+        outcome ->
+            context.lane.execute(
+                () -> {
+                  if (isCurrent(context, generation)) {
+                    activate(context, loadResult, outcome);
+                  }
+                });
+    if (loadResult.error() == ErrorCode.NONE && loadResult.shard().waitsForReplicas()) {
+      shardLog.awaitReplication(context.partition, onLoaded);
+    } else {
+      onLoaded.accept(loadResult.error());
+    }
+  }
+
+  /** Returns whether the load is still the latest one and has not been cancelled. */
+  private boolean isCurrent(PartitionContext context, int generation) {
+    return context.loadGeneration == generation && context.loading;
+  }
+
+  private void activate(
+      PartitionContext context, CoordinatorLoadResult<S> loadResult, ErrorCode outcome) {
+    S shard = loadResult.shard();
+    CoordinatorLoader logLoader = loadResult.loader();
+    CoordinatorEffects out = new CoordinatorEffects();
+    if (outcome != ErrorCode.NONE || !tryInitialize(context, loadResult, out)) {
+      scheduleReload(context, outcome);
+      return;
+    }
+    context.loading = false;
+    context.shard = shard;
+    context.openTransactions = logLoader.openTransactions();
+    applyEffects(context, shard, out);
+    context.earlyMarkers.forEach(marker -> endTransaction(context, shard, marker));
+    context.earlyMarkers.clear();
+    scheduleTimer(context);
+    context.recordsInRound = 0;
+    countForCheckpoint(context, logLoader.recordCount());
+    loadTimes.add(loadResult.durationMs());
+    if (logLoader.recordCount() > 0 || loadResult.checkpointOffset() > 0) {
+      log.info(
+          "Loaded coordinator state topic={} partition={} checkpointOffset={} records={}"
+              + " skippedRecords={} ms={}",
+          topic,
+          context.partition,
+          loadResult.checkpointOffset(),
+          logLoader.recordCount(),
+          loadResult.skippedRecords(),
+          loadResult.durationMs());
+    }
+  }
+
+  /**
+   * Schedules another load attempt. Clients are directed here as long as this broker leads the
+   * partition, so it keeps retrying: a disk error may be transient, and the log contents may
+   * change.
+   */
+  private void scheduleReload(PartitionContext context, ErrorCode outcome) {
+    int backoffMs = context.reloadBackoffMs;
+    context.reloadBackoffMs = Math.min(2 * backoffMs, MAX_RELOAD_BACKOFF_MS);
+    log.error(
+        "Failed to load coordinator state, will retry; clients get COORDINATOR_LOAD_IN_PROGRESS"
+            + " until then topic={} partition={} error={} retryInMs={}",
+        topic,
+        context.partition,
+        outcome,
+        backoffMs);
+    int failedGeneration = context.loadGeneration;
+    context.lane.schedule(
+        backoffMs,
+        () -> {
+          if (isCurrent(context, failedGeneration)) {
+            startLoad(context);
+          }
+        });
+  }
+
+  /**
+   * Reloads the shard after a wall clock jump. Otherwise it would act on the wrong time, for
+   * example by expiring recent data.
+   */
+  private void reloadAfterClockJump(PartitionContext context) {
+    log.warn(
+        "Detected a wall clock jump, reloading coordinator state topic={} partition={}",
+        topic,
+        context.partition);
+    unload(context);
+    context.loading = true;
+    int generation = ++context.loadGeneration;
+    shardLog.awaitReplication( // in-flight appends must reach the log before it is read again
+        context.partition,
+        error ->
+            context.lane.execute(
+                () -> {
+                  if (isCurrent(context, generation) && error == ErrorCode.NONE) {
+                    startLoad(context);
+                  } else if (isCurrent(context, generation)) {
+                    scheduleReload(context, error);
+                  }
+                }));
+  }
+
+  /**
+   * Calls the shard's load callback and returns whether it succeeded. Inconsistent log contents may
+   * make it throw. That leaves only this partition without a coordinator until the next attempt.
+   */
+  private boolean tryInitialize(
+      PartitionContext context, CoordinatorLoadResult<S> loadResult, CoordinatorEffects out) {
+    try {
+      loadResult
+          .shard()
+          .onLoaded(context.leaderEpoch, loadResult.loader().openTransactions(), now(context), out);
+      return true;
+    } catch (RuntimeException e) {
+      log.error(
+          "Failed to initialize the coordinator from inconsistent log records topic={}"
+              + " partition={}",
+          topic,
+          context.partition,
+          e);
+      return false;
+    }
+  }
+
+  private void countForCheckpoint(PartitionContext context, long records) {
+    context.recordsInRound += (int) Math.min(records, CoordinatorCheckpointStore.RECORDS_PER_ROUND);
+    if (context.recordsInRound >= CoordinatorCheckpointStore.RECORDS_PER_ROUND) {
+      context.recordsInRound = 0;
+      context.lane.schedule(CHECKPOINT_DELAY_MS, () -> checkpoints.onRound(context.partition));
+    }
+  }
+
+  private void unload(PartitionContext context) {
+    context.loading = false;
+    context.earlyMarkers.clear();
+    S shard = context.shard;
+    if (shard == null) {
+      return;
+    }
+    context.shard = null;
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.onUnloaded(now(context), out);
+    out.responses().forEach(Runnable::run);
+  }
+
+  /** Returns a summary of the partition load times in milliseconds. Thread-safe. */
+  public SummarySnapshot loadTimes() {
+    return loadTimes.read();
+  }
+
+  /** Returns the number of unreadable records skipped since startup. Thread-safe. */
+  public long unreadableCount() {
+    return unreadable.sum();
+  }
+
+  // ---- requests ----
+
+  /**
+   * Submits a task to a shard. Thread-safe.
+   *
+   * @param onError called instead of the task with {@code NOT_COORDINATOR}, {@code
+   *     COORDINATOR_LOAD_IN_PROGRESS}, or {@code COORDINATOR_NOT_AVAILABLE} if the lane's queue is
+   *     full
+   */
+  public void submit(int partition, Task<S> task, Consumer<ErrorCode> onError) {
+    PartitionContext context = contexts.get(partition);
+    if (context == null) {
+      onError.accept(ErrorCode.NOT_COORDINATOR);
+    } else if (!context.lane.tryExecute(() -> run(context, task, onError))) {
+      onError.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    }
+  }
+
+  /**
+   * Like {@link #submit}, for a task that takes only microseconds regardless of the shard's size.
+   * If the lane is idle, the calling thread runs the task, which avoids two thread handoffs. A
+   * large number of responses is still sent by the lane's own thread.
+   */
+  public void submitBrief(int partition, Task<S> task, Consumer<ErrorCode> onError) {
+    PartitionContext context = contexts.get(partition);
+    if (context == null) {
+      onError.accept(ErrorCode.NOT_COORDINATOR);
+    } else if (!context.lane.tryExecuteInline(() -> run(context, task, onError))) {
+      onError.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    }
+  }
+
+  /**
+   * Continues an operation that a shard has started, if the shard is still loaded. Never rejected
+   * for overload. Thread-safe.
+   */
+  public void resume(int partition, Task<S> task) {
+    PartitionContext context = contexts.get(partition);
+    if (context != null) {
+      context.lane.execute(() -> run(context, task, rejection -> {}));
+    }
+  }
+
+  /**
+   * Runs a task on every loaded shard in turn, each on its own lane.
+   *
+   * @param onComplete called on the last shard's lane with {@code NONE}, or the error of the first
+   *     shard that was unavailable
+   */
+  public void forEach(Task<S> task, Consumer<ErrorCode> onComplete) {
+    runOnNext(new ArrayList<>(contexts.values()), 0, ErrorCode.NONE, task, onComplete);
+  }
+
+  private void runOnNext(
+      List<PartitionContext> remaining,
+      int index,
+      ErrorCode firstError,
+      Task<S> task,
+      Consumer<ErrorCode> onComplete) {
+    if (index == remaining.size()) {
+      onComplete.accept(firstError);
+      return;
+    }
+    PartitionContext context = remaining.get(index);
+    context.lane.execute(
+        () -> {
+          ErrorCode error = firstError;
+          if (context.shard != null) {
+            run(context, task, rejection -> {});
+          } else if (context.loading && firstError == ErrorCode.NONE) {
+            error = ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+          }
+          runOnNext(remaining, index + 1, error, task, onComplete);
+        });
+  }
+
+  /**
+   * Applies or discards a transaction's records once its marker is committed in the partition.
+   * Thread-safe.
+   *
+   * @param offset the marker's offset
+   */
+  public void onMarker(int partition, long producerId, long offset, boolean committed) {
+    PartitionContext context = contexts.get(partition);
+    if (context != null) {
+      Marker marker = new Marker(producerId, offset, committed);
+      context.lane.execute(
+          () -> {
+            S shard = context.shard;
+            if (shard != null) {
+              endTransaction(context, shard, marker);
+              scheduleTimer(context);
+            } else if (context.loading) {
+              context.earlyMarkers.add(marker);
+            }
+          });
+    }
+  }
+
+  private void endTransaction(PartitionContext context, S shard, Marker marker) {
+    SkippingRecordSink records =
+        new SkippingRecordSink(topic, context.partition, shard, unreadable);
+    int count =
+        context.openTransactions.completeTransaction(
+            marker.producerId, marker.offset, marker.committed, records);
+    if (count > 0) {
+      shard.onTransactionCommitted(now(context));
+    }
+  }
+
+  private void run(PartitionContext context, Task<S> task, Consumer<ErrorCode> onError) {
+    S shard = context.shard;
+    if (shard == null) {
+      onError.accept(
+          context.loading ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR);
+      return;
+    }
+    CoordinatorEffects out = new CoordinatorEffects();
+    task.run(shard, now(context), out);
+    applyEffects(context, shard, out);
+    scheduleTimer(context);
+  }
+
+  private void applyEffects(PartitionContext context, S shard, CoordinatorEffects out) {
+    List<Runnable> responses = out.responses();
+    if (responses.size() > MAX_INLINE_RESPONSES && context.lane.isRunningInline()) {
+      // timer tasks always run on the lane's own thread
+      context.lane.schedule(0, () -> responses.forEach(Runnable::run));
+    } else {
+      responses.forEach(Runnable::run);
+    }
+    for (CoordinatorEffects.Append append : out.appends()) {
+      if (context.shard != shard) { // the shard was unloaded and must not write
+        context.lane.execute(
+            () -> onAppended(context, shard, append, ErrorCode.NOT_LEADER_OR_FOLLOWER));
+        continue;
+      }
+      countForCheckpoint(context, append.records().size());
+      long writtenMs = context.lane.clock().wallClockMs();
+      shardLog.append(
+          context.partition,
+          context.leaderEpoch,
+          encode(append, writtenMs),
+          (error, offset) ->
+              context.lane.execute(
+                  () -> {
+                    // Unloading failed all other waiting requests, but not the one for this append.
+                    ErrorCode outcome =
+                        context.shard == shard ? error : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+                    if (outcome == ErrorCode.NONE) {
+                      onWritten(context.openTransactions, append, offset, writtenMs);
+                    }
+                    onAppended(context, shard, append, outcome);
+                  }));
+    }
+  }
+
+  private void onAppended(
+      PartitionContext context, S shard, CoordinatorEffects.Append append, ErrorCode outcome) {
+    CoordinatorEffects next = new CoordinatorEffects();
+    append.whenCommitted().onCommitted(outcome, now(context), next);
+    applyEffects(context, shard, next);
+    scheduleTimer(context);
+  }
+
+  /**
+   * Tracks a committed append for open transactions. A marker follows its transaction's records
+   * both in the log and on this lane.
+   */
+  private static void onWritten(
+      PendingTransactionalRecords open,
+      CoordinatorEffects.Append append,
+      long firstOffset,
+      long writtenMs) {
+    CoordinatorEffects.Producer producer = append.producer();
+    if (producer == null && open.isEmpty()) {
+      return;
+    }
+    long offset = firstOffset;
+    for (CoordinatorRecord record : append.records()) {
+      if (producer == null) {
+        open.onApplied(offset++, Bytes.wrap(record.key()));
+      } else {
+        open.add(producer.id(), offset++, record, writtenMs);
+      }
+    }
+  }
+
+  private ByteBuf encode(CoordinatorEffects.Append append, long nowMs) {
+    ByteBuf out = PooledByteBufAllocator.DEFAULT.ioBuffer(INITIAL_BATCH_BYTES);
+    try {
+      return encode(append, nowMs, out, compression);
+    } catch (StorageException libraryNotLoaded) {
+      return encode(append, nowMs, out.clear(), Compression.NONE);
+    }
+  }
+
+  private static ByteBuf encode(
+      CoordinatorEffects.Append append, long nowMs, ByteBuf out, Compression codec) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(out).compression(codec);
+    CoordinatorEffects.Producer producer = append.producer();
+    if (producer != null) {
+      batch.producer(producer.id(), producer.epoch(), RecordBatch.NO_SEQUENCE, true);
+    }
+    for (CoordinatorRecord record : append.records()) {
+      batch.append(nowMs, record.key(), record.value());
+    }
+    batch.finish();
+    return out;
+  }
+
+  // ---- timers ----
+
+  private long now(PartitionContext context) {
+    return context.timer.nowMs();
+  }
+
+  private void scheduleTimer(PartitionContext context) {
+    S shard = context.shard;
+    if (shard != null) {
+      context.timer.scheduleAt(shard.wakeAtMs());
+    }
+  }
+
+  private void onTimer(PartitionContext context) {
+    S shard = context.shard;
+    if (shard == null) {
+      return;
+    }
+    if (shard.reloadsOnClockJump() && context.timer.hasClockJumped()) {
+      reloadAfterClockJump(context);
+      return;
+    }
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.onTime(now(context), out);
+    applyEffects(context, shard, out);
+    scheduleTimer(context);
+  }
+}

@@ -1,0 +1,59 @@
+package io.castellan.server.kafka.coordinator;
+
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** The coordinator state of one partition of an internal topic. Owned by one lane. */
+public interface CoordinatorShard {
+
+  /**
+   * Applies a log record, during loading or when a transaction commits. Records arrive in order. An
+   * unreadable record, such as one with an unknown version, must change nothing and throw; the
+   * runtime logs it and continues.
+   *
+   * @param key the key, including its leading version
+   * @param value null for a tombstone
+   * @throws RuntimeException of any type if the record is unreadable
+   */
+  void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs);
+
+  /**
+   * Returns whether loading must wait until the whole ISR has the log, so that the shard never acts
+   * on records that the next leader may not have.
+   */
+  boolean waitsForReplicas();
+
+  /**
+   * Returns whether the shard is reloaded after a wall clock jump, which is needed if it compares
+   * the current time with stored timestamps. Operations that it has started must not affect the
+   * reloaded shard, which has the same leader epoch.
+   */
+  boolean reloadsOnClockJump();
+
+  /**
+   * Called once the whole log is replayed, before the first request.
+   *
+   * @param leaderEpoch this broker's leader epoch for the partition
+   * @param pending a live view of the keys written by open transactions
+   */
+  void onLoaded(
+      int leaderEpoch, PendingTransactionalKeys pending, long nowMs, CoordinatorEffects out);
+
+  /** Called after the records of a committed transaction have been {@link #replay replayed}. */
+  void onTransactionCommitted(long nowMs);
+
+  /**
+   * Called when the shard is unloaded, usually after a leader change. Must fail all waiting
+   * requests.
+   */
+  void onUnloaded(long nowMs, CoordinatorEffects out);
+
+  /**
+   * Returns the time at which {@link #onTime} must next be called; {@link Long#MAX_VALUE} for
+   * never.
+   */
+  long wakeAtMs();
+
+  /** Processes the deadlines that have passed. */
+  void onTime(long nowMs, CoordinatorEffects out);
+}

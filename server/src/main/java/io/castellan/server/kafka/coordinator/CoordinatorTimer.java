@@ -1,0 +1,64 @@
+package io.castellan.server.kafka.coordinator;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.Timer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The clock and timer of a coordinator shard. The clock starts at the wall clock time of the load
+ * and then advances monotonically. It must be wall clock time because records store it, and must
+ * not jump because session timeouts depend on it. Owned by the shard's lane.
+ */
+final class CoordinatorTimer {
+  /**
+   * The tolerated clock difference, smaller than any timeout that is measured against another
+   * broker's timestamps.
+   */
+  private static final int TOLERANCE_MS = 10_000;
+
+  private final Lane lane;
+  private final Runnable onTimer;
+  private final long originMs;
+  private @Nullable Timer timer;
+  private long timerDeadlineMs = Long.MAX_VALUE;
+
+  /** Starts the clock at the current wall clock time. */
+  CoordinatorTimer(Lane lane, Runnable onTimer) {
+    this.lane = lane;
+    this.onTimer = onTimer;
+    this.originMs = lane.clock().wallClockMs() - lane.clock().monotonicMs();
+  }
+
+  long nowMs() {
+    return originMs + lane.clock().monotonicMs();
+  }
+
+  /** Returns whether the wall clock has jumped since this clock was started. */
+  boolean hasClockJumped() {
+    return Math.abs(lane.clock().wallClockMs() - nowMs()) > TOLERANCE_MS;
+  }
+
+  /** Schedules the timer, unless it is already set to fire earlier. */
+  void scheduleAt(long timeMs) {
+    if (timeMs < timerDeadlineMs) {
+      cancel();
+      timerDeadlineMs = timeMs;
+      timer =
+          lane.schedule(
+              timeMs - nowMs(),
+              () -> {
+                cancel();
+                onTimer.run();
+              });
+    }
+  }
+
+  /** Cancels the timer. */
+  void cancel() {
+    if (timer != null) {
+      timer.cancel();
+    }
+    timer = null;
+    timerDeadlineMs = Long.MAX_VALUE;
+  }
+}

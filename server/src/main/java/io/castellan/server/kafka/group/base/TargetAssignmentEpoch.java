@@ -1,8 +1,0 @@
-package io.castellan.server.kafka.group.base;
-
-/**
- * The group epoch for which the target assignment was computed.
- *
- * @param timeMs when it was computed; for an empty consumer group, when the group became empty
- */
-public record TargetAssignmentEpoch(int epoch, long timeMs) {}

@@ -1,0 +1,154 @@
+package io.castellan.server.kafka.handler.admin;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
+import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignablePartition;
+import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignableTopic;
+import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Response.ReassignablePartitionResponse;
+import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Response.ReassignableTopicResponse;
+import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.ActiveControllerApi;
+import io.castellan.server.kafka.controller.core.ReassignmentError;
+import io.castellan.server.kafka.handler.PartitionDeduplicator;
+import io.castellan.server.kafka.membership.ControllerClient;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles AlterPartitionReassignments: starts or cancels partition reassignments (KIP-455). The
+ * response is sent once they have started.
+ *
+ * <p>Versions 0 and 1. Version 1 adds {@code AllowReplicationFactorChange}.
+ */
+public final class AlterPartitionReassignmentsHandler
+    implements ApiHandler<
+        AlterPartitionReassignments.Request, AlterPartitionReassignments.Response> {
+  private final ControllerClient controllerClient;
+
+  public AlterPartitionReassignmentsHandler(ControllerClient controllerClient) {
+    this.controllerClient = controllerClient;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      AlterPartitionReassignments.Request request,
+      KafkaResponder<AlterPartitionReassignments.Response> responder) {
+    if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
+      responder.send(
+          errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
+      return;
+    }
+    List<ReassignableTopic> merged =
+        PartitionDeduplicator.lastWins(
+            request.topics(),
+            ReassignableTopic::name,
+            ReassignableTopic::partitions,
+            ReassignablePartition::partitionIndex,
+            ReassignableTopic::new);
+    controllerClient.withController(
+        controller -> {
+          if (controller == null) {
+            responder.send(notController());
+            return;
+          }
+          List<TopicPartition> started = new ArrayList<>();
+          List<ReassignableTopicResponse> topics =
+              merged.stream()
+                  .map(topic -> reassignTopic(controller, request, topic, started))
+                  .toList();
+          controller.whenWritesComplete(
+              started,
+              () ->
+                  responder.send(
+                      controller.isActive()
+                          ? new AlterPartitionReassignments.Response(
+                              0,
+                              request.allowReplicationFactorChange(),
+                              ErrorCode.NONE.code(),
+                              null,
+                              topics.stream()
+                                  .map(topic -> withWriteErrors(controller, topic))
+                                  .toList())
+                          : notController()));
+        });
+  }
+
+  private static AlterPartitionReassignments.Response notController() {
+    return errorResponse(
+        ErrorCode.NOT_CONTROLLER, "This is not the correct controller for this cluster.");
+  }
+
+  private static AlterPartitionReassignments.Response errorResponse(
+      ErrorCode error, String message) {
+    return new AlterPartitionReassignments.Response(0, true, error.code(), message, List.of());
+  }
+
+  private static ReassignableTopicResponse reassignTopic(
+      ActiveControllerApi controller,
+      AlterPartitionReassignments.Request request,
+      ReassignableTopic topic,
+      List<TopicPartition> started) {
+    List<ReassignablePartitionResponse> partitions = new ArrayList<>();
+    for (ReassignablePartition partition : topic.partitions()) {
+      TopicPartition name = new TopicPartition(topic.name(), partition.partitionIndex());
+      ReassignmentError rejection =
+          validate(controller, name, partition.replicas(), request.allowReplicationFactorChange());
+      if (rejection == null) {
+        controller.reassign(name, partition.replicas());
+        started.add(name);
+      }
+      partitions.add(response(partition.partitionIndex(), rejection));
+    }
+    return new ReassignableTopicResponse(topic.name(), partitions);
+  }
+
+  /** Adds the errors of reassignments that were valid but too large to write to ZooKeeper. */
+  private static ReassignableTopicResponse withWriteErrors(
+      ActiveControllerApi controller, ReassignableTopicResponse topic) {
+    return new ReassignableTopicResponse(
+        topic.name(),
+        topic.partitions().stream()
+            .map(
+                partition ->
+                    partition.errorCode() == ErrorCode.NONE.code()
+                        ? response(
+                            partition.partitionIndex(),
+                            controller.reassignmentFailure(
+                                new TopicPartition(topic.name(), partition.partitionIndex())))
+                        : partition)
+            .toList());
+  }
+
+  private static ReassignablePartitionResponse response(
+      int partition, @Nullable ReassignmentError rejection) {
+    return new ReassignablePartitionResponse(
+        partition,
+        (rejection == null ? ErrorCode.NONE : rejection.error()).code(),
+        rejection == null
+            ? null
+            : new AdminError(rejection.error(), rejection.message()).message());
+  }
+
+  private static @Nullable ReassignmentError validate(
+      ActiveControllerApi controller,
+      TopicPartition partition,
+      @Nullable List<Integer> target,
+      boolean allowReplicationFactorChange) {
+    ReassignmentError rejection = controller.validateReassignment(partition, target);
+    return rejection == null
+            && !allowReplicationFactorChange
+            && target != null
+            && controller.changesReplicationFactor(partition, target)
+        ? new ReassignmentError(
+            ErrorCode.INVALID_REPLICATION_FACTOR,
+            "The replication factor is changed from the partition's.")
+        : rejection;
+  }
+}

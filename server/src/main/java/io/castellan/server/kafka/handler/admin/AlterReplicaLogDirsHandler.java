@@ -1,0 +1,88 @@
+package io.castellan.server.kafka.handler.admin;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.AlterReplicaLogDirs;
+import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Request.AlterReplicaLogDir;
+import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Request.AlterReplicaLogDirTopic;
+import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Response.AlterReplicaLogDirPartitionResult;
+import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Response.AlterReplicaLogDirTopicResult;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.handler.ClusterLookup;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.network.RequestLimits;
+import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Handles AlterReplicaLogDirs: moves replicas between this broker's log directories (KIP-113). The
+ * response means that the move has started; DescribeLogDirs shows its progress.
+ *
+ * <p>Versions 0 to 2. A partition that this broker does not host gets {@code REPLICA_NOT_AVAILABLE}
+ * if it exists and {@code UNKNOWN_TOPIC_OR_PARTITION} otherwise. In both cases the directory is
+ * remembered until the next restart, in case the replica is assigned to this broker.
+ */
+public final class AlterReplicaLogDirsHandler
+    implements ApiHandler<AlterReplicaLogDirs.Request, AlterReplicaLogDirs.Response> {
+  private final ReplicaAlterLogDirsManager mover;
+  private final ClusterLookup cluster;
+
+  /**
+   * Creates the handler.
+   *
+   * @param mover performs the moves
+   * @param cluster looks up partitions that this broker does not host
+   */
+  public AlterReplicaLogDirsHandler(ReplicaAlterLogDirsManager mover, ClusterLookup cluster) {
+    this.mover = mover;
+    this.cluster = cluster;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      AlterReplicaLogDirs.Request request,
+      KafkaResponder<AlterReplicaLogDirs.Response> responder) {
+    boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER);
+    // the last entry for a partition wins
+    Map<TopicPartition, String> targets = new LinkedHashMap<>();
+    for (AlterReplicaLogDir directory : request.dirs()) {
+      for (AlterReplicaLogDirTopic topic : directory.topics()) {
+        for (int partition : topic.partitions()) {
+          targets.put(new TopicPartition(topic.name(), partition), directory.path());
+        }
+      }
+    }
+    Map<String, List<AlterReplicaLogDirPartitionResult>> topics = new LinkedHashMap<>();
+    String limitViolation = RequestLimits.get().checkChanges(targets.size());
+    if (limitViolation != null) {
+      responder.reject(limitViolation);
+      return;
+    }
+    targets.forEach(
+        (partition, path) -> {
+          ErrorCode error =
+              allowed
+                  ? move(partition.topic(), partition.partition(), path)
+                  : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+          topics
+              .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
+              .add(new AlterReplicaLogDirPartitionResult(partition.partition(), error.code()));
+        });
+    List<AlterReplicaLogDirTopicResult> results = new ArrayList<>();
+    topics.forEach((name, each) -> results.add(new AlterReplicaLogDirTopicResult(name, each)));
+    responder.send(new AlterReplicaLogDirs.Response(0, results));
+  }
+
+  private ErrorCode move(String topic, int partition, String directory) {
+    ErrorCode error = mover.move(new TopicPartition(topic, partition), directory);
+    return error == ErrorCode.REPLICA_NOT_AVAILABLE && !cluster.exists(topic, partition)
+        ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+        : error;
+  }
+}

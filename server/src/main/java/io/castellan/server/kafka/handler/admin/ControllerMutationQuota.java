@@ -1,0 +1,38 @@
+package io.castellan.server.kafka.handler.admin;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.quota.ClientQuotaType;
+
+/** Throttles clients that create or delete many partitions (KIP-599). */
+final class ControllerMutationQuota {
+  private static final ClientQuotaType KEY = ClientQuotaType.CONTROLLER_MUTATION_RATE;
+
+  private ControllerMutationQuota() {}
+
+  /**
+   * Charges partitions that are about to be created or deleted to the client's quota.
+   *
+   * @param firstWithQuotaError the first version whose clients understand a quota error; older
+   *     clients are served and then throttled
+   * @throws AdminValidationException if the client is already over its quota
+   */
+  static void charge(RequestContext context, int partitions, int firstWithQuotaError)
+      throws AdminValidationException {
+    if (!context.quotas().hasQuota(KEY)) {
+      return;
+    }
+    if (context.version() < firstWithQuotaError) {
+      context.recordQuotaUsage(KEY, partitions);
+      return;
+    }
+    if (context.recordQuotaUsage(KEY, 0) > 0) {
+      throw new AdminValidationException(
+          ErrorCode.THROTTLING_QUOTA_EXCEEDED, "The throttling quota has been exceeded.");
+    }
+    context
+        .quotas()
+        .recordAndGetThrottleMs(KEY, context.principal().name(), context.clientId(), partitions);
+  }
+}

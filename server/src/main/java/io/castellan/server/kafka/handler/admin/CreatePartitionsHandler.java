@@ -1,0 +1,144 @@
+package io.castellan.server.kafka.handler.admin;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.CreatePartitions;
+import io.castellan.kafka.protocol.message.CreatePartitions.Request.Assignment;
+import io.castellan.kafka.protocol.message.CreatePartitions.Response.TopicResult;
+import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.CreatePartitionsValidator;
+import io.castellan.server.kafka.handler.AdminChangeLimiter;
+import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles CreatePartitions: adds partitions to topics and waits, up to the request timeout, until
+ * they have leaders (KIP-195).
+ *
+ * <p>Versions 0 to 3 behave the same.
+ */
+public final class CreatePartitionsHandler
+    implements ApiHandler<CreatePartitions.Request, CreatePartitions.Response> {
+  /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
+  private static final int FIRST_WITH_QUOTA_ERROR = 3;
+
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+
+  public CreatePartitionsHandler(MetadataCache metadataCache, ZkStores zkStores) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      CreatePartitions.Request request,
+      KafkaResponder<CreatePartitions.Response> responder) {
+    Map<String, Integer> occurrences = new HashMap<>();
+    Map<String, CreatePartitions.Request.Topic> distinct = new LinkedHashMap<>();
+    for (CreatePartitions.Request.Topic topic : request.topics()) {
+      occurrences.merge(topic.name(), 1, Integer::sum);
+      distinct.put(topic.name(), topic);
+    }
+    ClusterImage image = metadataCache.image();
+    ResultCollector<TopicResult> outcomes =
+        new ResultCollector<>(
+            distinct.size(), results -> responder.send(new CreatePartitions.Response(0, results)));
+    AdminChangeLimiter limiter = new AdminChangeLimiter();
+    int slot = 0;
+    for (CreatePartitions.Request.Topic topic : distinct.values()) {
+      int resultIndex = slot++;
+      Consumer<AdminError> done =
+          error ->
+              outcomes.set(
+                  resultIndex, new TopicResult(topic.name(), error.code().code(), error.message()));
+      if (!metadataCache.isController()) {
+        done.accept(new AdminError(ErrorCode.NOT_CONTROLLER, null));
+      } else if (occurrences.getOrDefault(topic.name(), 1) > 1) {
+        done.accept(new AdminError(ErrorCode.INVALID_REQUEST, "Duplicate topic in request."));
+      } else if (!context.authorizeTopic(KafkaAclOperation.ALTER, topic.name())) {
+        done.accept(new AdminError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null));
+      } else {
+        add(topic, request, image, context, limiter, done);
+      }
+    }
+  }
+
+  private void add(
+      CreatePartitions.Request.Topic topic,
+      CreatePartitions.Request request,
+      ClusterImage image,
+      RequestContext context,
+      AdminChangeLimiter limiter,
+      Consumer<AdminError> done) {
+    SortedMap<Integer, List<Integer>> added;
+    try {
+      TopicImage existing = image.topic(topic.name());
+      if (existing != null) {
+        limiter.addPartitions((long) topic.count() - existing.partitions().size());
+      }
+      List<Assignment> assignments = topic.assignments();
+      added =
+          CreatePartitionsValidator.assignReplicas(
+              topic.name(),
+              topic.count(),
+              assignments == null ? null : assignments.stream().map(Assignment::brokerIds).toList(),
+              image);
+      if (!request.validateOnly()) {
+        ControllerMutationQuota.charge(context, added.size(), FIRST_WITH_QUOTA_ERROR);
+      }
+    } catch (AdminValidationException e) {
+      done.accept(e.error());
+      return;
+    }
+    if (request.validateOnly()) {
+      done.accept(new AdminError(ErrorCode.NONE, null));
+      return;
+    }
+    zkStores
+        .topicAdmin()
+        .addPartitions(
+            topic.name(),
+            added,
+            error -> {
+              if (error != ErrorCode.NONE) {
+                done.accept(new AdminError(error, message(error, topic.name())));
+                return;
+              }
+              metadataCache.awaitImage(
+                  current ->
+                      CreatePartitionsValidator.allHaveLeaders(
+                          current, topic.name(), added.keySet()),
+                  request.timeoutMs(),
+                  current -> done.accept(new AdminError(ErrorCode.NONE, null)),
+                  () -> done.accept(new AdminError(ErrorCode.REQUEST_TIMED_OUT, null)));
+            });
+  }
+
+  private static @Nullable String message(ErrorCode error, String topic) {
+    return switch (error) {
+      case UNKNOWN_TOPIC_OR_PARTITION -> "The topic '" + topic + "' does not exist.";
+      case REASSIGNMENT_IN_PROGRESS ->
+          "A partition reassignment is in progress for the topic '" + topic + "'.";
+      case INVALID_PARTITIONS ->
+          "The partitions of topic '" + topic + "' were changed concurrently.";
+      case POLICY_VIOLATION -> AdminError.of(error).message();
+      default -> "Failed to write the new partitions to ZooKeeper. Retry the request.";
+    };
+  }
+}

@@ -1,0 +1,259 @@
+package io.castellan.server.kafka.handler.admin;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.CreateTopics;
+import io.castellan.kafka.protocol.message.CreateTopics.Response.CreatableTopicConfigs;
+import io.castellan.kafka.protocol.message.CreateTopics.Response.CreatableTopicResult;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigDescription;
+import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.CreatePartitionsValidator;
+import io.castellan.server.kafka.admin.TopicNames;
+import io.castellan.server.kafka.admin.ValidatedTopic;
+import io.castellan.server.kafka.handler.AdminChangeLimiter;
+import io.castellan.server.kafka.handler.BulkRequestExecutor;
+import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.handler.config.ConfigResources;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.ResourceType;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles CreateTopics: creates topics and waits, up to the request timeout, until their partitions
+ * have leaders.
+ *
+ * <p>Versions 0 to 7. Version 1 adds error messages and validate-only mode. Version 4 allows -1 for
+ * the default partition count and replication factor. Version 5 returns those and the topic config,
+ * and version 7 the topic ID. A topic that is not ready in time gets {@code REQUEST_TIMED_OUT}, but
+ * its creation continues.
+ */
+public final class CreateTopicsHandler
+    implements ApiHandler<CreateTopics.Request, CreateTopics.Response> {
+  /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
+  private static final int FIRST_WITH_QUOTA_ERROR = 6;
+
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+  private final BrokerConfig config;
+
+  public CreateTopicsHandler(MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
+    this.config = config;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      CreateTopics.Request request,
+      KafkaResponder<CreateTopics.Response> responder) {
+    BulkRequestExecutor.run(
+        request.topics().size(), context, responder, () -> createAll(context, request, responder));
+  }
+
+  private void createAll(
+      RequestContext context,
+      CreateTopics.Request request,
+      KafkaResponder<CreateTopics.Response> responder) {
+    Map<String, Integer> occurrences = new HashMap<>();
+    request.topics().forEach(topic -> occurrences.merge(topic.name(), 1, Integer::sum));
+    List<CreateTopics.Request.CreatableTopic> distinct = new ArrayList<>();
+    Set<String> seen = new HashSet<>();
+    for (CreateTopics.Request.CreatableTopic topic : request.topics()) {
+      if (seen.add(topic.name())) {
+        distinct.add(topic);
+      }
+    }
+    AdminError limitError = AdminChangeLimiter.checkResources(distinct.size());
+    AdminChangeLimiter limiter = new AdminChangeLimiter();
+    ClusterImage image = metadataCache.image();
+    ResultCollector<CreatableTopicResult> outcomes =
+        new ResultCollector<>(
+            distinct.size(), topics -> responder.send(new CreateTopics.Response(0, topics)));
+    for (int i = 0; i < distinct.size(); i++) {
+      CreateTopics.Request.CreatableTopic topic = distinct.get(i);
+      int slot = i;
+      AdminError rejection =
+          limitError != null
+              ? limitError
+              : validate(context, topic, occurrences.getOrDefault(topic.name(), 1));
+      if (rejection != null) {
+        outcomes.set(slot, errorResult(topic.name(), rejection));
+        continue;
+      }
+      try {
+        if (image.topic(topic.name()) == null) {
+          limiter.addPartitions(partitionCount(topic));
+        }
+        ValidatedTopic planned = ValidatedTopic.validate(toTopicSpec(topic), image, config);
+
+        if (!request.validateOnly()) {
+          ControllerMutationQuota.charge(
+              context, planned.replicas().size(), FIRST_WITH_QUOTA_ERROR);
+        }
+        BrokerConfigLayers layers =
+            context.authorizeWithoutLogging(
+                    KafkaAclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, planned.name())
+                ? ConfigResources.layers(metadataCache, config)
+                : null;
+        create(planned, layers, request, result -> outcomes.set(slot, result));
+      } catch (AdminValidationException e) {
+        outcomes.set(slot, errorResult(topic.name(), e.error()));
+      }
+    }
+  }
+
+  private @Nullable AdminError validate(
+      RequestContext context, CreateTopics.Request.CreatableTopic topic, int occurrences) {
+    if (!metadataCache.isController()) {
+      return new AdminError(ErrorCode.NOT_CONTROLLER, null);
+    }
+    if (occurrences > 1) {
+      return new AdminError(ErrorCode.INVALID_REQUEST, "Found multiple entries for this topic.");
+    }
+    if (topic.name().equals(TopicNames.CLUSTER_METADATA)
+        || !(context.authorizeClusterWithoutLogging(KafkaAclOperation.CREATE)
+            || context.authorizeTopic(KafkaAclOperation.CREATE, topic.name()))) {
+      return new AdminError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
+    }
+    return null;
+  }
+
+  private int partitionCount(CreateTopics.Request.CreatableTopic topic) {
+    if (!topic.assignments().isEmpty()) {
+      return topic.assignments().size();
+    }
+    return topic.numPartitions() == ValidatedTopic.DEFAULT
+        ? config.topicCreation().partitionCount()
+        : topic.numPartitions();
+  }
+
+  private static ValidatedTopic.Spec toTopicSpec(CreateTopics.Request.CreatableTopic topic) {
+    Map<Integer, List<Integer>> assignments = new HashMap<>();
+    topic
+        .assignments()
+        .forEach(
+            assignment -> assignments.put(assignment.partitionIndex(), assignment.brokerIds()));
+    Map<String, @Nullable String> settings = new HashMap<>();
+    topic.configs().forEach(setting -> settings.put(setting.name(), setting.value()));
+    return new ValidatedTopic.Spec(
+        topic.name(), topic.numPartitions(), topic.replicationFactor(), assignments, settings);
+  }
+
+  /**
+   * Creates one validated topic.
+   *
+   * @param layers the broker config that the topic inherits, or null if the client may not describe
+   *     the topic's config
+   */
+  private void create(
+      ValidatedTopic planned,
+      @Nullable BrokerConfigLayers layers,
+      CreateTopics.Request request,
+      Consumer<CreatableTopicResult> done) {
+    if (request.validateOnly()) {
+      done.accept(createdResult(planned, layers, Uuid.ZERO, ErrorCode.NONE));
+      return;
+    }
+    String name = planned.name();
+    zkStores
+        .topicAdmin()
+        .createTopic(
+            name,
+            planned.replicas(),
+            planned.config(),
+            error -> {
+              if (error == ErrorCode.TOPIC_ALREADY_EXISTS) {
+                done.accept(
+                    errorResult(
+                        name, new AdminError(error, "Topic '" + name + "' already exists.")));
+              } else if (error != ErrorCode.NONE) {
+                done.accept(errorResult(name, AdminError.of(error)));
+              } else {
+                metadataCache.awaitImage(
+                    current ->
+                        CreatePartitionsValidator.allHaveLeaders(
+                            current, name, planned.replicas().keySet()),
+                    request.timeoutMs(),
+                    current ->
+                        done.accept(
+                            createdResult(planned, layers, id(current, name), ErrorCode.NONE)),
+                    () ->
+                        done.accept(
+                            createdResult(
+                                planned,
+                                layers,
+                                id(metadataCache.image(), name),
+                                ErrorCode.REQUEST_TIMED_OUT)));
+              }
+            });
+  }
+
+  private static Uuid id(ClusterImage image, String topic) {
+    TopicImage existing = image.topic(topic);
+    return existing == null ? Uuid.ZERO : existing.id();
+  }
+
+  private static CreatableTopicResult createdResult(
+      ValidatedTopic planned, @Nullable BrokerConfigLayers layers, Uuid id, ErrorCode error) {
+    List<CreatableTopicConfigs> configs = new ArrayList<>();
+    if (layers == null) {
+      return new CreatableTopicResult(
+          planned.name(),
+          id,
+          error.code(),
+          null,
+          ErrorCode.TOPIC_AUTHORIZATION_FAILED.code(),
+          ValidatedTopic.DEFAULT,
+          (short) ValidatedTopic.DEFAULT,
+          configs);
+    }
+    for (ConfigDescription description : ConfigDescription.ofTopic(planned.config(), layers)) {
+      configs.add(
+          new CreatableTopicConfigs(
+              description.name(),
+              description.value(),
+              description.readOnly(),
+              (byte) description.source().code(),
+              description.sensitive()));
+    }
+    return new CreatableTopicResult(
+        planned.name(),
+        id,
+        error.code(),
+        null,
+        ErrorCode.NONE.code(),
+        planned.replicas().size(),
+        (short) planned.replicationFactor(),
+        configs);
+  }
+
+  private static CreatableTopicResult errorResult(String name, AdminError error) {
+    return new CreatableTopicResult(
+        name,
+        Uuid.ZERO,
+        error.code().code(),
+        error.message(),
+        ErrorCode.NONE.code(),
+        ValidatedTopic.DEFAULT,
+        (short) ValidatedTopic.DEFAULT,
+        null);
+  }
+}

@@ -1,0 +1,145 @@
+package io.castellan.server.kafka.handler.admin;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.UpdateFeatures;
+import io.castellan.kafka.protocol.message.UpdateFeatures.Request.FeatureUpdateKey;
+import io.castellan.kafka.protocol.message.UpdateFeatures.Response.UpdatableFeatureResult;
+import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.FinalizedFeatureUpdate;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.metadata.ClusterFeatures;
+import io.castellan.server.kafka.metadata.FinalizedFeatures;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.zk.data.BrokerZnode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Handles UpdateFeatures: changes the cluster's finalized feature levels (KIP-584). Only the
+ * controller handles it.
+ *
+ * <p>Versions 0 to 2. Version 0 has a flag that allows downgrades. Version 1 adds the upgrade type
+ * and validate-only mode. In version 2 the updates are atomic and share one error.
+ */
+public final class UpdateFeaturesHandler
+    implements ApiHandler<UpdateFeatures.Request, UpdateFeatures.Response> {
+  private static final int FIRST_WITH_UPGRADE_TYPE = 1;
+  private static final int FIRST_ALL_OR_NONE = 2;
+  private static final int UPGRADE = 1;
+  private static final int DOWNGRADE = 2;
+
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+
+  public UpdateFeaturesHandler(MetadataCache metadataCache, ZkStores zkStores) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      UpdateFeatures.Request request,
+      KafkaResponder<UpdateFeatures.Response> responder) {
+    if (!metadataCache.isController()) {
+      responder.send(errorResponse(new AdminError(ErrorCode.NOT_CONTROLLER, null)));
+    } else if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
+      responder.send(errorResponse(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null)));
+    } else if (metadataCache.image().features().epoch() < 0) {
+      responder.send(
+          errorResponse(
+              new AdminError(ErrorCode.INVALID_REQUEST, "Feature versioning system is disabled.")));
+    } else {
+      zkStores
+          .featureAdmin()
+          .readSupportedFeatures(
+              brokers -> {
+                if (brokers == null) {
+                  responder.send(errorResponse(new AdminError(ErrorCode.REQUEST_TIMED_OUT, null)));
+                } else {
+                  update(request, context.version(), brokers, responder);
+                }
+              });
+    }
+  }
+
+  private void update(
+      UpdateFeatures.Request request,
+      int version,
+      List<Map<String, BrokerZnode.FeatureRange>> brokers,
+      KafkaResponder<UpdateFeatures.Response> responder) {
+    FinalizedFeatures before = metadataCache.image().features();
+    Map<String, Integer> after = new TreeMap<>(before.levels());
+    List<UpdatableFeatureResult> results = new ArrayList<>();
+    AdminError firstError = null;
+    for (FeatureUpdateKey update : request.featureUpdates()) {
+      AdminError outcome = apply(change(update, version), after, brokers);
+      results.add(
+          new UpdatableFeatureResult(update.feature(), outcome.code().code(), outcome.message()));
+      if (outcome.code() != ErrorCode.NONE && firstError == null) {
+        firstError = outcome;
+      }
+    }
+    if (firstError != null && version >= FIRST_ALL_OR_NONE) {
+      responder.send(errorResponse(firstError));
+    } else if (request.validateOnly() || after.equals(before.levels())) {
+      responder.send(new UpdateFeatures.Response(0, ErrorCode.NONE.code(), null, results));
+    } else {
+      zkStores
+          .featureAdmin()
+          .set(
+              before,
+              after,
+              error ->
+                  responder.send(
+                      new UpdateFeatures.Response(
+                          0,
+                          error.code(),
+                          error == ErrorCode.NONE
+                              ? null
+                              : "Failed to write the finalized features to ZooKeeper. Retry the"
+                                  + " request.",
+                          error == ErrorCode.NONE ? results : List.of())));
+    }
+  }
+
+  private static FinalizedFeatureUpdate change(FeatureUpdateKey update, int version) {
+    int direction =
+        version >= FIRST_WITH_UPGRADE_TYPE
+            ? update.upgradeType()
+            : update.allowDowngrade() ? DOWNGRADE : UPGRADE;
+    return new FinalizedFeatureUpdate(update.feature(), update.maxVersionLevel(), direction);
+  }
+
+  private static AdminError apply(
+      FinalizedFeatureUpdate change,
+      Map<String, Integer> levels,
+      List<Map<String, BrokerZnode.FeatureRange>> brokers) {
+    try {
+      change.validate(levels.get(change.feature()), brokers);
+    } catch (AdminValidationException e) {
+      return e.error();
+    }
+    if (ClusterFeatures.FIXED_LEVELS.containsKey(change.feature())) {
+      // built-in features are always at this level
+      return new AdminError(ErrorCode.NONE, null);
+    }
+    if (change.level() < 1) {
+      levels.remove(change.feature());
+    } else {
+      levels.put(change.feature(), change.level());
+    }
+    return new AdminError(ErrorCode.NONE, null);
+  }
+
+  private static UpdateFeatures.Response errorResponse(AdminError error) {
+    return new UpdateFeatures.Response(0, error.code().code(), error.message(), List.of());
+  }
+}

@@ -1,0 +1,156 @@
+package io.castellan.server.kafka.handler.config;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.AlterClientQuotas;
+import io.castellan.kafka.protocol.message.AlterClientQuotas.Request;
+import io.castellan.kafka.protocol.message.AlterClientQuotas.Response.EntityData;
+import io.castellan.kafka.protocol.message.AlterClientQuotas.Response.EntryData;
+import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.ClientQuotaEntityFilter;
+import io.castellan.server.kafka.admin.ClientQuotaValidator;
+import io.castellan.server.kafka.admin.QuotaConfigPaths;
+import io.castellan.server.kafka.handler.AdminChangeLimiter;
+import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
+import io.castellan.server.kafka.quota.QuotaEntity;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.net.BlockingTaskPools;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles AlterClientQuotas: sets and removes quotas of users, client IDs and IP addresses
+ * (KIP-546, KIP-612). A host name applies to all of its addresses. Any broker can handle the
+ * request.
+ *
+ * <p>Versions 0 and 1 behave the same.
+ */
+public final class AlterClientQuotasHandler
+    implements ApiHandler<Request, AlterClientQuotas.Response> {
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+
+  public AlterClientQuotasHandler(MetadataCache metadataCache, ZkStores zkStores) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      Request request,
+      KafkaResponder<AlterClientQuotas.Response> responder) {
+    List<Request.EntryData> entries = mergeByEntity(request.entries());
+    AdminError limitError = AdminChangeLimiter.checkResources(entries.size());
+    ResultCollector<EntryData> outcomes =
+        new ResultCollector<>(
+            entries.size(), all -> responder.send(new AlterClientQuotas.Response(0, all)));
+    boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER_CONFIGS);
+    for (int i = 0; i < entries.size(); i++) {
+      int slot = i;
+      Request.EntryData entry = entries.get(i);
+      Consumer<AdminError> done = error -> outcomes.set(slot, toResult(entry, error));
+      if (!allowed) {
+        done.accept(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
+        continue;
+      }
+      if (limitError != null) {
+        done.accept(limitError);
+        continue;
+      }
+      try {
+        alter(entry, request.validateOnly(), done);
+      } catch (AdminValidationException e) {
+        done.accept(e.error());
+      }
+    }
+  }
+
+  /**
+   * Merges the entries of each entity, keeping the order of operations, because concurrent writes
+   * to one entity would conflict.
+   */
+  private static List<Request.EntryData> mergeByEntity(List<Request.EntryData> entries) {
+    Map<String, Request.EntryData> byEntity = new LinkedHashMap<>();
+    for (Request.EntryData entry : entries) {
+      String key =
+          entry.entity().stream()
+              .map(AlterClientQuotasHandler::key)
+              .sorted()
+              .collect(Collectors.joining());
+      byEntity
+          .computeIfAbsent(key, absent -> new Request.EntryData(entry.entity(), new ArrayList<>()))
+          .ops()
+          .addAll(entry.ops());
+    }
+    return List.copyOf(byEntity.values());
+  }
+
+  private static String key(Request.EntityData part) {
+    String name = part.entityName();
+    return part.entityType().length()
+        + ":"
+        + part.entityType()
+        + (name == null ? "-" : name.length() + ":" + name);
+  }
+
+  private static EntryData toResult(Request.EntryData entry, AdminError error) {
+    return new EntryData(
+        error.code().code(),
+        error.message(),
+        entry.entity().stream()
+            .map(part -> new EntityData(part.entityType(), part.entityName()))
+            .toList());
+  }
+
+  private void alter(Request.EntryData entry, boolean validateOnly, Consumer<AdminError> done)
+      throws AdminValidationException {
+    Map<String, @Nullable String> parts = new HashMap<>();
+    entry.entity().forEach(part -> parts.put(part.entityType(), part.entityName()));
+    QuotaEntity entity = ClientQuotaValidator.parseEntity(parts);
+    Map<String, @Nullable Double> changes = new TreeMap<>();
+    entry.ops().forEach(op -> changes.put(op.key(), op.remove() ? null : op.value()));
+    EntityConfigUpdater change =
+        new EntityConfigUpdater(metadataCache, zkStores, QuotaConfigPaths.pathOf(entity));
+    Runnable apply =
+        () ->
+            change.apply(
+                before -> ClientQuotaValidator.apply(entity, before, changes), validateOnly, done);
+    String address = parts.get(ClientQuotaEntityFilter.ADDRESS);
+    boolean setsValue = changes.values().stream().anyMatch(Objects::nonNull);
+    // A host's quota can be removed even if its name no longer resolves.
+    if (address != null && !ClientQuotaSnapshot.isAddress(address) && setsValue) {
+      BlockingTaskPools.dns().execute(() -> applyIfResolvable(address, apply, done));
+    } else {
+      apply.run();
+    }
+  }
+
+  private static void applyIfResolvable(String host, Runnable apply, Consumer<AdminError> onError) {
+    try {
+      InetAddress unused = InetAddress.getByName(host);
+    } catch (UnknownHostException e) {
+      onError.accept(
+          new AdminError(
+              ErrorCode.INVALID_REQUEST, host + " is not a valid IP or resolvable host."));
+      return;
+    }
+    apply.run();
+  }
+}

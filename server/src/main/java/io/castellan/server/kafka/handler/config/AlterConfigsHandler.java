@@ -1,0 +1,103 @@
+package io.castellan.server.kafka.handler.config;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.AlterConfigs;
+import io.castellan.kafka.protocol.message.AlterConfigs.Response.ResourceResponse;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.handler.AdminChangeLimiter;
+import io.castellan.server.kafka.handler.RequestDeduplicator;
+import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Handles AlterConfigs: replaces a resource's whole config, so that omitted keys revert to their
+ * defaults (KIP-133). The API is deprecated, but tools up to Kafka 2.2 use it.
+ *
+ * <p>Versions 0 to 2 behave the same. See {@link ConfigAlterer} for broker configs.
+ */
+public final class AlterConfigsHandler
+    implements ApiHandler<AlterConfigs.Request, AlterConfigs.Response> {
+  private final ConfigAlterer alterer;
+
+  /**
+   * Creates the handler.
+   *
+   * @param member writes the configs
+   * @param config provides the defaults that topics inherit
+   * @param listenerValidator validates listener changes
+   */
+  public AlterConfigsHandler(
+      MetadataCache metadataCache,
+      ZkStores zkStores,
+      BrokerConfig config,
+      ListenerConfigValidator listenerValidator) {
+    this.alterer = new ConfigAlterer(metadataCache, zkStores, config, listenerValidator);
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      AlterConfigs.Request request,
+      KafkaResponder<AlterConfigs.Response> responder) {
+    List<AlterConfigs.Request.Resource> resources = request.resources();
+    ResultCollector<ResourceResponse> outcomes =
+        new ResultCollector<>(
+            resources.size(), all -> responder.send(new AlterConfigs.Response(0, all)));
+    RequestDeduplicator<?> duplicates =
+        RequestDeduplicator.of(
+            resources, resource -> resource.resourceType() + "/" + resource.resourceName());
+    for (int i = 0; i < resources.size(); i++) {
+      int slot = i;
+      AlterConfigs.Request.Resource resource = resources.get(i);
+      Consumer<AdminError> done =
+          error ->
+              outcomes.set(
+                  slot,
+                  new ResourceResponse(
+                      error.code().code(),
+                      error.message(),
+                      resource.resourceType(),
+                      resource.resourceName()));
+      AdminError rejection = AdminChangeLimiter.checkConfigResource(duplicates, i);
+      if (rejection != null) {
+        done.accept(rejection);
+        continue;
+      }
+      alterer.alter(
+          context,
+          resource.resourceType(),
+          resource.resourceName(),
+          resource.configs().stream().map(AlterConfigs.Request.AlterableConfig::name).toList(),
+          request.validateOnly(),
+          before -> newConfig(resource),
+          done);
+    }
+  }
+
+  private static Map<String, String> newConfig(AlterConfigs.Request.Resource resource)
+      throws AdminValidationException {
+    Map<String, String> settings = new TreeMap<>();
+    for (AlterConfigs.Request.AlterableConfig config : resource.configs()) {
+      String value = config.value();
+      if (value == null) {
+        throw new AdminValidationException(
+            ErrorCode.INVALID_REQUEST, "Null value not supported for : " + config.name());
+      }
+      if (settings.put(config.name(), value) != null) {
+        throw new AdminValidationException(
+            ErrorCode.INVALID_REQUEST, "Error due to duplicate config keys");
+      }
+    }
+    return settings;
+  }
+}

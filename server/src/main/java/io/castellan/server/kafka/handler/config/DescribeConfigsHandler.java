@@ -1,0 +1,229 @@
+package io.castellan.server.kafka.handler.config;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.DescribeConfigs;
+import io.castellan.kafka.protocol.message.DescribeConfigs.Response.ResourceResult;
+import io.castellan.kafka.protocol.message.DescribeConfigs.Response.Result;
+import io.castellan.kafka.protocol.message.DescribeConfigs.Response.Synonym;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigDescription;
+import io.castellan.server.config.dynamic.ConfigSource;
+import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.TopicNames;
+import io.castellan.server.kafka.handler.BulkRequestExecutor;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.logging.LogLevels;
+import java.util.AbstractList;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Handles DescribeConfigs: returns the value, source, type and synonyms of each config of a
+ * resource (KIP-133, KIP-226, KIP-569).
+ *
+ * <p>Versions 0 to 4. Version 0 reports only whether a value is the default. Version 1 adds sources
+ * and synonyms, and version 3 types and documentation.
+ */
+public final class DescribeConfigsHandler
+    implements ApiHandler<DescribeConfigs.Request, DescribeConfigs.Response> {
+  /**
+   * Maximum number of descriptions that one request caches for reuse by resources with the same
+   * config.
+   */
+  private static final int MAX_CACHED = 256;
+
+  private final MetadataCache metadataCache;
+  private final BrokerConfig config;
+
+  public DescribeConfigsHandler(MetadataCache metadataCache, BrokerConfig config) {
+    this.metadataCache = metadataCache;
+    this.config = config;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      DescribeConfigs.Request request,
+      KafkaResponder<DescribeConfigs.Response> responder) {
+    // A broker has about ten times as many configs as a topic.
+    long weight =
+        request.resources().stream()
+            .mapToLong(resource -> resource.resourceType() == ConfigResources.BROKER ? 10 : 1)
+            .sum();
+    BulkRequestExecutor.run(
+        weight,
+        context,
+        responder,
+        () -> responder.send(new DescribeConfigs.Response(0, new LazyResults(context, request))));
+  }
+
+  /** Everything that a resource's description depends on, besides the broker config. */
+  private record CacheKey(byte type, boolean named, Map<String, String> config) {}
+
+  /**
+   * Computes each result when the encoder reads it. A result is hundreds of times larger than its
+   * request entry, so only one exists at a time, and the response size limit stops the work.
+   */
+  private final class LazyResults extends AbstractList<Result> {
+    private final RequestContext context;
+    private final DescribeConfigs.Request request;
+    private final BrokerConfigLayers layers = ConfigResources.layers(metadataCache, config);
+    private final Map<CacheKey, List<ConfigDescription>> cache = new HashMap<>();
+
+    LazyResults(RequestContext context, DescribeConfigs.Request request) {
+      this.context = context;
+      this.request = request;
+    }
+
+    @Override
+    public int size() {
+      return request.resources().size();
+    }
+
+    @Override
+    public Result get(int index) {
+      DescribeConfigs.Request.Resource resource = request.resources().get(index);
+      try {
+        ConfigAuthorization.check(
+            context,
+            KafkaAclOperation.DESCRIBE_CONFIGS,
+            resource.resourceType(),
+            resource.resourceName());
+        CacheKey source = cacheKey(resource);
+        List<ConfigDescription> descriptions = cache.get(source);
+        if (descriptions == null) {
+          descriptions = descriptions(source, layers);
+          if (cache.size() < MAX_CACHED) {
+            cache.put(source, descriptions);
+          }
+        }
+        return toResult(resource, descriptions, request, context.version());
+      } catch (AdminValidationException e) {
+        return errorResult(resource, e.error());
+      }
+    }
+  }
+
+  private static Result toResult(
+      DescribeConfigs.Request.Resource resource,
+      List<ConfigDescription> descriptions,
+      DescribeConfigs.Request request,
+      short version) {
+    List<String> named = resource.configurationKeys();
+    Set<String> keys = named == null ? Set.of() : new HashSet<>(named);
+    List<ResourceResult> configs = new ArrayList<>();
+    for (ConfigDescription description : descriptions) {
+      if (keys.isEmpty() || keys.contains(description.name())) {
+        configs.add(config(description, request, version));
+      }
+    }
+    return new Result(
+        ErrorCode.NONE.code(), "", resource.resourceType(), resource.resourceName(), configs);
+  }
+
+  private CacheKey cacheKey(DescribeConfigs.Request.Resource resource)
+      throws AdminValidationException {
+    String name = resource.resourceName();
+    Map<String, String> overrides =
+        switch (resource.resourceType()) {
+          case ConfigResources.TOPIC -> {
+            TopicNames.validateName(name);
+            if (metadataCache.image().topic(name) == null) {
+              throw new AdminValidationException(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
+            }
+            yield metadataCache.image().topicConfig(name);
+          }
+          case ConfigResources.BROKER, ConfigResources.BROKER_LOGGER -> {
+            if (name.isEmpty() && resource.resourceType() == ConfigResources.BROKER_LOGGER) {
+              throw new AdminValidationException(
+                  ErrorCode.INVALID_REQUEST, "Broker id must not be empty");
+            }
+            ConfigResources.checkBroker(name, metadataCache.brokerId());
+            yield Map.of();
+          }
+          case ConfigResources.CLIENT_METRICS ->
+              entityOverrides(resource, "Client metrics subscription name must not be empty");
+          case ConfigResources.GROUP -> entityOverrides(resource, "Group name must not be empty");
+          default -> throw ConfigResources.unsupported(resource.resourceType());
+        };
+    return new CacheKey(resource.resourceType(), !name.isEmpty(), overrides);
+  }
+
+  private List<ConfigDescription> descriptions(CacheKey source, BrokerConfigLayers layers)
+      throws AdminValidationException {
+    try {
+      return switch (source.type) {
+        case ConfigResources.TOPIC -> ConfigDescription.ofTopic(source.config, layers);
+        case ConfigResources.BROKER ->
+            source.named
+                ? ConfigDescription.ofBroker(
+                    ConfigResources.layersIncludingInvalid(metadataCache, layers))
+                : ConfigDescription.ofBrokerDefaults(
+                    ConfigResources.layersIncludingInvalid(metadataCache, layers));
+        case ConfigResources.BROKER_LOGGER -> ConfigDescription.ofLoggers(LogLevels.all());
+        case ConfigResources.CLIENT_METRICS ->
+            ConfigDescription.ofClientMetrics(source.config, layers);
+        case ConfigResources.GROUP -> ConfigDescription.ofGroup(source.config, layers);
+        default -> throw ConfigResources.unsupported(source.type);
+      };
+    } catch (ConfigException e) {
+      // The invalid value was written directly to ZooKeeper. Report it so that the operator can fix
+      // it.
+      throw new AdminValidationException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private Map<String, String> entityOverrides(
+      DescribeConfigs.Request.Resource resource, String emptyNameMessage)
+      throws AdminValidationException {
+    if (resource.resourceName().isEmpty()) {
+      throw new AdminValidationException(ErrorCode.INVALID_REQUEST, emptyNameMessage);
+    }
+    return metadataCache
+        .image()
+        .entityConfigs()
+        .getOrDefault(
+            ConfigResources.path(resource.resourceType(), resource.resourceName()), Map.of());
+  }
+
+  private static ResourceResult config(
+      ConfigDescription description, DescribeConfigs.Request request, short version) {
+    List<Synonym> synonyms = new ArrayList<>();
+    if (request.includeSynonyms()) {
+      for (ConfigDescription.Synonym synonym : description.synonyms()) {
+        synonyms.add(new Synonym(synonym.name(), synonym.value(), (byte) synonym.source().code()));
+      }
+    }
+    return new ResourceResult(
+        description.name(),
+        description.value(),
+        description.readOnly(),
+        // later versions report the source instead
+        version == 0 && description.source() == ConfigSource.DEFAULT,
+        (byte) description.source().code(),
+        description.sensitive(),
+        synonyms,
+        (byte) (description.type() == null ? 0 : description.type().code()),
+        request.includeDocumentation() ? description.documentation() : null);
+  }
+
+  private static Result errorResult(DescribeConfigs.Request.Resource resource, AdminError error) {
+    return new Result(
+        error.code().code(),
+        error.message(),
+        resource.resourceType(),
+        resource.resourceName(),
+        List.of());
+  }
+}

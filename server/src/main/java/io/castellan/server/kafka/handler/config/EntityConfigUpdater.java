@@ -1,0 +1,151 @@
+package io.castellan.server.kafka.handler.config;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.zk.data.EntityNameSanitizer;
+import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * Updates the config of one entity (topic, broker, user, client, IP address, group or client
+ * metrics subscription) in ZooKeeper with a read-modify-write, and retries after a concurrent
+ * modification.
+ */
+public final class EntityConfigUpdater {
+  private static final long VISIBLE_WITHIN_MS = 1000;
+  private static final String TOPICS = "topics/";
+  private static final String BROKERS = "brokers/";
+  private static final String USERS = "users/";
+  private static final AdminError SUCCESS = new AdminError(ErrorCode.NONE, null);
+
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+  private final String path;
+  private final Executor executor;
+
+  /** Computes the new config from the stored one. */
+  public interface Change {
+    /**
+     * Applies the change. May be called more than once.
+     *
+     * @param settings a copy of the stored config, which may be modified in place
+     * @return the new config
+     */
+    Map<String, String> apply(Map<String, String> settings) throws AdminValidationException;
+  }
+
+  /**
+   * Creates an updater that computes the change on the calling thread.
+   *
+   * @param path the entity's path under {@code /config}
+   */
+  public EntityConfigUpdater(MetadataCache metadataCache, ZkStores zkStores, String path) {
+    this(metadataCache, zkStores, path, Runnable::run);
+  }
+
+  /**
+   * Creates an updater for changes that are slow to compute.
+   *
+   * @param executor computes the change
+   */
+  EntityConfigUpdater(
+      MetadataCache metadataCache, ZkStores zkStores, String path, Executor executor) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
+    this.path = path;
+    this.executor = executor;
+  }
+
+  /**
+   * Applies the change and completes once this broker's image reflects it, so that the client's
+   * next request sees it.
+   */
+  public void apply(Change change, boolean validateOnly, Consumer<AdminError> done) {
+    zkStores
+        .entityAdmin()
+        .read(
+            path,
+            (error, stored) -> {
+              if (error == ErrorCode.NONE) {
+                executor.execute(() -> apply(change, stored, validateOnly, done));
+              } else {
+                done.accept(AdminError.of(error));
+              }
+            });
+  }
+
+  private void apply(
+      Change change,
+      ZkEntityConfigAdmin.VersionedConfig stored,
+      boolean validateOnly,
+      Consumer<AdminError> done) {
+    Map<String, String> after;
+    try {
+      after = change.apply(new TreeMap<>(stored.config()));
+    } catch (AdminValidationException e) {
+      done.accept(e.error());
+      return;
+    }
+    if (validateOnly || after.equals(stored.config())) {
+      done.accept(SUCCESS);
+      return;
+    }
+    zkStores
+        .entityAdmin()
+        .replace(
+            path,
+            stored,
+            after,
+            () -> apply(change, validateOnly, done),
+            error -> {
+              if (error == ErrorCode.NONE) {
+                metadataCache.awaitImage(
+                    current -> reflectsChange(configInImage(current), stored.config(), after),
+                    VISIBLE_WITHIN_MS,
+                    current -> done.accept(SUCCESS),
+                    () -> done.accept(SUCCESS));
+              } else {
+                done.accept(AdminError.of(error));
+              }
+            });
+  }
+
+  /**
+   * Returns whether the changed keys have their new values. Other keys are ignored, since they may
+   * have been modified concurrently.
+   */
+  private static boolean reflectsChange(
+      Map<String, String> visible, Map<String, String> before, Map<String, String> after) {
+    Set<String> names = new HashSet<>(before.keySet());
+    names.addAll(after.keySet());
+    return names.stream()
+        .allMatch(
+            name ->
+                Objects.equals(before.get(name), after.get(name))
+                    || Objects.equals(visible.get(name), after.get(name)));
+  }
+
+  private Map<String, String> configInImage(ClusterImage current) {
+    if (path.startsWith(TOPICS)) {
+      return current.topicConfig(path.substring(TOPICS.length()));
+    }
+    if (path.startsWith(BROKERS)) {
+      return current.brokerConfig(path.substring(BROKERS.length()));
+    }
+    return path.startsWith(USERS) && path.indexOf('/', USERS.length()) < 0
+        ? current
+            .userConfigs()
+            .getOrDefault(EntityNameSanitizer.desanitize(path.substring(USERS.length())), Map.of())
+        : current.entityConfigs().getOrDefault(path, Map.of());
+  }
+}

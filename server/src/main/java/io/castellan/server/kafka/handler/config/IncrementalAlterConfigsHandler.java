@@ -1,0 +1,147 @@
+package io.castellan.server.kafka.handler.config;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
+import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Response.AlterConfigsResourceResponse;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConfigTable;
+import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.TopicConfigValidator;
+import io.castellan.server.kafka.handler.AdminChangeLimiter;
+import io.castellan.server.kafka.handler.RequestDeduplicator;
+import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntSupplier;
+
+/**
+ * Handles IncrementalAlterConfigs: sets, deletes, appends to or subtracts from individual configs
+ * of topics, brokers, broker loggers, groups and client metrics subscriptions (KIP-339).
+ *
+ * <p>Versions 0 and 1 behave the same. See {@link ConfigAlterer} for broker configs.
+ */
+public final class IncrementalAlterConfigsHandler
+    implements ApiHandler<IncrementalAlterConfigs.Request, IncrementalAlterConfigs.Response> {
+  private final ConfigAlterer alterer;
+  private final IntSupplier brokerId;
+
+  /**
+   * Creates the handler.
+   *
+   * @param member writes the configs
+   * @param config provides the defaults that topics inherit
+   * @param listenerValidator validates listener changes
+   */
+  public IncrementalAlterConfigsHandler(
+      MetadataCache metadataCache,
+      ZkStores zkStores,
+      BrokerConfig config,
+      ListenerConfigValidator listenerValidator) {
+    this.alterer = new ConfigAlterer(metadataCache, zkStores, config, listenerValidator);
+    this.brokerId = metadataCache::brokerId;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      IncrementalAlterConfigs.Request request,
+      KafkaResponder<IncrementalAlterConfigs.Response> responder) {
+    List<IncrementalAlterConfigs.Request.AlterConfigsResource> resources = request.resources();
+    ResultCollector<AlterConfigsResourceResponse> outcomes =
+        new ResultCollector<>(
+            resources.size(), all -> responder.send(new IncrementalAlterConfigs.Response(0, all)));
+    RequestDeduplicator<?> duplicates =
+        RequestDeduplicator.of(
+            resources, resource -> resource.resourceType() + "/" + resource.resourceName());
+    for (int i = 0; i < resources.size(); i++) {
+      int slot = i;
+      IncrementalAlterConfigs.Request.AlterConfigsResource resource = resources.get(i);
+      AdminError rejection = AdminChangeLimiter.checkConfigResource(duplicates, i);
+      if (rejection != null) {
+        outcomes.set(slot, toResult(resource, rejection));
+        continue;
+      }
+      if (resource.resourceType() == ConfigResources.BROKER_LOGGER) {
+        outcomes.set(
+            slot, toResult(resource, alterLoggers(context, resource, request.validateOnly())));
+        continue;
+      }
+      alterer.alter(
+          context,
+          resource.resourceType(),
+          resource.resourceName(),
+          resource.configs().stream()
+              .map(IncrementalAlterConfigs.Request.AlterableConfig::name)
+              .toList(),
+          request.validateOnly(),
+          before -> applyOperations(before, resource),
+          error -> outcomes.set(slot, toResult(resource, error)));
+    }
+  }
+
+  private static AlterConfigsResourceResponse toResult(
+      IncrementalAlterConfigs.Request.AlterConfigsResource resource, AdminError error) {
+    return new AlterConfigsResourceResponse(
+        error.code().code(), error.message(), resource.resourceType(), resource.resourceName());
+  }
+
+  private AdminError alterLoggers(
+      RequestContext context,
+      IncrementalAlterConfigs.Request.AlterConfigsResource resource,
+      boolean validateOnly) {
+    try {
+      ConfigAuthorization.check(
+          context,
+          KafkaAclOperation.ALTER_CONFIGS,
+          resource.resourceType(),
+          resource.resourceName());
+      BrokerLoggerAlterer.alter(resource, brokerId.getAsInt(), validateOnly);
+      return new AdminError(ErrorCode.NONE, null);
+    } catch (AdminValidationException e) {
+      return e.error();
+    }
+  }
+
+  private static Map<String, String> applyOperations(
+      Map<String, String> settings, IncrementalAlterConfigs.Request.AlterConfigsResource resource)
+      throws AdminValidationException {
+    ConfigTable table =
+        switch (resource.resourceType()) {
+          case ConfigResources.BROKER -> ConfigTable.broker();
+          case ConfigResources.GROUP -> ConfigTable.group();
+          case ConfigResources.CLIENT_METRICS -> ConfigTable.clientMetrics();
+          default -> ConfigTable.topic();
+        };
+    Set<String> seenKeys = new HashSet<>();
+    for (IncrementalAlterConfigs.Request.AlterableConfig config : resource.configs()) {
+      if (!seenKeys.add(config.name())) {
+        throw new AdminValidationException(
+            ErrorCode.INVALID_REQUEST, "Error due to duplicate config keys");
+      }
+      TopicConfigValidator.AlterOp operation =
+          TopicConfigValidator.AlterOp.fromCode(config.configOperation());
+      if (operation == null) {
+        throw new AdminValidationException(
+            ErrorCode.INVALID_REQUEST,
+            "Unknown operation " + config.configOperation() + " for : " + config.name());
+      }
+      String value = config.value();
+      if (value == null && operation != TopicConfigValidator.AlterOp.DELETE) {
+        throw new AdminValidationException(
+            ErrorCode.INVALID_REQUEST, "Null value not supported for : " + config.name());
+      }
+      TopicConfigValidator.alter(
+          table, settings, config.name(), operation, value == null ? "" : value);
+    }
+    return settings;
+  }
+}

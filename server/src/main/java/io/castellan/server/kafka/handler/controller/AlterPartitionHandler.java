@@ -1,0 +1,173 @@
+package io.castellan.server.kafka.handler.controller;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.AlterPartition;
+import io.castellan.kafka.protocol.message.AlterPartition.Request.BrokerState;
+import io.castellan.kafka.protocol.message.AlterPartition.Request.PartitionData;
+import io.castellan.kafka.protocol.message.AlterPartition.Response;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.ActiveControllerApi;
+import io.castellan.server.kafka.controller.core.IsrChangeRequest;
+import io.castellan.server.kafka.controller.core.IsrChangeResult;
+import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.membership.ControllerClient;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles AlterPartition: a partition leader asks the controller to change the ISR (KIP-497).
+ *
+ * <p>Versions 0 to 3. Version 1 adds the leader recovery state. Version 2 adds topic IDs and {@code
+ * INELIGIBLE_REPLICA}. Version 3 adds the broker epochs of the ISR members, which the controller
+ * checks (KIP-903).
+ */
+public final class AlterPartitionHandler
+    implements ApiHandler<AlterPartition.Request, AlterPartition.Response> {
+  private static final int FIRST_WITH_TOPIC_IDS = 2;
+  private static final int FIRST_WITH_EPOCHS = 3;
+
+  private final MetadataCache metadataCache;
+  private final ControllerClient controllerClient;
+
+  public AlterPartitionHandler(MetadataCache metadataCache, ControllerClient controllerClient) {
+    this.metadataCache = metadataCache;
+    this.controllerClient = controllerClient;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      AlterPartition.Request request,
+      KafkaResponder<AlterPartition.Response> responder) {
+    if (!context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION)) {
+      responder.send(new Response(0, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), List.of()));
+      return;
+    }
+    controllerClient.withController(
+        controller -> {
+          if (controller == null) {
+            responder.send(new Response(0, ErrorCode.NOT_CONTROLLER.code(), List.of()));
+          } else if (!controller.isBrokerEpochCurrent(request.brokerId(), request.brokerEpoch())) {
+            responder.send(new Response(0, ErrorCode.STALE_BROKER_EPOCH.code(), List.of()));
+          } else {
+            alterIsrs(controller, context.version(), request, responder);
+          }
+        });
+  }
+
+  private void alterIsrs(
+      ActiveControllerApi controller,
+      int version,
+      AlterPartition.Request request,
+      KafkaResponder<AlterPartition.Response> responder) {
+    ResultCollector<Response.TopicData> topics =
+        new ResultCollector<>(
+            request.topics().size(),
+            all -> responder.send(new Response(0, ErrorCode.NONE.code(), all)));
+    Map<IsrChangeRequest, Consumer<IsrChangeResult>> changes = new LinkedHashMap<>();
+    for (int i = 0; i < request.topics().size(); i++) {
+      AlterPartition.Request.TopicData topic = request.topics().get(i);
+      int slot = i;
+      ResultCollector<Response.PartitionData> partitions =
+          new ResultCollector<>(
+              topic.partitions().size(),
+              all ->
+                  topics.set(
+                      slot, new Response.TopicData(topic.topicName(), topic.topicId(), all)));
+      String name =
+          version < FIRST_WITH_TOPIC_IDS
+              ? topic.topicName()
+              : topicName(controller, topic.topicId());
+      for (int j = 0; j < topic.partitions().size(); j++) {
+        PartitionData partition = topic.partitions().get(j);
+        int resultIndex = j;
+        int partitionIndex = partition.partitionIndex();
+        IsrChangeRequest change =
+            name == null
+                ? null
+                : toIsrChange(
+                    request.brokerId(),
+                    new TopicPartition(name, partitionIndex),
+                    version,
+                    partition);
+        if (change == null) {
+          partitions.set(resultIndex, errorResult(partitionIndex, ErrorCode.UNKNOWN_TOPIC_ID));
+        } else if (changes.putIfAbsent(
+                change,
+                result ->
+                    partitions.set(
+                        resultIndex, toPartitionResponse(version, partitionIndex, result)))
+            != null) {
+          // duplicate entry
+          partitions.set(resultIndex, errorResult(partitionIndex, ErrorCode.INVALID_REQUEST));
+        }
+      }
+    }
+    controller.alterIsrs(
+        changes.keySet(), (change, result) -> requireNonNull(changes.get(change)).accept(result));
+  }
+
+  /**
+   * Returns the name of the topic with this ID. Falls back to the controller's state, because the
+   * image may lag behind a newly elected controller, and an Apache Kafka leader that gets an
+   * unknown topic error does not retry until its epoch changes.
+   */
+  private @Nullable String topicName(ActiveControllerApi controller, Uuid topicId) {
+    TopicImage topic = metadataCache.image().topic(topicId);
+    return topic == null ? controller.topicName(topicId) : topic.name();
+  }
+
+  private static IsrChangeRequest toIsrChange(
+      int leader, TopicPartition topicPartition, int version, PartitionData partition) {
+    boolean epochs = version >= FIRST_WITH_EPOCHS;
+    return new IsrChangeRequest(
+        topicPartition,
+        leader,
+        epochs
+            ? partition.newIsrWithEpochs().stream().map(BrokerState::brokerId).toList()
+            : partition.newIsr(),
+        epochs
+            ? partition.newIsrWithEpochs().stream().map(BrokerState::brokerEpoch).toList()
+            : List.of(),
+        partition.leaderEpoch(),
+        partition.partitionEpoch(),
+        partition.leaderRecoveryState() == 1,
+        version < FIRST_WITH_TOPIC_IDS);
+  }
+
+  private static Response.PartitionData toPartitionResponse(
+      int version, int partition, IsrChangeResult result) {
+    PartitionStateZnode state = result.state();
+    if (result.error() != ErrorCode.NONE || state == null) {
+      boolean unsupportedError =
+          result.error() == ErrorCode.INELIGIBLE_REPLICA && version < FIRST_WITH_TOPIC_IDS;
+      return errorResult(
+          partition, unsupportedError ? ErrorCode.OPERATION_NOT_ATTEMPTED : result.error());
+    }
+    return new Response.PartitionData(
+        partition,
+        ErrorCode.NONE.code(),
+        state.leader(),
+        state.leaderEpoch(),
+        state.isr(),
+        (byte) (state.recovering() ? 1 : 0),
+        result.partitionEpoch());
+  }
+
+  private static Response.PartitionData errorResult(int partition, ErrorCode error) {
+    return new Response.PartitionData(partition, error.code(), 0, 0, List.of(), (byte) 0, 0);
+  }
+}

@@ -1,0 +1,147 @@
+package io.castellan.server.kafka.handler.controller;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.UpdateMetadata;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the change that an UpdateMetadata request makes to the cluster image.
+ *
+ * @param version the request version
+ */
+record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
+  /** The leader ID that marks a deleted partition. A topic is removed with its last partition. */
+  private static final int LEADER_DURING_DELETE = -2;
+
+  private static final long UNKNOWN_EPOCH = -1;
+  private static final int FIRST_WITH_ENDPOINTS = 1;
+  private static final int FIRST_WITH_LISTENERS = 3;
+  private static final List<String> PROTOCOLS =
+      List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
+
+  ClusterDelta deltaFrom(ClusterImage image) {
+    ClusterDelta delta = new ClusterDelta();
+    delta.setController(request.controllerId());
+    Map<Integer, BrokerImage> brokers = new TreeMap<>();
+    for (UpdateMetadata.Request.Broker broker : request.liveBrokers()) {
+      brokers.put(
+          broker.id(),
+          new BrokerImage(broker.id(), UNKNOWN_EPOCH, endpoints(broker), broker.rack()));
+    }
+    delta.setBrokers(brokers);
+    for (UpdateMetadata.Request.TopicState topic : request.topicStates()) {
+      put(
+          delta,
+          brokers.keySet(),
+          image,
+          topic.topicName(),
+          topic.topicId(),
+          topic.partitionStates());
+    }
+    Map<String, List<UpdateMetadata.Request.PartitionState>> byTopic = new LinkedHashMap<>();
+    for (UpdateMetadata.Request.PartitionState state : request.ungroupedPartitionStates()) {
+      byTopic.computeIfAbsent(state.topicName(), topic -> new ArrayList<>()).add(state);
+    }
+    byTopic.forEach(
+        (topic, states) -> put(delta, brokers.keySet(), image, topic, Uuid.ZERO, states));
+    return delta;
+  }
+
+  private List<BrokerEndpoint> endpoints(UpdateMetadata.Request.Broker broker) {
+    if (version < FIRST_WITH_ENDPOINTS) {
+      String plaintext = PROTOCOLS.get(0);
+      return List.of(new BrokerEndpoint(plaintext, plaintext, broker.v0Host(), broker.v0Port()));
+    }
+    List<BrokerEndpoint> endpoints = new ArrayList<>(broker.endpoints().size());
+    for (UpdateMetadata.Request.Endpoint endpoint : broker.endpoints()) {
+      int code = endpoint.securityProtocol();
+      String protocol = code >= 0 && code < PROTOCOLS.size() ? PROTOCOLS.get(code) : "?" + code;
+      endpoints.add(
+          new BrokerEndpoint(
+              version < FIRST_WITH_LISTENERS ? protocol : endpoint.listener(),
+              protocol,
+              endpoint.host(),
+              endpoint.port()));
+    }
+    return endpoints;
+  }
+
+  /**
+   * Updates one topic. Partitions absent from the request are kept, unless the topic was re-created
+   * with a new ID.
+   */
+  private static void put(
+      ClusterDelta delta,
+      Set<Integer> live,
+      ClusterImage image,
+      String name,
+      Uuid id,
+      List<UpdateMetadata.Request.PartitionState> states) {
+    TopicImage before = sameTopic(image.topic(name), id);
+    TreeMap<Integer, UpdateMetadata.Request.PartitionState> changes = new TreeMap<>();
+    states.forEach(state -> changes.put(state.partitionIndex(), state));
+    List<PartitionImage> partitions = new ArrayList<>();
+    for (PartitionImage existing :
+        before == null ? List.<PartitionImage>of() : before.partitions()) {
+      boolean updated = false;
+      while (!changes.isEmpty() && changes.firstKey() <= existing.partition()) {
+        UpdateMetadata.Request.PartitionState state = changes.pollFirstEntry().getValue();
+        updated = state.partitionIndex() == existing.partition();
+        add(partitions, live, state);
+      }
+      if (!updated) {
+        partitions.add(existing);
+      }
+    }
+    changes.values().forEach(state -> add(partitions, live, state));
+    if (partitions.isEmpty()) {
+      delta.removeTopic(name);
+      delta.putTopicConfig(name, Map.of());
+    } else {
+      delta.putTopic(
+          new TopicImage(name, before != null && id.isZero() ? before.id() : id, partitions));
+    }
+  }
+
+  private static void add(
+      List<PartitionImage> partitions,
+      Set<Integer> live,
+      UpdateMetadata.Request.PartitionState state) {
+    if (state.leader() != LEADER_DURING_DELETE) {
+      partitions.add(
+          new PartitionImage(
+              state.partitionIndex(),
+              state.leader(),
+              state.leaderEpoch(),
+              state.replicas(),
+              state.isr(),
+              state.zkVersion(),
+              // An offline replica on a live broker is in a failed log directory.
+              state.offlineReplicas().isEmpty()
+                  ? List.of()
+                  : state.offlineReplicas().stream().filter(live::contains).toList()));
+    }
+  }
+
+  /**
+   * Returns the previous state of the topic, or null if that was a different topic with the same
+   * name.
+   */
+  private static @Nullable TopicImage sameTopic(@Nullable TopicImage before, Uuid id) {
+    return before == null || id.isZero() || before.id().isZero() || before.id().equals(id)
+        ? before
+        : null;
+  }
+}

@@ -1,0 +1,40 @@
+package io.castellan.server.kafka.handler.controller;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.UpdateMetadata;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+
+/**
+ * Handles UpdateMetadata: the controller sends the live brokers and partition states that this
+ * broker reports to clients. Each request lists all live brokers but only the changed partitions.
+ * The response is sent once clients can see the update.
+ *
+ * <p>Versions 0 to 8. Version 1 adds multiple endpoints per broker, 2 racks, 3 listener names, 4
+ * offline replicas, 5 the broker epoch (KIP-380) and grouping by topic, and 7 topic IDs.
+ */
+public final class UpdateMetadataHandler
+    implements ApiHandler<UpdateMetadata.Request, UpdateMetadata.Response> {
+  private final ControlPlaneContext controlPlane;
+
+  public UpdateMetadataHandler(ControlPlaneContext controlPlane) {
+    this.controlPlane = controlPlane;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      UpdateMetadata.Request request,
+      KafkaResponder<UpdateMetadata.Response> responder) {
+    ErrorCode epochError =
+        controlPlane.validateEpochs(request.controllerEpoch(), request.brokerEpoch());
+    if (epochError != ErrorCode.NONE) {
+      responder.send(new UpdateMetadata.Response(epochError.code()));
+      return;
+    }
+    controlPlane.publish(
+        image -> new UpdateMetadataDeltaBuilder(request, context.version()).deltaFrom(image),
+        () -> responder.send(new UpdateMetadata.Response(ErrorCode.NONE.code())));
+  }
+}

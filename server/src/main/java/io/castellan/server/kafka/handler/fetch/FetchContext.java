@@ -1,0 +1,165 @@
+package io.castellan.server.kafka.handler.fetch;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.Fetch;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The partitions that one Fetch request reads, and its link to the fetch session that filters the
+ * response. Owned by the request.
+ */
+public final class FetchContext {
+
+  /**
+   * The session's part of a Fetch response.
+   *
+   * @param error {@code NONE}, or a top-level error that replaces all partition data
+   * @param sessionId the id of the session, or 0 if there is none
+   * @param included the indexes of the partitions to include in the response
+   */
+  public record Result(ErrorCode error, int sessionId, BitSet included) {}
+
+  private final FetchSessionCache sessions;
+  private final ErrorCode error;
+  private final @Nullable FetchSession session;
+  private final boolean follower;
+  private final boolean usesTopicIds;
+  private final int epoch;
+  private List<FetchPartition> partitions;
+
+  FetchContext(
+      FetchSessionCache sessions,
+      ErrorCode error,
+      @Nullable FetchSession session,
+      Fetch.Request request,
+      boolean usesTopicIds,
+      List<FetchPartition> partitions,
+      int epoch) {
+    this.sessions = sessions;
+    this.error = error;
+    this.session = session;
+    // a delayed fetch must not retain the request
+    this.follower = FetchSessionCache.isFollower(request);
+
+    this.usesTopicIds = usesTopicIds;
+    this.partitions = partitions;
+    this.epoch = epoch;
+  }
+
+  /** Returns the fetch session error, or {@code NONE}. */
+  public ErrorCode error() {
+    return error;
+  }
+
+  /** Returns the id of the existing session that this request continues, or 0. */
+  public int sessionId() {
+    return session == null ? FetchSessionCache.NO_SESSION : session.id();
+  }
+
+  /** Returns true if the request has neither a session nor partitions. */
+  public boolean isEmpty() {
+    return session == null && partitions.isEmpty();
+  }
+
+  /**
+   * Parks caught-up partitions, so that this and later requests skip them until {@link
+   * FetchPartition#wake} is called or the park timeout expires.
+   *
+   * @return false if nothing was parked, because there is no session or a newer request has taken
+   *     it over
+   */
+  public boolean park(List<FetchPartition> caughtUp) {
+    FetchSession claimed = claim();
+    if (claimed == null) {
+      return false;
+    }
+    claimed.park(caughtUp);
+    claimed.release();
+    return true;
+  }
+
+  /** Registers a one-shot listener that runs when a parked partition has new records. */
+  public void onWakeup(Runnable listener) {
+    if (session != null) {
+      session.wakeups().listen(listener);
+    }
+  }
+
+  /** Reloads the partition list to include partitions that have been woken. */
+  public void refresh() {
+    FetchSession claimed = claim();
+    if (claimed != null) {
+      partitions = claimed.activePartitions();
+      claimed.release();
+    }
+  }
+
+  /**
+   * Claims the session, which the caller must release promptly. Returns null if there is no session
+   * or another request has taken it over.
+   */
+  private @Nullable FetchSession claim() {
+    if (session == null || !session.claim()) {
+      return null;
+    }
+    if (session.epoch() != epoch) {
+      session.release();
+      return null;
+    }
+    return session;
+  }
+
+  /** Returns the partitions to read, in read order. */
+  public List<FetchPartition> partitions() {
+    return partitions;
+  }
+
+  /**
+   * Completes the request, creating or updating its session.
+   *
+   * @param responses one response per partition, in read order
+   */
+  public Result finish(List<Fetch.Response.PartitionData> responses) {
+    BitSet included = new BitSet(responses.size());
+    if (session == null) {
+      included.set(0, responses.size());
+      return new Result(ErrorCode.NONE, openSession(responses), included);
+    }
+    FetchSession claimed = claim();
+    if (claimed == null) {
+      return new Result(ErrorCode.INVALID_FETCH_SESSION_EPOCH, session.id(), included);
+    }
+    try {
+      for (int i = 0; i < responses.size(); i++) {
+        addIfChanged(claimed, i, responses.get(i), included);
+      }
+      return new Result(ErrorCode.NONE, session.id(), included);
+    } finally {
+      claimed.release();
+    }
+  }
+
+  private void addIfChanged(
+      FetchSession claimed, int index, Fetch.Response.PartitionData response, BitSet included) {
+    FetchPartition partition = partitions.get(index);
+    if (partition.mustRespond(response)) {
+      partition.recordSent(response);
+      included.set(index);
+      if (FetchPartition.recordsBytes(response) > 0) {
+        claimed.moveToEnd(partition);
+      }
+    }
+  }
+
+  private int openSession(List<Fetch.Response.PartitionData> responses) {
+    if (epoch != FetchSessionCache.INITIAL_EPOCH) {
+      return FetchSessionCache.NO_SESSION;
+    }
+    for (int i = 0; i < responses.size(); i++) {
+      partitions.get(i).recordSent(responses.get(i));
+    }
+    return sessions.create(follower, usesTopicIds, partitions);
+  }
+}

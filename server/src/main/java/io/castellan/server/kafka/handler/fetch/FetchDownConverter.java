@@ -1,0 +1,81 @@
+package io.castellan.server.kafka.handler.fetch;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.Expansion;
+import io.castellan.server.kafka.log.FetchIsolation;
+import io.castellan.server.kafka.log.LogReadResult;
+import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.storage.StorageException;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Down-converts fetched batches for clients that need an older message format. Reads files, so it
+ * must not run on an event loop.
+ */
+final class FetchDownConverter {
+  private static final Logger log = LoggerFactory.getLogger(FetchDownConverter.class);
+
+  private final int version;
+  private final FetchIsolation isolation;
+  private final Executor executor;
+
+  FetchDownConverter(int version, FetchIsolation isolation, Executor executor) {
+    this.version = version;
+    this.isolation = isolation;
+    this.executor = executor;
+  }
+
+  /**
+   * Down-converts a slice. If it holds nothing that the client can use, such as only transaction
+   * markers, continues with the following data, up to the limit of the isolation level.
+   *
+   * @param result the partition result that the slice belongs to
+   * @param found the slice; this method takes ownership of it
+   */
+  PartitionFetchResult convert(PartitionFetchResult result, LogSlice found, LogView view) {
+    long offset = result.target().request().fetchOffset();
+    LogSlice slice = found;
+    try {
+      while (true) {
+        DownConvertedSlice.StartResult conversion =
+            DownConvertedSlice.start(
+                slice, conversionOptions(result, slice.sizeInBytes()), executor);
+        if (conversion.error() != ErrorCode.NONE) {
+          return PartitionFetchResult.failed(result.topic(), result.target(), conversion.error());
+        }
+        if (conversion.records() != null) {
+          return result.withRecords(conversion.records());
+        }
+        if (conversion.nextOffset() <= offset) {
+          return result.withoutSlice();
+        }
+        offset = conversion.nextOffset();
+        LogReadResult read = view.read(offset, result.maxBytes(), isolation, true);
+        if (read.slice() == null) {
+          return result.withoutSlice();
+        }
+        slice = read.slice();
+      }
+    } catch (StorageException | OutOfMemoryError e) {
+      log.error(
+          "Failed to read the log for down-conversion partition={}-{}",
+          result.topic(),
+          result.target().request().partition(),
+          e);
+      return PartitionFetchResult.failed(
+          result.topic(), result.target(), ErrorCode.KAFKA_STORAGE_ERROR);
+    }
+  }
+
+  private DownConvertedSlice.Params conversionOptions(PartitionFetchResult result, int sliceBytes) {
+    return new DownConvertedSlice.Params(
+        version < 2 ? 0 : 1,
+        result.target().request().fetchOffset(),
+        result.maxBytes(),
+        version < 3,
+        Expansion.maxForRequest(sliceBytes));
+  }
+}

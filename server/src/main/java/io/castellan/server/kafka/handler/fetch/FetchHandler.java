@@ -1,0 +1,135 @@
+package io.castellan.server.kafka.handler.fetch;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.server.config.FetchLimits;
+import io.castellan.server.kafka.handler.BrokerTopicStats;
+import io.castellan.server.kafka.handler.ClusterLookup;
+import io.castellan.server.kafka.handler.PartitionLookup;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
+import io.castellan.server.lane.Clock;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles Fetch: reads batches from this broker's partitions, and delays the response while too few
+ * bytes are available.
+ *
+ * <p>Versions 0 to 18. The response refers to batches in their files; a partition's last batch may
+ * be truncated by the size limits. The first partition with data returns at least one whole batch,
+ * however large (KIP-74).
+ *
+ * <ul>
+ *   <li>Versions 0 to 3: batches are down-converted while they are sent, to magic 0 up to version 1
+ *       and to magic 1 up to version 3. If {@code message.downconversion.enable} is false, the
+ *       result is {@code UNSUPPORTED_VERSION}. Up to version 2 the partition limit also applies to
+ *       the first message, which is truncated, so the client must retry with a larger limit.
+ *       Followers are rejected, because their logs would differ from the leader's and lack
+ *       transaction markers. (Apache Kafka keeps the older formats on disk in such clusters.)
+ *   <li>Version 4 adds read_committed with aborted transactions, 7 fetch sessions (KIP-227), 9 the
+ *       leader epoch (KIP-320), 10 zstd, 12 diverging epochs (KIP-595), 13 topic IDs, and 16 the
+ *       new leader's endpoint (KIP-951).
+ *   <li>Difference from Apache Kafka: if only transaction markers follow an old consumer's offset,
+ *       Apache Kafka sends an unreadable entry that some clients mistake for an oversized message.
+ *       Castellan reads or waits for the next records instead.
+ * </ul>
+ */
+public final class FetchHandler implements ApiHandler<Fetch.Request, Fetch.Response> {
+  private static final Logger log = LoggerFactory.getLogger(FetchHandler.class);
+
+  /** The first version that identifies topics by ID. */
+  static final int FIRST_WITH_TOPIC_IDS = 13;
+
+  private final PartitionLookup partitions;
+  private final FetchSessionCache sessions;
+  private final Executor readExecutor;
+  private final FetchLimits limits;
+  private final Map<EventExecutor, BackfillScheduler> schedulersByLoop = new ConcurrentHashMap<>();
+  private final BrokerTopicStats topicStats;
+  private final ReplicationThrottle throttle;
+  private volatile boolean loggedOldFollower;
+
+  /**
+   * Creates the handler.
+   *
+   * @param table the partitions that this broker hosts
+   * @param cluster looks up the other partitions
+   * @param sessions the broker's fetch session cache
+   * @param readExecutor runs blocking disk reads
+   * @param limits the limits on response size and backfill
+   * @param topicStats records fetch metrics
+   * @param throttle the leader-side replication throttle
+   */
+  public FetchHandler(
+      PartitionTable table,
+      ClusterLookup cluster,
+      FetchSessionCache sessions,
+      Executor readExecutor,
+      FetchLimits limits,
+      BrokerTopicStats topicStats,
+      ReplicationThrottle throttle) {
+    this.partitions = new PartitionLookup(table, cluster);
+    this.sessions = sessions;
+    this.readExecutor = readExecutor;
+    this.limits = limits;
+    this.topicStats = topicStats;
+    this.throttle = throttle;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context, Fetch.Request request, KafkaResponder<Fetch.Response> responder) {
+    FetchContext fetchContext =
+        sessions.newContext(request, context.version() >= FIRST_WITH_TOPIC_IDS);
+    if (fetchContext.error() != ErrorCode.NONE) {
+      responder.send(errorResponse(fetchContext.error(), FetchSessionCache.NO_SESSION));
+      return;
+    }
+    if (context.version() < FetchPass.FIRST_WITH_BATCHES
+        && request.replicaId() >= 0
+        && !loggedOldFollower) {
+      loggedOldFollower = true;
+      log.warn(
+          "Rejecting fetches from a follower that requests a message format older than Kafka 0.11."
+              + " Raise inter.broker.protocol.version on all brokers that use such a version"
+              + " brokerId={}",
+          request.replicaId());
+    }
+    BackfillScheduler backfillScheduler =
+        schedulersByLoop.computeIfAbsent(context.eventLoop(), this::newBackfillScheduler);
+    new DelayedFetch(
+            partitions,
+            context,
+            request,
+            fetchContext,
+            responder,
+            readExecutor,
+            backfillScheduler,
+            limits.maxBytes(),
+            topicStats,
+            throttle)
+        .start();
+  }
+
+  private BackfillScheduler newBackfillScheduler(EventExecutor loop) {
+    return new BackfillScheduler(
+        (delayNanos, task) -> loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS),
+        Clock.SYSTEM,
+        limits.backfillPercent());
+  }
+
+  /** Returns a response without partitions, with at most a session-level error. */
+  static Fetch.Response errorResponse(ErrorCode error, int sessionId) {
+    return new Fetch.Response(0, error.code(), sessionId, List.of(), List.of());
+  }
+}

@@ -1,0 +1,201 @@
+package io.castellan.server.kafka.handler.fetch;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Fetch;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * An incremental fetch session: the partitions that one client keeps fetching without listing them
+ * in every request (KIP-227). A thread must claim the session before reading or changing it; the
+ * fields that other threads read for eviction are volatile.
+ *
+ * <p>Partitions with nothing new for a follower are parked and skipped until they are woken, so the
+ * cost of a fetch is proportional to what changed. All partitions are woken periodically.
+ */
+final class FetchSession {
+  /** The epoch of a session's first incremental request. */
+  static final int FIRST_EPOCH = 1;
+
+  /** Identifies a partition within a session. */
+  record Key(String topic, Uuid topicId, int partition) implements Comparable<Key> {
+    /** Keeps hash map lookups fast when a client picks topic names with colliding hash codes. */
+    @Override
+    public int compareTo(Key other) {
+      int order = Integer.compare(partition, other.partition);
+      order = order != 0 ? order : topicId.compareTo(other.topicId);
+      return order != 0 ? order : topic.compareTo(other.topic);
+    }
+  }
+
+  private final int id;
+  private final boolean follower;
+  private final boolean usesTopicIds;
+  private final long createdMs;
+  private final AtomicBoolean claimed = new AtomicBoolean();
+  private final Map<Key, FetchPartition> partitions = new HashMap<>();
+
+  /** The partitions that are not parked, in read order. */
+  private final LinkedHashSet<FetchPartition> active = new LinkedHashSet<>();
+
+  private final FetchSessionWakeups wakeups = new FetchSessionWakeups();
+  private long lastWakeAllMs;
+  private int epoch = FIRST_EPOCH;
+  private volatile long lastUsedMs;
+  private volatile int size;
+
+  FetchSession(
+      int id,
+      boolean follower,
+      boolean usesTopicIds,
+      List<FetchPartition> initialPartitions,
+      long nowMs) {
+    this.id = id;
+    this.follower = follower;
+    this.usesTopicIds = usesTopicIds;
+    this.createdMs = nowMs;
+    this.lastUsedMs = nowMs;
+    this.lastWakeAllMs = nowMs;
+    initialPartitions.forEach(
+        partition -> {
+          if (partitions.putIfAbsent(keyOf(partition), partition) == null) {
+            add(partition);
+          }
+        });
+    this.size = partitions.size();
+  }
+
+  int id() {
+    return id;
+  }
+
+  boolean isFollower() {
+    return follower;
+  }
+
+  /**
+   * Returns true if the session's requests use topic ids, which must not change within a session.
+   */
+  boolean usesTopicIds() {
+    return usesTopicIds;
+  }
+
+  long createdMs() {
+    return createdMs;
+  }
+
+  long lastUsedMs() {
+    return lastUsedMs;
+  }
+
+  /** Returns the number of partitions in the session. */
+  int size() {
+    return size;
+  }
+
+  /** Tries to take exclusive access to the session. Returns false if another thread holds it. */
+  boolean claim() {
+    return claimed.compareAndSet(false, true);
+  }
+
+  void release() {
+    claimed.set(false);
+  }
+
+  /** Returns the session epoch that the next request must carry. */
+  int epoch() {
+    return epoch;
+  }
+
+  void advance(long nowMs) {
+    lastUsedMs = nowMs;
+    wakeups.onFetch(nowMs);
+    epoch = nextEpoch(epoch);
+  }
+
+  static int nextEpoch(int epoch) {
+    return epoch == Integer.MAX_VALUE ? FIRST_EPOCH : epoch + 1;
+  }
+
+  /** Applies the added, updated and forgotten partitions of an incremental fetch request. */
+  void update(Fetch.Request request) {
+    for (Fetch.Request.Topic topic : request.topics()) {
+      for (Fetch.Request.Partition requested : topic.partitions()) {
+        Key key = new Key(topic.topic(), topic.topicId(), requested.partition());
+        FetchPartition existing = partitions.get(key);
+        if (existing == null) {
+          FetchPartition added = new FetchPartition(topic.topic(), topic.topicId(), requested);
+          partitions.put(key, added);
+          add(added);
+        } else {
+          existing.updateRequest(requested);
+          active.add(existing);
+        }
+      }
+    }
+    for (Fetch.Request.ForgottenTopic topic : request.forgottenTopicsData()) {
+      for (int partition : topic.partitions()) {
+        FetchPartition forgotten =
+            partitions.remove(new Key(topic.topic(), topic.topicId(), partition));
+        if (forgotten != null) {
+          active.remove(forgotten);
+          forgotten.detachFromSession();
+        }
+      }
+    }
+    size = partitions.size();
+  }
+
+  private void add(FetchPartition partition) {
+    partition.attachToSession(wakeups);
+    active.add(partition);
+  }
+
+  /**
+   * Wakes all parked partitions if {@code intervalMs} has passed since they were last all woken.
+   */
+  void wakeAll(long nowMs, long intervalMs) {
+    if (nowMs - lastWakeAllMs >= intervalMs) {
+      lastWakeAllMs = nowMs;
+      active.addAll(partitions.values());
+    }
+  }
+
+  /** Returns the partitions that are not parked, in read order. */
+  List<FetchPartition> activePartitions() {
+    wakeups.drain(
+        woken -> {
+          if (partitions.get(keyOf(woken)) == woken) {
+            active.add(woken);
+          }
+        });
+    return new ArrayList<>(active);
+  }
+
+  /** Parks the partitions, so that fetches skip them until they are woken. */
+  void park(List<FetchPartition> caughtUp) {
+    caughtUp.forEach(active::remove);
+  }
+
+  FetchSessionWakeups wakeups() {
+    return wakeups;
+  }
+
+  /**
+   * Moves a partition that returned records to the end of the read order, so that other partitions
+   * are not starved.
+   */
+  void moveToEnd(FetchPartition partition) {
+    if (active.remove(partition)) {
+      active.add(partition);
+    }
+  }
+
+  static Key keyOf(FetchPartition partition) {
+    return new Key(partition.topic(), partition.topicId(), partition.request().partition());
+  }
+}

@@ -1,0 +1,310 @@
+package io.castellan.server.kafka.handler.fetch;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.server.lane.Clock;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The broker's fetch sessions (KIP-227), limited to {@code
+ * max.incremental.fetch.session.cache.slots}. Thread-safe.
+ *
+ * <p>When the cache is full, the least recently used session is evicted if it has been idle for
+ * over two minutes. Otherwise the lowest-priority evictable session is evicted if the new session
+ * has a higher priority: followers rank above consumers, then more partitions above fewer. A
+ * session is evictable after two minutes, or at once if it is a consumer's and the new session is a
+ * follower's.
+ */
+public final class FetchSessionCache {
+  /** The session id that means no session. */
+  public static final int NO_SESSION = 0;
+
+  /** The epoch of a full fetch request that asks for a new session. */
+  static final int INITIAL_EPOCH = 0;
+
+  /** The epoch of a full fetch request that does not want a session. */
+  static final int FINAL_EPOCH = -1;
+
+  /** The age, or idle time, after which a session may be evicted. */
+  static final long MIN_EVICTION_AGE_MS = 120_000;
+
+  /** Limit on the total partitions in all sessions. Each costs about 250 bytes of heap. */
+  static final int MAX_PARTITIONS =
+      (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 2048);
+
+  /** Up to this many partitions, a pairwise duplicate check is cheaper than a hash map. */
+  private static final int LINEAR_SCAN_MAX_PARTITIONS = 64;
+
+  private static final int CONSUMER_REPLICA_ID = -1;
+
+  /** The longest legal topic name. Longer names are never cached. */
+  private static final int MAX_TOPIC_NAME_LENGTH = 249;
+
+  private final int slots;
+  private final Clock clock;
+  private final long maxParkMs;
+  private final ConcurrentHashMap<Integer, FetchSession> sessions = new ConcurrentHashMap<>();
+  private final AtomicBoolean creating = new AtomicBoolean();
+
+  /**
+   * Creates an empty cache.
+   *
+   * @param slots the maximum number of sessions
+   * @param maxParkMs the longest time that a partition stays parked; see {@link FetchContext#park}
+   */
+  public FetchSessionCache(int slots, Clock clock, long maxParkMs) {
+    this.slots = slots;
+    this.clock = clock;
+    this.maxParkMs = maxParkMs;
+  }
+
+  /**
+   * Returns the fetch context for a request, looking up and updating its session.
+   *
+   * @param usesTopicIds whether the request version identifies topics by id
+   */
+  public FetchContext newContext(Fetch.Request request, boolean usesTopicIds) {
+    if (request.sessionEpoch() == INITIAL_EPOCH || request.sessionEpoch() == FINAL_EPOCH) {
+      if (request.sessionId() != NO_SESSION) {
+        sessions.remove(request.sessionId());
+      }
+      return new FetchContext(
+          this,
+          ErrorCode.NONE,
+          null,
+          request,
+          usesTopicIds,
+          requestedPartitions(request),
+          request.sessionEpoch());
+    }
+    FetchSession session = sessions.get(request.sessionId());
+    if (session == null) {
+      return failed(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, request);
+    }
+    if (!session.claim()) {
+      return failed(ErrorCode.INVALID_FETCH_SESSION_EPOCH, request);
+    }
+    try {
+      return resume(session, request, usesTopicIds);
+    } finally {
+      session.release();
+    }
+  }
+
+  private FetchContext resume(FetchSession session, Fetch.Request request, boolean usesTopicIds) {
+    if (session.epoch() != request.sessionEpoch()) {
+      return failed(ErrorCode.INVALID_FETCH_SESSION_EPOCH, request);
+    }
+    if (session.usesTopicIds() != usesTopicIds) {
+      return failed(ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR, request);
+    }
+    if (hasOversizedTopicName(request)) {
+      sessions.remove(session.id(), session);
+      // the client falls back to full fetch requests
+      return failed(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, request);
+    }
+    int before = session.size();
+    session.update(request);
+    if (session.size() > before && partitionCount() > MAX_PARTITIONS) {
+      sessions.remove(session.id(), session);
+      return failed(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, request);
+    }
+    if (session.size() == 0) {
+      sessions.remove(session.id(), session);
+      return new FetchContext(
+          this,
+          ErrorCode.NONE,
+          null,
+          request,
+          usesTopicIds,
+          requestedPartitions(request),
+          FINAL_EPOCH);
+    }
+    long nowMs = clock.monotonicMs();
+    session.advance(nowMs);
+    session.wakeAll(nowMs, maxParkMs);
+    return new FetchContext(
+        this,
+        ErrorCode.NONE,
+        session,
+        request,
+        usesTopicIds,
+        session.activePartitions(),
+        session.epoch());
+  }
+
+  private FetchContext failed(ErrorCode error, Fetch.Request request) {
+    return new FetchContext(this, error, null, request, false, List.of(), FINAL_EPOCH);
+  }
+
+  private static List<FetchPartition> requestedPartitions(Fetch.Request request) {
+    List<FetchPartition> partitions = new ArrayList<>();
+    for (Fetch.Request.Topic topic : request.topics()) {
+      for (Fetch.Request.Partition requested : topic.partitions()) {
+        partitions.add(new FetchPartition(topic.topic(), topic.topicId(), requested));
+      }
+    }
+    return partitions.size() <= LINEAR_SCAN_MAX_PARTITIONS && !hasDuplicates(partitions)
+        ? partitions
+        : deduplicate(partitions);
+  }
+
+  private static boolean hasDuplicates(List<FetchPartition> partitions) {
+    for (int i = 1; i < partitions.size(); i++) {
+      FetchPartition one = partitions.get(i);
+      for (int j = 0; j < i; j++) {
+        FetchPartition other = partitions.get(j);
+        if (one.request().partition() == other.request().partition()
+            && one.topicId().equals(other.topicId())
+            && one.topic().equals(other.topic())) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Removes duplicate partitions as Apache Kafka does: the last entry wins and takes the position
+   * of the first.
+   */
+  private static List<FetchPartition> deduplicate(List<FetchPartition> partitions) {
+    Map<FetchSession.Key, FetchPartition> last = new LinkedHashMap<>(2 * partitions.size());
+    partitions.forEach(partition -> last.put(FetchSession.keyOf(partition), partition));
+    return last.size() == partitions.size() ? partitions : new ArrayList<>(last.values());
+  }
+
+  static boolean isFollower(Fetch.Request request) {
+    return request.replicaId() > CONSUMER_REPLICA_ID
+        || request.replicaState().replicaId() > CONSUMER_REPLICA_ID;
+  }
+
+  /**
+   * Creates a session if the cache has or can make space for it.
+   *
+   * @return the session id, or {@link #NO_SESSION}
+   */
+  int create(boolean follower, boolean usesTopicIds, List<FetchPartition> partitions) {
+    if (slots == 0
+        || partitions.isEmpty()
+        || partitions.stream()
+            .anyMatch(partition -> partition.topic().length() > MAX_TOPIC_NAME_LENGTH)) {
+      return NO_SESSION;
+    }
+    if (!creating.compareAndSet(false, true)) {
+      // another thread is creating a session; the client retries with its next request
+      return NO_SESSION;
+    }
+    try {
+      long nowMs = clock.monotonicMs();
+
+      int id = freeId();
+      if (!makeSpace(follower, partitions.size(), id, nowMs)) {
+        return NO_SESSION;
+      }
+      sessions.put(id, new FetchSession(id, follower, usesTopicIds, partitions, nowMs));
+      return id;
+    } finally {
+      creating.set(false);
+    }
+  }
+
+  /**
+   * Returns true if a topic name is longer than the legal maximum and would exceed the
+   * per-partition memory estimate.
+   */
+  private static boolean hasOversizedTopicName(Fetch.Request request) {
+    for (Fetch.Request.Topic topic : request.topics()) {
+      if (topic.topic().length() > MAX_TOPIC_NAME_LENGTH) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private int freeId() {
+    int id;
+    do {
+      id = ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
+    } while (sessions.containsKey(id));
+    return id;
+  }
+
+  private boolean makeSpace(boolean follower, int size, int id, long nowMs) {
+    if (partitionCount() + size > MAX_PARTITIONS) {
+      // Abandoned sessions must not hold the partition budget forever.
+      sessions.values().removeIf(session -> nowMs - session.lastUsedMs() > MIN_EVICTION_AGE_MS);
+      if (partitionCount() + size > MAX_PARTITIONS) {
+        return false;
+      }
+    }
+    if (sessions.size() < slots) {
+      return true;
+    }
+    FetchSession victim = findEvictionCandidate(follower, size, id, nowMs);
+    return victim != null && sessions.remove(victim.id(), victim);
+  }
+
+  private @Nullable FetchSession findEvictionCandidate(
+      boolean follower, int size, int id, long nowMs) {
+    FetchSession oldest = null;
+    FetchSession lowestPriority = null;
+    for (FetchSession session : sessions.values()) {
+      if (oldest == null || session.lastUsedMs() < oldest.lastUsedMs()) {
+        oldest = session;
+      }
+      boolean evictable =
+          nowMs - session.createdMs() > MIN_EVICTION_AGE_MS || (follower && !session.isFollower());
+      if (evictable && (lowestPriority == null || compare(session, lowestPriority) < 0)) {
+        lowestPriority = session;
+      }
+    }
+    if (oldest != null && nowMs - oldest.lastUsedMs() > MIN_EVICTION_AGE_MS) {
+      return oldest;
+    }
+    boolean newSessionHasPriority =
+        lowestPriority != null
+            && compare(
+                    follower,
+                    size,
+                    id,
+                    lowestPriority.isFollower(),
+                    lowestPriority.size(),
+                    lowestPriority.id())
+                >= 0;
+    return newSessionHasPriority ? lowestPriority : null;
+  }
+
+  private static int compare(FetchSession a, FetchSession b) {
+    return compare(a.isFollower(), a.size(), a.id(), b.isFollower(), b.size(), b.id());
+  }
+
+  private static int compare(
+      boolean followerA, int sizeA, int idA, boolean followerB, int sizeB, int idB) {
+    if (followerA != followerB) {
+      return followerA ? 1 : -1;
+    }
+    return sizeA != sizeB ? Integer.compare(sizeA, sizeB) : Integer.compare(idA, idB);
+  }
+
+  /** Returns the number of cached sessions. */
+  public int count() {
+    return sessions.size();
+  }
+
+  /** Returns the total number of partitions in all sessions. */
+  public int partitionCount() {
+    int count = 0;
+    for (FetchSession session : sessions.values()) {
+      count += session.size();
+    }
+    return count;
+  }
+}

@@ -1,0 +1,249 @@
+package io.castellan.server.kafka.handler.fetch;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.ListOffsets;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.handler.ClusterLookup;
+import io.castellan.server.kafka.handler.DiskReadExecutor;
+import io.castellan.server.kafka.handler.PartitionLookup;
+import io.castellan.server.kafka.log.FetchIsolation;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.segment.TimestampAndOffset;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.PartitionRole;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.storage.StorageException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles ListOffsets: finds offsets by timestamp or at the ends of a partition.
+ *
+ * <p>Versions 0 to 11. A timestamp yields the first record at or after it. Negative values select
+ * the latest offset (-1: the high watermark, or the last stable offset for read_committed), the
+ * earliest offset (-2), the record with the largest timestamp (-3, version 7), the earliest local
+ * offset (-4, version 8), or a tiered storage offset (-5, version 9; -6, version 11). Castellan has
+ * no tiered storage, so the last two return no offset. Version 0 returns a list of segment base
+ * offsets instead.
+ */
+public final class ListOffsetsHandler
+    implements ApiHandler<ListOffsets.Request, ListOffsets.Response> {
+  private static final Logger log = LoggerFactory.getLogger(ListOffsetsHandler.class);
+
+  private static final long LATEST = -1;
+  private static final long EARLIEST = -2;
+  private static final long MAX_TIMESTAMP = -3;
+  private static final long EARLIEST_LOCAL = -4;
+  private static final long LATEST_TIERED = -5;
+  private static final long EARLIEST_PENDING_UPLOAD = -6;
+
+  private static final int CONSUMER_REPLICA_ID = -1;
+
+  /** The replica ID of tools that compare replicas. Followers serve these requests too. */
+  private static final int DEBUGGING_REPLICA_ID = -2;
+
+  private final PartitionLookup partitions;
+  private final DiskReadExecutor reads;
+  private final Clock clock;
+
+  /**
+   * Creates the handler.
+   *
+   * @param table the partitions that this broker hosts
+   * @param cluster looks up the other partitions
+   * @param reads runs blocking disk reads
+   */
+  public ListOffsetsHandler(
+      PartitionTable table, ClusterLookup cluster, Executor reads, Clock clock) {
+    this.partitions = new PartitionLookup(table, cluster);
+    this.reads = new DiskReadExecutor(reads);
+    this.clock = clock;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      ListOffsets.Request request,
+      KafkaResponder<ListOffsets.Response> responder) {
+    if (needsDiskAccess(context, request)) {
+      reads.respondAsync(context, responder, () -> find(context, request));
+    } else {
+      responder.send(find(context, request));
+    }
+  }
+
+  /**
+   * Returns whether the request reads files. The earliest and latest offsets are in memory, but
+   * timestamp searches and version 0 need the disk.
+   */
+  private static boolean needsDiskAccess(RequestContext context, ListOffsets.Request request) {
+    return context.version() == 0
+        || request.topics().stream()
+            .flatMap(topic -> topic.partitions().stream())
+            .anyMatch(
+                requested -> requested.timestamp() >= 0 || requested.timestamp() == MAX_TIMESTAMP);
+  }
+
+  private ListOffsets.Response find(RequestContext context, ListOffsets.Request request) {
+    FetchIsolation isolation = isolation(request);
+    Set<TopicPartition> duplicates = findDuplicates(request);
+    List<ListOffsets.Response.TopicResponse> topics = new ArrayList<>(request.topics().size());
+    for (ListOffsets.Request.Topic topic : request.topics()) {
+      List<ListOffsets.Response.PartitionResponse> partitionResponses =
+          new ArrayList<>(topic.partitions().size());
+
+      boolean allowed = context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic.name());
+      for (ListOffsets.Request.Partition requested : topic.partitions()) {
+        if (!allowed) {
+          partitionResponses.add(errorResult(requested, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
+          continue;
+        }
+        partitionResponses.add(
+            duplicates.contains(new TopicPartition(topic.name(), requested.partitionIndex()))
+                ? errorResult(requested, ErrorCode.INVALID_REQUEST)
+                : find(
+                    context,
+                    topic.name(),
+                    requested,
+                    isolation,
+                    request.replicaId() == DEBUGGING_REPLICA_ID));
+      }
+      topics.add(new ListOffsets.Response.TopicResponse(topic.name(), partitionResponses));
+    }
+    return new ListOffsets.Response(0, topics);
+  }
+
+  private static Set<TopicPartition> findDuplicates(ListOffsets.Request request) {
+    Set<TopicPartition> seen = new HashSet<>();
+    Set<TopicPartition> duplicates = new HashSet<>();
+    for (ListOffsets.Request.Topic topic : request.topics()) {
+      for (ListOffsets.Request.Partition requested : topic.partitions()) {
+        TopicPartition partition = new TopicPartition(topic.name(), requested.partitionIndex());
+        if (!seen.add(partition)) {
+          duplicates.add(partition);
+        }
+      }
+    }
+    return duplicates;
+  }
+
+  private static FetchIsolation isolation(ListOffsets.Request request) {
+    if (request.replicaId() != CONSUMER_REPLICA_ID) {
+      return FetchIsolation.LOG_END;
+    }
+    return request.isolationLevel() == 1
+        ? FetchIsolation.TXN_COMMITTED
+        : FetchIsolation.HIGH_WATERMARK;
+  }
+
+  private ListOffsets.Response.PartitionResponse find(
+      RequestContext context,
+      String topic,
+      ListOffsets.Request.Partition requested,
+      FetchIsolation isolation,
+      boolean allowsFollower) {
+    if (!supportsTimestamp(context.version(), requested.timestamp())) {
+      return errorResult(requested, ErrorCode.UNSUPPORTED_VERSION);
+    }
+    PartitionLookup.Result found =
+        partitions.findReadable(topic, requested.partitionIndex(), allowsFollower);
+    if (found.partition() == null) {
+      return errorResult(requested, found.error());
+    }
+    PartitionRole role = found.partition().role();
+    ErrorCode fenced = role.checkLeaderEpoch(requested.currentLeaderEpoch());
+    if (fenced != ErrorCode.NONE) {
+      return errorResult(requested, fenced);
+    }
+    LogView view = found.partition().view();
+    try {
+      if (context.version() == 0) {
+        return new ListOffsets.Response.PartitionResponse(
+            requested.partitionIndex(),
+            ErrorCode.NONE.code(),
+            view.segmentOffsetsBefore(
+                requested.timestamp(), requested.maxNumOffsets(), isolation, clock.wallClockMs()),
+            -1,
+            -1,
+            -1);
+      }
+      TimestampAndOffset offset = find(view, requested.timestamp(), isolation, role.leaderEpoch());
+      boolean atEnd =
+          requested.timestamp() == LATEST
+              || (offset.offset() < 0 && requested.timestamp() >= MAX_TIMESTAMP);
+      if (atEnd && isolation != FetchIsolation.LOG_END && view.isHighWatermarkBehindEpochStart()) {
+        return errorResult(requested, notAvailable(context.version())); // KIP-207
+      }
+      return new ListOffsets.Response.PartitionResponse(
+          requested.partitionIndex(),
+          ErrorCode.NONE.code(),
+          List.of(),
+          offset.timestamp(),
+          offset.offset(),
+          context.version() < 4 ? -1 : offset.leaderEpoch());
+    } catch (StorageException e) {
+      log.error(
+          "Failed to read the log for a ListOffsets request partition={}-{}",
+          topic,
+          requested.partitionIndex(),
+          e);
+      found.partition().onReadFailure();
+      return errorResult(requested, ErrorCode.KAFKA_STORAGE_ERROR);
+    }
+  }
+
+  private static ErrorCode notAvailable(int version) {
+    return version < 5 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.OFFSET_NOT_AVAILABLE;
+  }
+
+  private static boolean supportsTimestamp(int version, long timestamp) {
+    if (timestamp >= EARLIEST) {
+      return true;
+    }
+    if (timestamp == MAX_TIMESTAMP) {
+      return version >= 7;
+    }
+    if (timestamp == EARLIEST_LOCAL) {
+      return version >= 8;
+    }
+    if (timestamp == LATEST_TIERED) {
+      return version >= 9;
+    }
+    return timestamp == EARLIEST_PENDING_UPLOAD && version >= 11;
+  }
+
+  private static TimestampAndOffset find(
+      LogView view, long timestamp, FetchIsolation isolation, int leaderEpoch) {
+    TimestampAndOffset none = new TimestampAndOffset(-1, -1, -1);
+    if (timestamp == LATEST) {
+      return new TimestampAndOffset(-1, view.maxReadOffset(isolation), leaderEpoch);
+    }
+    if (timestamp == EARLIEST || timestamp == EARLIEST_LOCAL) {
+      long start = view.logStartOffset();
+      return new TimestampAndOffset(-1, start, view.leaderEpochForOffset(start));
+    }
+    if (timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD) {
+      return none;
+    }
+    TimestampAndOffset found =
+        timestamp == MAX_TIMESTAMP
+            ? view.offsetOfMaxTimestamp()
+            : view.offsetForTimestamp(timestamp);
+    return found != null && found.offset() < view.maxReadOffset(isolation) ? found : none;
+  }
+
+  private static ListOffsets.Response.PartitionResponse errorResult(
+      ListOffsets.Request.Partition requested, ErrorCode error) {
+    return new ListOffsets.Response.PartitionResponse(
+        requested.partitionIndex(), error.code(), List.of(), -1, -1, -1);
+  }
+}

@@ -1,0 +1,31 @@
+package io.castellan.server.kafka.handler.fetch;
+
+import io.castellan.kafka.protocol.schema.RecordsStream;
+import io.castellan.kafka.protocol.schema.Streamable;
+import io.castellan.server.kafka.log.LogSlice;
+import io.netty.channel.DefaultFileRegion;
+
+/**
+ * A log slice as a Netty file region. It must be a {@link DefaultFileRegion}, because the native
+ * transport uses sendfile only for those. The file belongs to the segment, so deallocating the
+ * region releases the segment instead of closing the file.
+ */
+final class LogSliceFileRegion extends DefaultFileRegion implements Streamable {
+  private final LogSlice slice;
+
+  /** Takes ownership of the slice. */
+  LogSliceFileRegion(LogSlice slice) {
+    super(slice.channel(), slice.position(), slice.sizeInBytes());
+    this.slice = slice;
+  }
+
+  @Override
+  public RecordsStream stream() {
+    return ChunkedSliceStream.buffered(slice);
+  }
+
+  @Override
+  protected void deallocate() {
+    slice.release();
+  }
+}

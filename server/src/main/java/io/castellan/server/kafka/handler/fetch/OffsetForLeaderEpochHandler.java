@@ -1,0 +1,72 @@
+package io.castellan.server.kafka.handler.fetch;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
+import io.castellan.server.kafka.handler.ClusterLookup;
+import io.castellan.server.kafka.handler.PartitionLookup;
+import io.castellan.server.kafka.log.LeaderEpochFileCache;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Handles OffsetForLeaderEpoch: returns the end offset of a leader epoch, so that a follower or
+ * consumer can detect log truncation (KIP-101, KIP-279, KIP-320).
+ *
+ * <p>Versions 0 to 4. Version 1 also returns the epoch that was found. Version 2 adds the client's
+ * current leader epoch. An unknown epoch gets -1 for both epoch and offset.
+ */
+public final class OffsetForLeaderEpochHandler
+    implements ApiHandler<OffsetForLeaderEpoch.Request, OffsetForLeaderEpoch.Response> {
+  private final PartitionLookup partitions;
+
+  public OffsetForLeaderEpochHandler(PartitionTable table, ClusterLookup cluster) {
+    this.partitions = new PartitionLookup(table, cluster);
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      OffsetForLeaderEpoch.Request request,
+      KafkaResponder<OffsetForLeaderEpoch.Response> responder) {
+    List<OffsetForLeaderEpoch.Response.OffsetForLeaderTopicResult> topics =
+        new ArrayList<>(request.topics().size());
+    for (OffsetForLeaderEpoch.Request.OffsetForLeaderTopic topic : request.topics()) {
+      List<OffsetForLeaderEpoch.Response.EpochEndOffset> ends =
+          new ArrayList<>(topic.partitions().size());
+      boolean allowed =
+          context.authorizeClusterWithoutLogging(KafkaAclOperation.CLUSTER_ACTION)
+              || context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic.topic());
+      for (OffsetForLeaderEpoch.Request.OffsetForLeaderPartition requested : topic.partitions()) {
+        ends.add(
+            allowed
+                ? endOffsetForEpoch(topic.topic(), requested)
+                : new OffsetForLeaderEpoch.Response.EpochEndOffset(
+                    ErrorCode.TOPIC_AUTHORIZATION_FAILED.code(), requested.partition(), -1, -1));
+      }
+      topics.add(new OffsetForLeaderEpoch.Response.OffsetForLeaderTopicResult(topic.topic(), ends));
+    }
+    responder.send(new OffsetForLeaderEpoch.Response(0, topics));
+  }
+
+  private OffsetForLeaderEpoch.Response.EpochEndOffset endOffsetForEpoch(
+      String topic, OffsetForLeaderEpoch.Request.OffsetForLeaderPartition requested) {
+    PartitionLookup.Result found = partitions.findLeader(topic, requested.partition());
+    ErrorCode error =
+        found.partition() == null
+            ? found.error()
+            : found.partition().role().checkLeaderEpoch(requested.currentLeaderEpoch());
+    if (found.partition() == null || error != ErrorCode.NONE) {
+      return new OffsetForLeaderEpoch.Response.EpochEndOffset(
+          error.code(), requested.partition(), -1, -1);
+    }
+    LeaderEpochFileCache.Entry end =
+        found.partition().view().endOffsetForEpoch(requested.leaderEpoch());
+    return new OffsetForLeaderEpoch.Response.EpochEndOffset(
+        ErrorCode.NONE.code(), requested.partition(), end.epoch(), end.startOffset());
+  }
+}

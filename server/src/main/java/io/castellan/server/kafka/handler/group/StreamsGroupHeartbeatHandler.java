@@ -1,0 +1,160 @@
+package io.castellan.server.kafka.handler.group;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
+import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response.Status;
+import io.castellan.server.kafka.admin.StreamsInternalTopicCreator;
+import io.castellan.server.kafka.admin.ValidatedTopic;
+import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.common.GroupKind;
+import io.castellan.server.kafka.group.streams.ConfiguredTopology.InternalTopic;
+import io.castellan.server.kafka.group.streams.StreamsGroup;
+import io.castellan.server.kafka.group.streams.StreamsGroupException;
+import io.castellan.server.kafka.group.streams.StreamsHeartbeatRequest;
+import io.castellan.server.kafka.group.streams.StreamsHeartbeatResult;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Handles StreamsGroupHeartbeat: a streams group member joins, stays alive or leaves, and receives
+ * its tasks (KIP-1071). The application's internal topics are created with the caller's
+ * permissions. Versions 0 and 1.
+ */
+public final class StreamsGroupHeartbeatHandler
+    implements ApiHandler<StreamsGroupHeartbeat.Request, StreamsGroupHeartbeat.Response> {
+  private static final byte MISSING_INTERNAL_TOPICS = 3;
+
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
+  private final StreamsInternalTopicCreator internalTopics;
+
+  public StreamsGroupHeartbeatHandler(
+      CoordinatorRouter<GroupCoordinatorShard> groups, StreamsInternalTopicCreator internalTopics) {
+    this.groups = groups;
+    this.internalTopics = internalTopics;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      StreamsGroupHeartbeat.Request request,
+      KafkaResponder<StreamsGroupHeartbeat.Response> responder) {
+    try {
+      StreamsHeartbeatValidator.check(context, request);
+    } catch (StreamsGroupException e) {
+      responder.send(StreamsHeartbeatResult.forError(e.code(), e.errorMessage()).response());
+      return;
+    }
+    StreamsHeartbeatRequest heartbeat =
+        new StreamsHeartbeatRequest(
+            request, context.clientId(), context.connection().clientHost(), context.version());
+    Consumer<StreamsHeartbeatResult> done = outcome -> finish(context, outcome, responder);
+    String groupId = request.groupId();
+    boolean isJoin = request.memberEpoch() == 0;
+    groups.submit(
+        groupId,
+        (shard, nowMs, out) ->
+            shard.withGroup(
+                groupId,
+                GroupKind.STREAMS,
+                StreamsGroup.class,
+                isJoin,
+                group -> group.heartbeat(heartbeat, done, nowMs, out),
+                error ->
+                    out.respond(
+                        done,
+                        StreamsHeartbeatResult.forError(
+                            error,
+                            error != ErrorCode.GROUP_ID_NOT_FOUND
+                                ? ""
+                                : shard.group(groupId) == null
+                                    ? (request.memberEpoch() < 0 ? "Group " : "Streams group ")
+                                        + groupId
+                                        + " not found."
+                                    : "Group " + groupId + " is not a streams group.")),
+                nowMs,
+                out),
+        error -> responder.send(StreamsHeartbeatResult.forError(error, "").response()));
+  }
+
+  private void finish(
+      RequestContext context,
+      StreamsHeartbeatResult outcome,
+      KafkaResponder<StreamsGroupHeartbeat.Response> responder) {
+    if (outcome.topicsToCreate().isEmpty()) {
+      responder.send(outcome.response());
+      return;
+    }
+    boolean canCreateAnyTopic = context.authorizeClusterWithoutLogging(KafkaAclOperation.CREATE);
+    List<ValidatedTopic.Spec> topicsToCreate = new ArrayList<>();
+    List<String> unauthorized = new ArrayList<>();
+    for (InternalTopic topic : outcome.topicsToCreate()) {
+      if (canCreateAnyTopic || context.authorizeTopic(KafkaAclOperation.CREATE, topic.name())) {
+        topicsToCreate.add(
+            new ValidatedTopic.Spec(
+                topic.name(),
+                topic.partitionCount(),
+                topic.replicationFactor(),
+                new HashMap<>(),
+                new HashMap<>(topic.config())));
+      } else {
+        unauthorized.add(topic.name());
+      }
+    }
+    // Read the previous failures before retrying, so that the waiting member learns the cause.
+    List<String> failures =
+        internalTopics.failures(topicsToCreate.stream().map(ValidatedTopic.Spec::name).toList());
+    internalTopics.create(topicsToCreate, 2 * outcome.response().heartbeatIntervalMs());
+    StringBuilder details = new StringBuilder();
+    if (!unauthorized.isEmpty()) {
+      details
+          .append("; Unauthorized to CREATE on topics ")
+          .append(String.join(", ", unauthorized))
+          .append('.');
+    }
+    if (!failures.isEmpty()) {
+      details.append("; Creation failed: ").append(String.join(", ", failures)).append('.');
+    }
+    responder.send(
+        details.isEmpty()
+            ? outcome.response()
+            : withStatusDetails(outcome.response(), details.toString()));
+  }
+
+  private static StreamsGroupHeartbeat.Response withStatusDetails(
+      StreamsGroupHeartbeat.Response response, String details) {
+    List<Status> before = response.status();
+    List<Status> statuses =
+        (before == null ? List.<Status>of() : before)
+            .stream()
+                .map(
+                    status ->
+                        status.statusCode() == MISSING_INTERNAL_TOPICS
+                            ? new Status(status.statusCode(), status.statusDetail() + details)
+                            : status)
+                .toList();
+    return new StreamsGroupHeartbeat.Response(
+        response.throttleTimeMs(),
+        response.errorCode(),
+        response.errorMessage(),
+        response.memberId(),
+        response.memberEpoch(),
+        response.heartbeatIntervalMs(),
+        response.acceptableRecoveryLagLegacy(),
+        response.taskOffsetIntervalMs(),
+        response.acceptableRecoveryLag(),
+        statuses,
+        response.activeTasks(),
+        response.standbyTasks(),
+        response.warmupTasks(),
+        response.topologyDescriptionRequired(),
+        response.endpointInformationEpoch(),
+        response.partitionsByUserEndpoint());
+  }
+}

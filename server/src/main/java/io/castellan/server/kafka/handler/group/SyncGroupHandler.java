@@ -1,0 +1,90 @@
+package io.castellan.server.kafka.handler.group;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.SyncGroup;
+import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.classic.ClassicSyncRequest;
+import io.castellan.server.kafka.group.classic.ClassicSyncResult;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Handles SyncGroup: the group leader submits all assignments, and each member receives its own.
+ * The response is sent once the assignments are stored.
+ *
+ * <p>Versions 0 to 5. From version 5 the member's protocol type and name are checked (KIP-559).
+ */
+public final class SyncGroupHandler implements ApiHandler<SyncGroup.Request, SyncGroup.Response> {
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
+
+  public SyncGroupHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
+    this.groups = groups;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      SyncGroup.Request request,
+      KafkaResponder<SyncGroup.Response> responder) {
+    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
+      responder.send(encode(ClassicSyncResult.forError(ErrorCode.GROUP_AUTHORIZATION_FAILED)));
+      return;
+    }
+    Map<String, Bytes> assignments = new HashMap<>();
+    for (SyncGroup.Request.Assignment assignment : request.assignments()) {
+      assignments.put(assignment.memberId(), assignment.assignment());
+    }
+    ClassicSyncRequest sync =
+        new ClassicSyncRequest(
+            request.memberId(),
+            request.groupInstanceId(),
+            request.generationId(),
+            request.protocolType(),
+            request.protocolName(),
+            assignments);
+    CoordinatorRuntime.Task<GroupCoordinatorShard> task =
+        (shard, nowMs, out) -> {
+          // the frame counts against the memory limit while queued, but not during a sync that may
+          // wait for minutes
+          context.releaseFrame();
+          shard
+              .classic()
+              .sync(request.groupId(), sync, result -> responder.send(encode(result)), nowMs, out);
+        };
+    Consumer<ErrorCode> onError =
+        error -> responder.send(encode(ClassicSyncResult.forError(mapLoadInProgress(error))));
+    if (assignments.isEmpty()) {
+      groups.submitBrief(request.groupId(), task, onError);
+    } else {
+      // the leader's request writes and distributes every member's assignment
+      groups.submit(request.groupId(), task, onError);
+    }
+  }
+
+  /**
+   * Makes the member rejoin while the coordinator is loading, since the join phase is lost. Clients
+   * treat COORDINATOR_LOAD_IN_PROGRESS as fatal for SyncGroup.
+   */
+  private static ErrorCode mapLoadInProgress(ErrorCode rejection) {
+    return rejection == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+        ? ErrorCode.REBALANCE_IN_PROGRESS
+        : rejection;
+  }
+
+  private static SyncGroup.Response encode(ClassicSyncResult result) {
+    return new SyncGroup.Response(
+        0,
+        result.error().code(),
+        result.protocolType(),
+        result.protocolName(),
+        result.assignment());
+  }
+}

@@ -1,0 +1,217 @@
+package io.castellan.server.kafka.handler.metadata;
+
+import io.castellan.kafka.protocol.message.Metadata.Response.Topic;
+import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.WireWriter;
+import io.castellan.kafka.protocol.schema.WrittenList;
+import io.castellan.server.kafka.handler.AuthorizedOperations;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.util.IllegalReferenceCountException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches the encoded topic entries of Metadata responses, because hundreds of clients request the
+ * same metadata at once after a broker fails. Thread-safe.
+ *
+ * <p>Entries are cached per listener and API version. A topic is encoded on first use, and again
+ * only after it changes or the set of live brokers does. The list of all topics is one buffer that
+ * all responses share, so slow clients do not each hold a copy.
+ *
+ * <p>The cache is lock-free: two threads that miss the same topic both encode it, and one result is
+ * kept. The shared buffer is released when it is replaced, but responses in flight retain it. The
+ * garbage collector frees the last buffer, and any that is leaked by a response that fails to
+ * encode.
+ */
+final class EncodedTopicMetadataCache {
+  /** Maximum number of listener and version combinations. Exceeding it clears the cache. */
+  private static final int MAX_CACHE_KEYS = 16;
+
+  /** Clients with the same listener and version get identical topic entries. */
+  private record CacheKey(String listener, int version) {}
+
+  private record EncodedTopic(TopicImage topic, byte[] bytes) {}
+
+  private record EncodedTopicList(Map<String, TopicImage> topics, ByteBuf bytes) {
+    /** Returns a retained duplicate of the buffer, or null if it has already been released. */
+    @Nullable ByteBuf retainedDuplicateOrNull() {
+      try {
+        return bytes.retainedDuplicate();
+      } catch (IllegalReferenceCountException replaced) {
+        return null;
+      }
+    }
+  }
+
+  /** Its buffers are freed on release, or otherwise by the garbage collector. */
+  private final ByteBufAllocator buffers = new UnpooledByteBufAllocator(true, true, false);
+
+  private final Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
+  private final ConcurrentHashMap<CacheKey, CacheEntry> entries = new ConcurrentHashMap<>();
+
+  /** Returns the entries of all topics. */
+  List<Topic> all(TopicMetadataBuilder builder) {
+    return new WrittenList<>() {
+      private @Nullable List<TopicImage> images;
+
+      @Override
+      public int size() {
+        return builder.image().topics().size();
+      }
+
+      @Override
+      public Topic get(int index) {
+        if (images == null) {
+          images = List.copyOf(builder.image().topics().values());
+        }
+        return builder.topic(images.get(index), AuthorizedOperations.OMITTED);
+      }
+
+      @Override
+      protected void writeElements(WireWriter out) {
+        out.writeShared(entryFor(builder).all(builder));
+      }
+    };
+  }
+
+  /**
+   * Returns the entries of the given topics.
+   *
+   * @param topics for each topic, a {@link TopicImage} if its entry is the same for all clients,
+   *     otherwise the {@link Topic} entry itself
+   */
+  List<Topic> selected(TopicMetadataBuilder builder, List<Record> topics) {
+    return new WrittenList<>() {
+      @Override
+      public int size() {
+        return topics.size();
+      }
+
+      @Override
+      public Topic get(int index) {
+        return topics.get(index) instanceof TopicImage image
+            ? builder.topic(image, AuthorizedOperations.OMITTED)
+            : (Topic) topics.get(index);
+      }
+
+      @Override
+      protected void writeElements(WireWriter out) {
+        CacheEntry entry = entryFor(builder);
+        for (Record topic : topics) {
+          if (topic instanceof TopicImage image) {
+            out.buffer().writeBytes(entry.encodedTopic(builder, image));
+          } else {
+            codecs.of(Topic.class, builder.version()).write((Topic) topic, out);
+          }
+        }
+      }
+    };
+  }
+
+  private CacheEntry entryFor(TopicMetadataBuilder builder) {
+    CacheKey key = new CacheKey(builder.listener(), builder.version());
+    CacheEntry cached = entries.get(key);
+    if (cached != null && cached.isValidFor(builder.image())) {
+      return cached;
+    }
+    if (cached == null && entries.size() >= MAX_CACHE_KEYS) {
+      entries.keySet().forEach(this::evict);
+    }
+    CacheEntry created = new CacheEntry(builder.image().brokers());
+    CacheEntry previous = entries.put(key, created);
+    if (previous != null) {
+      previous.release();
+    }
+    return created;
+  }
+
+  private void evict(CacheKey key) {
+    CacheEntry evicted = entries.remove(key);
+    if (evicted != null) {
+      evicted.release();
+    }
+  }
+
+  /** The cached topics of one listener and version, valid while the live brokers are unchanged. */
+  private final class CacheEntry {
+    private final Map<Integer, BrokerImage> brokers;
+    private final ConcurrentHashMap<String, EncodedTopic> encodedTopics = new ConcurrentHashMap<>();
+    private final AtomicReference<@Nullable EncodedTopicList> allTopics = new AtomicReference<>();
+
+    CacheEntry(Map<Integer, BrokerImage> brokers) {
+      this.brokers = brokers;
+    }
+
+    /**
+     * Returns whether the entry matches the image's brokers and has not accumulated deleted topics.
+     */
+    boolean isValidFor(ClusterImage image) {
+      return brokers == image.brokers() && encodedTopics.size() <= image.topics().size();
+    }
+
+    byte[] encodedTopic(TopicMetadataBuilder builder, TopicImage topic) {
+      EncodedTopic cached = encodedTopics.get(topic.name());
+      if (cached != null && cached.topic.equals(topic)) {
+        return cached.bytes;
+      }
+      byte[] bytes = write(builder, topic);
+      encodedTopics.put(topic.name(), new EncodedTopic(topic, bytes));
+      return bytes;
+    }
+
+    private byte[] write(TopicMetadataBuilder builder, TopicImage topic) {
+      Codec<Topic> codec = codecs.of(Topic.class, builder.version());
+      ByteBuf buffer = buffers.heapBuffer(codec.expectedBytes());
+      try {
+        codec.write(builder.topic(topic, AuthorizedOperations.OMITTED), buffer);
+        return ByteBufUtil.getBytes(buffer);
+      } finally {
+        buffer.release();
+      }
+    }
+
+    /** Returns the concatenated entries of all topics. The caller must release the buffer. */
+    ByteBuf all(TopicMetadataBuilder builder) {
+      Map<String, TopicImage> topics = builder.image().topics();
+      EncodedTopicList cached = allTopics.get();
+      ByteBuf shared =
+          cached != null && cached.topics == topics ? cached.retainedDuplicateOrNull() : null;
+      if (shared != null) {
+        return shared;
+      }
+      List<byte[]> all = new ArrayList<>(topics.size());
+      int size = 0;
+      for (TopicImage topic : topics.values()) {
+        byte[] bytes = encodedTopic(builder, topic);
+        all.add(bytes);
+        size = Math.addExact(size, bytes.length);
+      }
+      ByteBuf bytes = buffers.directBuffer(size, size);
+      all.forEach(bytes::writeBytes);
+      ByteBuf first = bytes.retainedDuplicate();
+      release(allTopics.getAndSet(new EncodedTopicList(topics, bytes)));
+      return first;
+    }
+
+    void release() {
+      release(allTopics.getAndSet(null));
+    }
+
+    private static void release(@Nullable EncodedTopicList replaced) {
+      if (replaced != null) {
+        replaced.bytes.release();
+      }
+    }
+  }
+}

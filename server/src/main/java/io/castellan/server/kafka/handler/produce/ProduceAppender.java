@@ -1,0 +1,158 @@
+package io.castellan.server.kafka.handler.produce;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.handler.TxnErrors;
+import io.castellan.server.kafka.log.AppendResult;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.log.producer.VerificationGuard;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.AppendRequest;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
+import io.castellan.server.kafka.txn.core.TxnProducer;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Appends produced batches, with transaction verification (KIP-890). A transactional batch that
+ * would start a transaction in its partition is held back until the coordinator confirms the
+ * transaction, and is then appended again. Otherwise a delayed batch could open a transaction that
+ * never ends. All other batches have no extra cost.
+ *
+ * <p>Clients up to Produce version 11 add the partition to the transaction themselves; for later
+ * versions the same coordinator request adds it.
+ */
+public final class ProduceAppender {
+  private static final int ABORTABLE_SINCE = 11;
+  private static final int ADDED_SINCE = 12;
+
+  private final TxnPartitionVerifier membership;
+  private final BooleanSupplier verificationEnabled;
+
+  /**
+   * Creates an appender.
+   *
+   * @param verificationEnabled the value of {@code transaction.partition.verification.enable}:
+   *     whether to verify partitions that the client has added itself
+   */
+  public ProduceAppender(TxnPartitionVerifier membership, BooleanSupplier verificationEnabled) {
+    this.membership = membership;
+    this.verificationEnabled = verificationEnabled;
+  }
+
+  /**
+   * The request parameters that apply to a batch.
+   *
+   * @param onWritten runs at most once, when the batch is in the log and only waits for
+   *     replication; its buffer is no longer used after that
+   */
+  record AppendOptions(
+      RequestContext context,
+      @Nullable String transactionalId,
+      short acks,
+      int timeoutMs,
+      Runnable onWritten) {}
+
+  /**
+   * Appends the records. Called on the connection's event loop; {@code callback} may run on any
+   * thread.
+   */
+  void append(
+      PartitionProxy partition,
+      ByteBuf records,
+      AppendOptions options,
+      Consumer<AppendResult> callback) {
+    String transactionalId = options.transactionalId;
+    RecordBatch batch = transactionalBatch(records);
+    if (batch == null) {
+      partition.append(append(records, options, null, callback), options.context.taskBatcher());
+      return;
+    }
+    if (transactionalId == null) {
+      callback.accept(errorResult(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, null));
+      return;
+    }
+    boolean addsPartition = options.context.version() >= ADDED_SINCE;
+    if (!addsPartition && !verificationEnabled.getAsBoolean()) {
+      partition.append(append(records, options, null, callback), options.context.taskBatcher());
+      return;
+    }
+    TxnProducer producer =
+        new TxnProducer(transactionalId, batch.producerId(), batch.producerEpoch());
+    VerificationGuard guard = new VerificationGuard();
+    partition.append(
+        append(
+            records,
+            options,
+            guard,
+            firstAttempt -> {
+              if (!guard.isVerificationRequired()) {
+                callback.accept(firstAttempt);
+                return;
+              }
+              Consumer<ErrorCode> onCoordinatorResponse =
+                  error -> {
+                    if (error == ErrorCode.NONE) {
+                      partition.append(append(records, options, guard, callback));
+                    } else {
+                      callback.accept(errorResult(error, options.context));
+                    }
+                  };
+              if (addsPartition) {
+                membership.add(producer, partition.topicPartition(), onCoordinatorResponse);
+              } else {
+                membership.verify(producer, partition.topicPartition(), onCoordinatorResponse);
+              }
+            }),
+        options.context.taskBatcher());
+  }
+
+  private static AppendRequest append(
+      ByteBuf records,
+      AppendOptions options,
+      @Nullable VerificationGuard guard,
+      Consumer<AppendResult> callback) {
+    return new AppendRequest(
+        records,
+        AppendOrigin.CLIENT,
+        options.acks,
+        options.timeoutMs,
+        -1,
+        guard,
+        options.onWritten,
+        callback);
+  }
+
+  /** Returns the first batch if it is transactional, otherwise null. */
+  private static @Nullable RecordBatch transactionalBatch(ByteBuf records) {
+    int index = records.readerIndex();
+    if (records.readableBytes() < RecordBatch.HEADER_SIZE
+        || records.getByte(index + RecordBatch.MAGIC_OFFSET) != RecordBatch.MAGIC) {
+      return null;
+    }
+    RecordBatch batch = new RecordBatch().wrap(records, index);
+    return batch.isTransactional() ? batch : null;
+  }
+
+  private static AppendResult errorResult(ErrorCode error, @Nullable RequestContext context) {
+    ErrorCode clientError = context == null ? error : toProducerError(error, context.version());
+    String message =
+        clientError == error
+            ? null
+            : "Unable to verify the partition has been added to the transaction. Underlying error: "
+                + error;
+    return new AppendResult(clientError, message, List.of(), -1, -1, -1, -1, false);
+  }
+
+  /** Maps a coordinator error to one that producers of this version handle correctly. */
+  private static ErrorCode toProducerError(ErrorCode error, int version) {
+    return error == ErrorCode.CONCURRENT_TRANSACTIONS && version >= ADDED_SINCE
+        ? error
+        : TxnErrors.fromCoordinator(
+            error, version >= ABORTABLE_SINCE, ErrorCode.NOT_ENOUGH_REPLICAS);
+  }
+}

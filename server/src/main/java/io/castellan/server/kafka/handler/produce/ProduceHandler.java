@@ -1,0 +1,77 @@
+package io.castellan.server.kafka.handler.produce;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Produce;
+import io.castellan.server.kafka.handler.BrokerTopicStats;
+import io.castellan.server.kafka.handler.ClusterLookup;
+import io.castellan.server.kafka.handler.PartitionLookup;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.PartitionTable;
+
+/**
+ * Handles Produce: appends record batches to the partitions that this broker leads.
+ *
+ * <p>Versions 0 to 13. With acks=0 there is no response, and an error closes the connection. With
+ * acks=1 the response is sent once the leader's log has the records, and with acks=-1 once all
+ * in-sync replicas have them. An invalid record fails its batch but no other partition of the
+ * request.
+ *
+ * <p>Versions 0 to 2 accept any message format and up-convert formats 0 and 1 to one batch of
+ * format 2. From version 3 the records must be one batch of format 2, which may be transactional.
+ * Version 4 adds {@code KAFKA_STORAGE_ERROR}, 5 the log start offset, 7 zstd, 8 per-record errors,
+ * 10 leader hints (KIP-951), and 13 topic IDs.
+ */
+public final class ProduceHandler implements ApiHandler<Produce.Request, Produce.Response> {
+  /** The first version that identifies topics only by ID (KIP-516). */
+  static final int FIRST_WITH_TOPIC_IDS = 13;
+
+  private final PartitionLookup partitions;
+  private final ProduceAppender appender;
+  private final BrokerTopicStats topicStats;
+  private final Runnable onTopicWithoutId;
+
+  /**
+   * Creates the handler.
+   *
+   * @param table the partitions that this broker hosts
+   * @param cluster looks up the other partitions
+   * @param appender appends the batches
+   * @param topicStats records produce metrics
+   * @param onTopicWithoutId called when a producer sends the zero topic ID; it should stop
+   *     advertising the versions that need topic IDs before the producer reconnects
+   */
+  public ProduceHandler(
+      PartitionTable table,
+      ClusterLookup cluster,
+      ProduceAppender appender,
+      BrokerTopicStats topicStats,
+      Runnable onTopicWithoutId) {
+    this.onTopicWithoutId = onTopicWithoutId;
+    this.appender = appender;
+    this.topicStats = topicStats;
+    this.partitions = new PartitionLookup(table, cluster);
+  }
+
+  @Override
+  public void handle(
+      RequestContext context, Produce.Request request, KafkaResponder<Produce.Response> responder) {
+    if (context.version() >= FIRST_WITH_TOPIC_IDS && hasTopicWithoutId(request)) {
+      onTopicWithoutId.run();
+      // the producer could not match a response for the zero ID to a topic
+      responder.close("the Produce request has a topic without a topic ID");
+      return;
+    }
+    new PendingProduce(partitions, appender, topicStats, context, request, responder).start();
+  }
+
+  private static boolean hasTopicWithoutId(Produce.Request request) {
+    for (Produce.Request.TopicProduceData topic : request.topicData()) {
+      if (topic.topicId().equals(Uuid.ZERO)) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,166 @@
+package io.castellan.server.kafka.handler.security;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
+import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Request.ScramCredentialDeletion;
+import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Request.ScramCredentialUpsertion;
+import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Response.Result;
+import io.castellan.server.auth.ScramHash;
+import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.handler.AdminChangeLimiter;
+import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.handler.config.EntityConfigUpdater;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.zk.data.EntityNameSanitizer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles AlterUserScramCredentials: sets and deletes SCRAM credentials, whose passwords arrive
+ * already salted (KIP-554). Only the controller handles it. Version 0.
+ */
+public final class AlterUserScramCredentialsHandler
+    implements ApiHandler<AlterUserScramCredentials.Request, AlterUserScramCredentials.Response> {
+  private static final int MIN_ITERATIONS = 4096;
+  private static final int MAX_ITERATIONS = 16_384;
+
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+
+  public AlterUserScramCredentialsHandler(MetadataCache metadataCache, ZkStores zkStores) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      AlterUserScramCredentials.Request request,
+      KafkaResponder<AlterUserScramCredentials.Response> responder) {
+    Map<String, AlterUserScramCredentials.Request> byUser = byUser(request);
+    List<String> users = new ArrayList<>(byUser.keySet());
+    AdminError limitError = AdminChangeLimiter.checkResources(users.size());
+    ResultCollector<Result> outcomes =
+        new ResultCollector<>(
+            users.size(), all -> responder.send(new AlterUserScramCredentials.Response(0, all)));
+    for (int i = 0; i < users.size(); i++) {
+      int slot = i;
+      String user = users.get(i);
+      Consumer<AdminError> done =
+          error -> outcomes.set(slot, new Result(user, error.code().code(), error.message()));
+      if (!metadataCache.isController()) {
+        done.accept(new AdminError(ErrorCode.NOT_CONTROLLER, null));
+      } else if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
+        done.accept(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
+      } else if (limitError != null) {
+        done.accept(limitError);
+      } else {
+        try {
+          alter(user, changes(user, Objects.requireNonNull(byUser.get(user))), done);
+        } catch (AdminValidationException e) {
+          done.accept(e.error());
+        }
+      }
+    }
+  }
+
+  /** Splits the request by user name. */
+  private static Map<String, AlterUserScramCredentials.Request> byUser(
+      AlterUserScramCredentials.Request request) {
+    Map<String, AlterUserScramCredentials.Request> parts = new TreeMap<>();
+    Function<String, AlterUserScramCredentials.Request> empty =
+        user -> new AlterUserScramCredentials.Request(new ArrayList<>(), new ArrayList<>());
+    request
+        .deletions()
+        .forEach(entry -> parts.computeIfAbsent(entry.name(), empty).deletions().add(entry));
+    request
+        .upsertions()
+        .forEach(entry -> parts.computeIfAbsent(entry.name(), empty).upsertions().add(entry));
+    return parts;
+  }
+
+  /** Returns the new credentials by mechanism; a null value deletes the credential. */
+  private static Map<String, @Nullable String> changes(
+      String user, AlterUserScramCredentials.Request request) throws AdminValidationException {
+    if (user.isEmpty()) {
+      throw new AdminValidationException(
+          ErrorCode.UNACCEPTABLE_CREDENTIAL, "Username must not be empty");
+    }
+    Map<String, @Nullable String> changes = new TreeMap<>();
+    Set<ScramHash> seen = new HashSet<>();
+    for (ScramCredentialDeletion deletion : request.deletions()) {
+      changes.put(hash(deletion.mechanism(), seen).mechanism(), null);
+    }
+    for (ScramCredentialUpsertion upsertion : request.upsertions()) {
+
+      ScramHash hash = hash(upsertion.mechanism(), seen);
+      if (upsertion.iterations() < MIN_ITERATIONS || upsertion.iterations() > MAX_ITERATIONS) {
+        throw new AdminValidationException(
+            ErrorCode.UNACCEPTABLE_CREDENTIAL,
+            upsertion.iterations() < MIN_ITERATIONS ? "Too few iterations" : "Too many iterations");
+      }
+      changes.put(
+          hash.mechanism(),
+          hash.credential(
+                  upsertion.salt().toByteArray(),
+                  upsertion.saltedPassword().toByteArray(),
+                  upsertion.iterations())
+              .text());
+    }
+    return changes;
+  }
+
+  private static ScramHash hash(byte code, Set<ScramHash> seen) throws AdminValidationException {
+    ScramHash hash = ScramHash.forCode(code);
+    if (hash == null) {
+      throw new AdminValidationException(
+          ErrorCode.UNSUPPORTED_SASL_MECHANISM, "Unknown SCRAM mechanism");
+    }
+    if (!seen.add(hash)) {
+      throw new AdminValidationException(
+          ErrorCode.DUPLICATE_RESOURCE,
+          "A user credential cannot be altered twice in the same request");
+    }
+    return hash;
+  }
+
+  /**
+   * Responds only after this broker has applied the change, so that the new password works
+   * immediately.
+   */
+  private void alter(
+      String user, Map<String, @Nullable String> changes, Consumer<AdminError> done) {
+    new EntityConfigUpdater(metadataCache, zkStores, "users/" + EntityNameSanitizer.sanitize(user))
+        .apply(settings -> applyChanges(settings, changes), false, done);
+  }
+
+  private static Map<String, String> applyChanges(
+      Map<String, String> settings, Map<String, @Nullable String> changes)
+      throws AdminValidationException {
+    for (Map.Entry<String, @Nullable String> change : changes.entrySet()) {
+      String value = change.getValue();
+      if (value != null) {
+        settings.put(change.getKey(), value);
+      } else if (settings.remove(change.getKey()) == null) {
+        throw new AdminValidationException(
+            ErrorCode.RESOURCE_NOT_FOUND,
+            "Attempt to delete a user credential that does not exist");
+      }
+    }
+    return settings;
+  }
+}

@@ -1,0 +1,144 @@
+package io.castellan.server.kafka.handler.security;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.CreateAcls;
+import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
+import io.castellan.kafka.protocol.message.CreateAcls.Response.AclCreationResult;
+import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.handler.AdminChangeLimiter;
+import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclEntry;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.ResourcePattern;
+import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.kafka.zk.store.ZkAclStore;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Handles CreateAcls: adds ACLs, with one write per resource. Any broker can handle the request.
+ *
+ * <p>Versions 0 to 3. Version 1 adds prefixed patterns.
+ */
+public final class CreateAclsHandler
+    implements ApiHandler<CreateAcls.Request, CreateAcls.Response> {
+  private static final byte LITERAL = 3;
+  private static final byte PREFIXED = 4;
+
+  private final ZkAclStore store;
+
+  public CreateAclsHandler(ZkAclStore store) {
+    this.store = store;
+  }
+
+  /** The ACLs to add to one resource, and the indexes of their results in the response. */
+  private record Addition(List<KafkaAclEntry> rules, List<Integer> resultIndexes) {}
+
+  @Override
+  public void handle(
+      RequestContext context,
+      CreateAcls.Request request,
+      KafkaResponder<CreateAcls.Response> responder) {
+    List<AclCreation> creations = request.creations();
+    ResultCollector<AclCreationResult> outcomes =
+        new ResultCollector<>(
+            creations.size(), all -> responder.send(new CreateAcls.Response(0, all)));
+    boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER);
+    Map<ResourcePattern, Addition> additions =
+        new TreeMap<>(
+            Comparator.comparing(ResourcePattern::name)
+                .thenComparing(ResourcePattern::type)
+                .thenComparing(ResourcePattern::prefixed));
+    for (int i = 0; i < creations.size(); i++) {
+      try {
+        if (!allowed) {
+          throw new AdminValidationException(
+              ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed.");
+        }
+        if (!context.authorizer().isConfigured()) {
+          throw new AdminValidationException(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER);
+        }
+        KafkaAclEntry rule = toAclEntry(creations.get(i));
+        Addition addition =
+            additions.computeIfAbsent(
+                toResourcePattern(creations.get(i)),
+                key -> new Addition(new ArrayList<>(), new ArrayList<>()));
+        addition.rules.add(rule);
+        addition.resultIndexes.add(i);
+      } catch (AdminValidationException e) {
+        outcomes.set(i, new AclCreationResult(e.error().code().code(), e.error().message()));
+      }
+    }
+    AdminError limitError = AdminChangeLimiter.checkResources(additions.size());
+    if (limitError != null) {
+      AclCreationResult errorResult =
+          new AclCreationResult(limitError.code().code(), limitError.message());
+      additions
+          .values()
+          .forEach(
+              addition -> addition.resultIndexes.forEach(slot -> outcomes.set(slot, errorResult)));
+      return;
+    }
+    additions.forEach(
+        (pattern, addition) ->
+            store.update(
+                pattern,
+                list -> {
+                  list.addAll(addition.rules);
+                  return list;
+                },
+                error ->
+                    addition.resultIndexes.forEach(
+                        slot ->
+                            outcomes.set(
+                                slot,
+                                new AclCreationResult(
+                                    error.code(), AdminError.of(error).message())))));
+  }
+
+  private static ResourcePattern toResourcePattern(AclCreation creation)
+      throws AdminValidationException {
+    ResourceType type = ResourceType.fromCode(creation.resourceType());
+    byte kind = creation.resourcePatternType();
+    if (type == null || (kind != LITERAL && kind != PREFIXED)) {
+      throw new AdminValidationException(
+          ErrorCode.INVALID_REQUEST, "The ACL has an unknown resource type or pattern type.");
+    }
+    if (type == ResourceType.CLUSTER
+        && !creation.resourceName().equals(ResourceType.CLUSTER_NAME)) {
+      throw new AdminValidationException(
+          ErrorCode.INVALID_REQUEST,
+          "The only valid name for the CLUSTER resource is " + ResourceType.CLUSTER_NAME);
+    }
+    if (creation.resourceName().isEmpty()) {
+      throw new AdminValidationException(ErrorCode.INVALID_REQUEST, "Invalid empty resource name");
+    }
+    return new ResourcePattern(type, creation.resourceName(), kind == PREFIXED);
+  }
+
+  private static KafkaAclEntry toAclEntry(AclCreation creation) throws AdminValidationException {
+    KafkaAclOperation operation = KafkaAclOperation.fromCode(creation.operation());
+    if (operation == null || !KafkaAclEntry.isPermission(creation.permissionType())) {
+      throw new AdminValidationException(
+          ErrorCode.INVALID_REQUEST, "The ACL has an unknown operation or permission type.");
+    }
+    if (creation.principal().indexOf(':') <= 0) {
+      throw new AdminValidationException(
+          ErrorCode.INVALID_REQUEST,
+          "expected a string in format principalType:principalName but got "
+              + creation.principal());
+    }
+    return new KafkaAclEntry(
+        creation.principal(),
+        creation.host(),
+        operation,
+        KafkaAclEntry.isAllow(creation.permissionType()));
+  }
+}

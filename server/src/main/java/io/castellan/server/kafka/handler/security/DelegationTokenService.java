@@ -1,0 +1,153 @@
+package io.castellan.server.kafka.handler.security;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.auth.Principal;
+import io.castellan.server.config.DelegationTokenSettings;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.DelegationToken;
+import io.castellan.server.kafka.security.DelegationTokenHmacs;
+import io.castellan.server.kafka.zk.store.ZkDelegationTokenStore;
+import io.castellan.server.lane.Clock;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The logic shared by the four delegation token handlers. Thread-safe. */
+public final class DelegationTokenService {
+  /** The first version whose responses include the token's requester (KIP-373). */
+  private static final int FIRST_WITH_REQUESTER = 3;
+
+  private static final Principal NO_REQUESTER = new Principal("", "");
+
+  private final DelegationTokenSettings settings;
+  private final @Nullable DelegationTokenHmacs secrets;
+  private final ZkDelegationTokenStore store;
+  private final MetadataCache metadataCache;
+  private final Clock clock;
+
+  /**
+   * Creates the service.
+   *
+   * @param secrets null if delegation tokens are disabled
+   */
+  public DelegationTokenService(
+      DelegationTokenSettings settings,
+      @Nullable DelegationTokenHmacs secrets,
+      MetadataCache metadataCache,
+      ZkStores zkStores,
+      Clock clock) {
+    this.settings = settings;
+    this.secrets = secrets;
+    this.store = zkStores.tokenStore();
+    this.metadataCache = metadataCache;
+    this.clock = clock;
+  }
+
+  /**
+   * Returns the error if the client may not make token requests, or NONE. The client must be
+   * authenticated, and not by a token, so that a token cannot be used to extend itself.
+   *
+   * @param requiresController whether the request modifies tokens, which only the controller may do
+   */
+  ErrorCode checkAccess(RequestContext context, boolean requiresController) {
+    if (context.principal().equals(Principal.ANONYMOUS)
+        || context.authenticator().isTokenAuthenticated()) {
+      return ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
+    }
+    if (secrets == null) {
+      return ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
+    }
+    return requiresController && !metadataCache.isController()
+        ? ErrorCode.NOT_CONTROLLER
+        : ErrorCode.NONE;
+  }
+
+  /**
+   * Returns the requester for the response, or an empty principal if the version has no such field.
+   */
+  static Principal requesterForResponse(Principal requester, RequestContext context) {
+    return context.version() >= FIRST_WITH_REQUESTER ? requester : NO_REQUESTER;
+  }
+
+  /** Returns the token's HMAC, which its holder authenticates with. */
+  byte[] secret(DelegationToken token) {
+    return secrets == null ? new byte[0] : secrets.hmac(token);
+  }
+
+  Collection<DelegationToken> all() {
+    return store.tokens().values();
+  }
+
+  /**
+   * Creates a token.
+   *
+   * @param maxLifetimeMs how long the token can be renewed, capped at the configured maximum; 0 or
+   *     less means that maximum
+   * @param done receives the error code and the token
+   */
+  void create(
+      Principal owner,
+      Principal requester,
+      List<Principal> renewers,
+      long maxLifetimeMs,
+      BiConsumer<ErrorCode, DelegationToken> done) {
+    long nowMs = clock.wallClockMs();
+    long configuredMaxMs = settings.maxLifetimeMs();
+    long maxMs =
+        nowMs + (maxLifetimeMs <= 0 ? configuredMaxMs : Math.min(maxLifetimeMs, configuredMaxMs));
+    DelegationToken token =
+        new DelegationToken(
+                ZkDelegationTokenStore.newTokenId(),
+                owner,
+                requester,
+                List.copyOf(renewers),
+                nowMs,
+                maxMs,
+                maxMs)
+            .withExpiry(nowMs + settings.expiryTimeMs());
+    store.put(token, error -> done.accept(error, token));
+  }
+
+  /** Renews a token. A negative period means the configured default. */
+  void renew(Principal caller, byte[] secret, long periodMs, BiConsumer<ErrorCode, Long> done) {
+    long renewPeriodMs = periodMs < 0 ? settings.expiryTimeMs() : periodMs;
+    change(caller, secret, done, (token) -> extended(token, renewPeriodMs));
+  }
+
+  /** Expires a token after a period, or immediately if the period is negative. */
+  void expire(Principal caller, byte[] secret, long periodMs, BiConsumer<ErrorCode, Long> done) {
+    change(caller, secret, done, token -> periodMs < 0 ? null : extended(token, periodMs));
+  }
+
+  private DelegationToken extended(DelegationToken token, long periodMs) {
+    long nowMs = clock.wallClockMs();
+    return token.withExpiry(nowMs + Math.min(periodMs, Long.MAX_VALUE - nowMs));
+  }
+
+  private void change(
+      Principal caller,
+      byte[] secret,
+      BiConsumer<ErrorCode, Long> done,
+      Function<DelegationToken, @Nullable DelegationToken> change) {
+    DelegationToken token = secrets == null ? null : secrets.findByHmac(all(), secret);
+    long nowMs = clock.wallClockMs();
+    if (token == null) {
+      done.accept(ErrorCode.DELEGATION_TOKEN_NOT_FOUND, -1L);
+    } else if (!token.isOwnerOrRenewer(caller)) {
+      done.accept(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH, -1L);
+    } else if (token.isExpired(nowMs)) {
+      done.accept(ErrorCode.DELEGATION_TOKEN_EXPIRED, -1L);
+    } else {
+      DelegationToken changed = change.apply(token);
+      if (changed == null) {
+        store.remove(token.id(), error -> done.accept(error, nowMs));
+      } else {
+        store.put(changed, error -> done.accept(error, changed.expiryMs()));
+      }
+    }
+  }
+}

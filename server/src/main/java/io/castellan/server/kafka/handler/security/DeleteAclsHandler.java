@@ -1,0 +1,164 @@
+package io.castellan.server.kafka.handler.security;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.DeleteAcls;
+import io.castellan.kafka.protocol.message.DeleteAcls.Request.Filter;
+import io.castellan.kafka.protocol.message.DeleteAcls.Response.FilterResult;
+import io.castellan.kafka.protocol.message.DeleteAcls.Response.MatchingAcl;
+import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.handler.AdminChangeLimiter;
+import io.castellan.server.kafka.handler.BulkRequestExecutor;
+import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.AclFilter;
+import io.castellan.server.kafka.security.KafkaAclEntry;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.ResourcePattern;
+import io.castellan.server.kafka.zk.store.ZkAclStore;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Handles DeleteAcls: deletes the ACLs that match the filters and returns them. Any broker can
+ * handle the request.
+ *
+ * <p>Versions 0 to 3. Version 1 adds prefixed patterns.
+ */
+public final class DeleteAclsHandler
+    implements ApiHandler<DeleteAcls.Request, DeleteAcls.Response> {
+  private final ZkAclStore store;
+
+  /** A filter and its index in the request. */
+  private record IndexedFilter(int index, AclFilter filter) {}
+
+  /** A deleted ACL and the index of the first filter that matches it. */
+  private record DeletedAcl(int index, MatchingAcl acl) {}
+
+  public DeleteAclsHandler(ZkAclStore store) {
+    this.store = store;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      DeleteAcls.Request request,
+      KafkaResponder<DeleteAcls.Response> responder) {
+    List<Filter> filters = request.filters();
+    ResultCollector<FilterResult> outcomes =
+        new ResultCollector<>(
+            filters.size(), all -> responder.send(new DeleteAcls.Response(0, all)));
+    boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER);
+    AdminError limitError = AdminChangeLimiter.checkResources(filters.size());
+    List<IndexedFilter> accepted = new ArrayList<>();
+    for (int slot = 0; slot < filters.size(); slot++) {
+      AclFilter filter = filter(filters.get(slot));
+      if (!allowed) {
+        outcomes.set(
+            slot,
+            errorResult(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
+      } else if (!context.authorizer().isConfigured()) {
+        outcomes.set(slot, errorResult(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER));
+      } else if (!filter.isValid()) {
+        outcomes.set(
+            slot,
+            errorResult(ErrorCode.INVALID_REQUEST, "The ACL filter contains unknown elements."));
+      } else if (limitError != null) {
+        outcomes.set(
+            slot, new FilterResult(limitError.code().code(), limitError.message(), List.of()));
+      } else {
+        accepted.add(new IndexedFilter(slot, filter));
+      }
+    }
+    BulkRequestExecutor.run(accepted.size(), context, responder, () -> delete(accepted, outcomes));
+  }
+
+  private static AclFilter filter(Filter filter) {
+    return new AclFilter(
+        filter.resourceTypeFilter(),
+        filter.resourceNameFilter(),
+        filter.patternTypeFilter(),
+        filter.principalFilter(),
+        filter.hostFilter(),
+        filter.operation(),
+        filter.permissionType());
+  }
+
+  /** Changes each resource once, however many filters match it. */
+  private void delete(List<IndexedFilter> filters, ResultCollector<FilterResult> results) {
+    List<ResourcePattern> patterns =
+        store.snapshot().acls().keySet().stream()
+            .filter(pattern -> filters.stream().anyMatch(slot -> slot.filter.matches(pattern)))
+            .toList();
+    ResultCollector<List<DeletedAcl>> outcomes =
+        new ResultCollector<>(patterns.size(), all -> report(filters, all, results));
+    for (int i = 0; i < patterns.size(); i++) {
+      int resultIndex = i;
+      ResourcePattern pattern = patterns.get(i);
+      Map<KafkaAclEntry, Integer> deleted = new LinkedHashMap<>();
+      store.update(
+          pattern,
+          list -> {
+            deleted.clear();
+            List<IndexedFilter> matchingFilters =
+                filters.stream().filter(slot -> slot.filter.matches(pattern)).toList();
+            for (KafkaAclEntry rule : list) {
+              matchingFilters.stream()
+                  .filter(slot -> slot.filter.matches(rule))
+                  .findFirst()
+                  .ifPresent(slot -> deleted.put(rule, slot.index));
+            }
+            list.removeAll(deleted.keySet());
+            return list;
+          },
+          error -> outcomes.set(resultIndex, matching(pattern, deleted, error)));
+    }
+  }
+
+  private static void report(
+      List<IndexedFilter> filters,
+      List<List<DeletedAcl>> deleted,
+      ResultCollector<FilterResult> results) {
+    Map<Integer, List<MatchingAcl>> byFilter = new HashMap<>();
+    deleted.stream()
+        .flatMap(List::stream)
+        .forEach(
+            entry ->
+                byFilter.computeIfAbsent(entry.index, absent -> new ArrayList<>()).add(entry.acl));
+    for (IndexedFilter slot : filters) {
+      results.set(
+          slot.index,
+          new FilterResult(
+              ErrorCode.NONE.code(), null, byFilter.getOrDefault(slot.index, List.of())));
+    }
+  }
+
+  private static List<DeletedAcl> matching(
+      ResourcePattern pattern, Map<KafkaAclEntry, Integer> rules, ErrorCode error) {
+    List<DeletedAcl> matching = new ArrayList<>();
+    rules.forEach(
+        (rule, index) ->
+            matching.add(
+                new DeletedAcl(
+                    index,
+                    new MatchingAcl(
+                        error.code(),
+                        null,
+                        pattern.type().code(),
+                        pattern.name(),
+                        pattern.patternCode(),
+                        rule.principal(),
+                        rule.host(),
+                        rule.operation().code(),
+                        rule.permissionCode()))));
+    return matching;
+  }
+
+  private static FilterResult errorResult(ErrorCode error, String text) {
+    return new FilterResult(error.code(), text, List.of());
+  }
+}

@@ -1,0 +1,67 @@
+package io.castellan.server.kafka.handler.security;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.SaslAuthenticate;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.ConnectionAuthenticator;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import java.util.concurrent.TimeUnit;
+import javax.security.sasl.SaslException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles SaslAuthenticate: exchanges one token of the negotiated SASL mechanism.
+ *
+ * <p>Versions 0 to 2. From version 1 the response includes the session lifetime (KIP-368). A
+ * failure is reported after {@code connection.failed.authentication.delay.ms}, with the same
+ * message for every cause, so that a client cannot tell a wrong password from an unknown user.
+ */
+public final class SaslAuthenticateHandler
+    implements ApiHandler<SaslAuthenticate.Request, SaslAuthenticate.Response> {
+  private static final Logger log = LoggerFactory.getLogger(SaslAuthenticateHandler.class);
+
+  @Override
+  public void handle(
+      RequestContext context,
+      SaslAuthenticate.Request request,
+      KafkaResponder<SaslAuthenticate.Response> responder) {
+    ConnectionAuthenticator authentication = context.authenticator();
+    if (!authentication.expectsSaslAuthenticate()) {
+      responder.send(
+          errorResponse(
+              ErrorCode.ILLEGAL_SASL_STATE,
+              "SaslAuthenticate request received after successful authentication"));
+      return;
+    }
+    try {
+      byte @Nullable [] token = authentication.evaluateToken(request.authBytes().toByteArray());
+      responder.send(
+          new SaslAuthenticate.Response(
+              ErrorCode.NONE.code(),
+              null,
+              token == null ? Bytes.EMPTY : Bytes.wrap(token),
+              authentication.isComplete() ? authentication.sessionLifetimeMs() : 0));
+    } catch (SaslException e) {
+      log.warn("SASL authentication failed: {} request=[{}]", e.getMessage(), context);
+      String text =
+          "Authentication failed during authentication due to invalid credentials with SASL"
+              + " mechanism "
+              + authentication.mechanism();
+      context
+          .eventLoop()
+          .schedule(
+              () ->
+                  responder.sendAndClose(errorResponse(ErrorCode.SASL_AUTHENTICATION_FAILED, text)),
+              authentication.failureDelayMs(),
+              TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private static SaslAuthenticate.Response errorResponse(ErrorCode error, String text) {
+    return new SaslAuthenticate.Response(error.code(), text, Bytes.EMPTY, 0);
+  }
+}

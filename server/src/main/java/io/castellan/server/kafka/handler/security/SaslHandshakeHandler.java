@@ -1,0 +1,49 @@
+package io.castellan.server.kafka.handler.security;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.SaslHandshake;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.ConnectionAuthenticator;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles SaslHandshake: the client selects a SASL mechanism.
+ *
+ * <p>Versions 0 and 1. After version 0 the tokens follow as raw frames without headers, and after
+ * version 1 as {@code SaslAuthenticate} requests. A client that selects a disabled mechanism gets
+ * the list of enabled ones and is disconnected.
+ */
+public final class SaslHandshakeHandler
+    implements ApiHandler<SaslHandshake.Request, SaslHandshake.Response> {
+
+  private static final Logger log = LoggerFactory.getLogger(SaslHandshakeHandler.class);
+
+  @Override
+  public void handle(
+      RequestContext context,
+      SaslHandshake.Request request,
+      KafkaResponder<SaslHandshake.Response> responder) {
+    ConnectionAuthenticator authentication = context.authenticator();
+    if (!authentication.canHandshake()) {
+      responder.send(response(ErrorCode.ILLEGAL_SASL_STATE, authentication));
+    } else if (authentication.selectMechanism(request.mechanism(), context.version() == 0)) {
+      responder.send(response(ErrorCode.NONE, authentication));
+    } else {
+      log.warn(
+          "Client requested the SASL mechanism {}, which is not enabled on this listener enabled={}"
+              + " request=[{}]",
+          request.mechanism(),
+          authentication.mechanisms(),
+          context);
+      responder.sendAndClose(response(ErrorCode.UNSUPPORTED_SASL_MECHANISM, authentication));
+    }
+  }
+
+  private static SaslHandshake.Response response(
+      ErrorCode error, ConnectionAuthenticator authentication) {
+    return new SaslHandshake.Response(error.code(), authentication.mechanisms());
+  }
+}

@@ -1,0 +1,322 @@
+package io.castellan.server.kafka.handler.share;
+
+import io.castellan.kafka.protocol.message.ShareFetch;
+import io.castellan.server.kafka.handler.BrokerTopicStats;
+import io.castellan.server.kafka.handler.LeaderHints;
+import io.castellan.server.kafka.handler.PartitionLookup;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.DelayedFetchTrigger;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.quota.ClientQuotaType;
+import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
+import io.castellan.server.kafka.share.partition.AcquireRequest;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.runtime.ShareFetchWaiter;
+import io.castellan.server.kafka.share.runtime.SharePartitionFetchResult;
+import io.castellan.server.kafka.share.runtime.SharePartitionManager;
+import io.castellan.server.kafka.share.runtime.ShareSessionCache;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A ShareFetch request in progress: applies the member's acknowledgements, then acquires records
+ * from one partition after another, and if none has any, waits and tries again. Owned by the
+ * connection's event loop.
+ *
+ * <p>Only one pass over the partitions runs at a time. A partition that was empty may wake the
+ * request while later ones are still being read; a second pass could then respond with what the
+ * first has acquired. A wake-up is therefore handled only after the pass has finished.
+ */
+final class DelayedShareFetch {
+  /** The acquire mode with a strict record limit (KIP-1206). */
+  private static final byte RECORD_LIMIT_MODE = 1;
+
+  private static final ClientQuotaType QUOTA_KEY = ClientQuotaType.CONSUMER_BYTE_RATE;
+
+  private final SharePartitionManager sharePartitionManager;
+  private final ShareRequestContext member;
+  private final RequestContext context;
+  private final ShareFetch.Request request;
+  private final List<SharePartitionKey> sessionPartitions;
+  private final KafkaResponder<ShareFetch.Response> responder;
+  private final ShareFetchResponseBuilder responseBuilder;
+  private final boolean committedOnly;
+  private final long deadlineNanos;
+  private final Runnable onClosed = this::cancel;
+  private final Runnable onInputClosed = this::endWait;
+  private int maxBytes;
+  private @Nullable BrokerTopicStats topicStats;
+  private List<DelayedFetchTrigger.Watch> watches = new ArrayList<>();
+  private @Nullable ShareFetchWaiter wake;
+  private @Nullable DelayedFetchTrigger wait;
+  private @Nullable ScheduledFuture<?> timer;
+  private boolean closed;
+
+  /**
+   * Creates the operation.
+   *
+   * @param sessionPartitions all partitions of the member's session, or none if the request closes
+   *     it
+   */
+  DelayedShareFetch(
+      PartitionLookup partitions,
+      SharePartitionManager sharePartitionManager,
+      ShareRequestContext member,
+      RequestContext context,
+      ShareFetch.Request request,
+      List<SharePartitionKey> sessionPartitions,
+      KafkaResponder<ShareFetch.Response> responder) {
+    this.sharePartitionManager = sharePartitionManager;
+    this.member = member;
+    this.context = context;
+    this.request = request;
+    this.sessionPartitions = sessionPartitions;
+    this.responder = responder;
+    this.committedOnly = sharePartitionManager.settings(member.groupId()).readCommitted();
+    this.responseBuilder =
+        new ShareFetchResponseBuilder(
+            new LeaderHints(partitions, context.listenerName(), true),
+            sharePartitionManager.settings(member.groupId()).lockDurationMs());
+    this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.maxWaitMs());
+  }
+
+  /**
+   * Caps the response size at the broker's limit and the client's quota, and sets where metrics are
+   * recorded.
+   */
+  DelayedShareFetch withLimits(int brokerMaxBytes, BrokerTopicStats stats) {
+    long allowed =
+        context.quotas().maxBurst(QUOTA_KEY, context.principal().name(), context.clientId());
+    this.maxBytes =
+        (int) Math.min(Math.max(request.maxBytes(), 0), Math.min(brokerMaxBytes, allowed));
+    this.topicStats = stats;
+    return this;
+  }
+
+  /**
+   * Starts processing the request.
+   *
+   * @param acknowledgements the member's acknowledgements, by partition
+   */
+  void start(Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements) {
+    context.closeHooks().add(onClosed);
+    context.closeHooks().addInputClosedHook(onInputClosed);
+    member.acknowledge(
+        acknowledgements,
+        request.isRenewAck(),
+        outcomes -> {
+          responseBuilder.setAcknowledgeResults(outcomes);
+          if (request.shareSessionEpoch() == ShareSessionCache.INITIAL_EPOCH) {
+            responseBuilder.includeAll(sessionPartitions);
+          }
+          if (request.shareSessionEpoch() < 0) {
+            member.endSession();
+            finish();
+          } else if (request.isRenewAck()
+              || sessionPartitions.isEmpty()
+              || request.maxRecords() <= 0
+              || request.maxBytes() <= 0) {
+            finish();
+          } else {
+            tryComplete();
+          }
+        });
+  }
+
+  private void tryComplete() {
+    watches = new ArrayList<>();
+    wake = new ShareFetchWaiter(() -> context.eventLoop().execute(this::onWoken));
+    int minBytes = Math.min(request.minBytes(), maxBytes);
+    if (minBytes > 1 && mayWait()) {
+      checkMinBytes(0, minBytes, wake);
+    } else {
+      acquire(wake);
+    }
+  }
+
+  private boolean mayWait() {
+    return !closed
+        && request.minBytes() > 0
+        && deadlineNanos - System.nanoTime() > 0
+        && !context.closeHooks().isInputClosed();
+  }
+
+  /**
+   * Checks whether the minimum number of bytes is available before any record is locked for the
+   * member.
+   */
+  private void checkMinBytes(int index, int missingBytes, ShareFetchWaiter waker) {
+    boolean belowMinBytes = missingBytes > 0 && mayWait();
+    if (belowMinBytes && index == sessionPartitions.size()) {
+      delay(missingBytes, waker);
+      return;
+    }
+    PartitionProxy partition =
+        belowMinBytes ? member.resolve(sessionPartitions.get(index)).partition() : null;
+    if (partition == null) {
+      acquire(waker);
+      return;
+    }
+    watch(partition);
+    sharePartitionManager.readyBytes(
+        sessionPartitions.get(index),
+        partition,
+        missingBytes,
+        ready ->
+            context
+                .eventLoop()
+                .execute(() -> checkMinBytes(index + 1, missingBytes - ready, waker)));
+  }
+
+  private void acquire(ShareFetchWaiter waker) {
+    watches.clear();
+    // Rotate the first partition with the session epoch, for fairness among the partitions.
+    acquireFrom(0, Math.floorMod(request.shareSessionEpoch(), sessionPartitions.size()), waker);
+  }
+
+  /**
+   * Acquires records from one partition after another, starting at an index, until a limit is
+   * reached.
+   */
+  private void acquireFrom(int visitedCount, int first, ShareFetchWaiter waker) {
+    for (int i = visitedCount; i < sessionPartitions.size(); i++) {
+      long recordsLeft = request.maxRecords() - responseBuilder.records();
+      long bytesLeft = maxBytes - responseBuilder.bytes();
+      if (closed || recordsLeft <= 0 || (responseBuilder.bytes() > 0 && bytesLeft <= 0)) {
+        break;
+      }
+      SharePartitionKey key = sessionPartitions.get((first + i) % sessionPartitions.size());
+      ShareRequestContext.ResolvedPartition resolved = member.resolve(key);
+      PartitionProxy partition = resolved.partition();
+      if (partition == null) {
+        responseBuilder.add(
+            key, resolved.topic(), SharePartitionFetchResult.empty(resolved.error()));
+        continue;
+      }
+      watch(partition);
+      int next = i + 1;
+      sharePartitionManager.fetch(
+          key,
+          partition,
+          new AcquireRequest(
+              member.memberId(),
+              (int) recordsLeft,
+              Math.max(1, request.batchSize()),
+              request.shareAcquireMode() == RECORD_LIMIT_MODE),
+          (int) Math.max(0, bytesLeft),
+          waker,
+          reading ->
+              context
+                  .eventLoop()
+                  .execute(
+                      () -> {
+                        responseBuilder.add(key, resolved.topic(), reading);
+                        acquireFrom(next, first, waker);
+                      }));
+      return;
+    }
+    completeOrDelay();
+  }
+
+  /**
+   * Adds a watch for the partition. Its counters are sampled before the log is read; see {@link
+   * DelayedFetchTrigger}.
+   */
+  private void watch(PartitionProxy partition) {
+    long bytesBefore = partition.readableBytes();
+    LogView view = partition.view();
+    watches.add(
+        new DelayedFetchTrigger.Watch(
+            partition,
+            bytesBefore,
+            false,
+            committedOnly ? view.lastStableOffset() : -1,
+            view.lastStableOffset() < view.highWatermark()));
+  }
+
+  private void completeOrDelay() {
+    if (responseBuilder.hasResults() || !mayWait()) {
+      finish();
+      return;
+    }
+    ShareFetchWaiter waker = wake;
+    if (waker == null || waker.isDone()) {
+      tryComplete(); // woken while the later partitions were being read
+    } else {
+      delay(1, waker);
+    }
+  }
+
+  private void delay(int missingBytes, ShareFetchWaiter waker) {
+    DelayedFetchTrigger next = new DelayedFetchTrigger(missingBytes, watches, waker::wake);
+    wait = next;
+    timer =
+        context
+            .eventLoop()
+            .schedule(waker::wake, deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    next.start();
+  }
+
+  private void onWoken() {
+    if (wait != null) {
+      // otherwise a pass is running, and it checks for the wake-up when it ends
+      stopWaiting();
+      tryComplete();
+    }
+  }
+
+  private void stopWaiting() {
+    if (timer != null) {
+      timer.cancel(false);
+      timer = null;
+    }
+    if (wait != null) {
+      wait.cancel();
+      wait = null;
+    }
+    if (wake != null) {
+      wake.cancel();
+      wake = null;
+    }
+  }
+
+  private void finish() {
+    stopWaiting();
+    context.closeHooks().remove(onClosed);
+    context.closeHooks().removeInputClosedHook(onInputClosed);
+    if (topicStats != null) {
+      topicStats.onFetched(responseBuilder.bytes());
+    }
+    // A member over its quota is throttled afterwards, because it has already acquired the records.
+    context.recordQuotaUsage(QUOTA_KEY, (double) responseBuilder.bytes());
+    responder.send(responseBuilder.response());
+  }
+
+  /**
+   * Ends the delay without acquiring more records, because the client has closed its output and may
+   * be gone.
+   */
+  private void endWait() {
+    if (wait != null) {
+      finish();
+    }
+  }
+
+  /**
+   * Abandons the fetch because the connection has closed. Records acquired meanwhile are released
+   * with the session.
+   */
+  private void cancel() {
+    closed = true;
+    if (wait != null) {
+      stopWaiting();
+      responder.sendNoResponse();
+    }
+  }
+}

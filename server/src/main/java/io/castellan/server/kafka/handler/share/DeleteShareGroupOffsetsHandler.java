@@ -1,0 +1,156 @@
+package io.castellan.server.kafka.handler.share;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.DeleteShareGroupOffsets;
+import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.runtime.ShareStatePersister;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles DeleteShareGroupOffsets: deletes an empty share group's state for some topics, so that it
+ * starts again if it later consumes them (KIP-932).
+ *
+ * <p>Version 0.
+ */
+public final class DeleteShareGroupOffsetsHandler
+    implements ApiHandler<DeleteShareGroupOffsets.Request, DeleteShareGroupOffsets.Response> {
+  private static final Logger log = LoggerFactory.getLogger(DeleteShareGroupOffsetsHandler.class);
+
+  private final ShareGroupRouter groups;
+  private final Supplier<ClusterImage> cluster;
+  private final ShareStatePersister store;
+
+  /**
+   * Creates the handler.
+   *
+   * @param shards this broker's group coordinator shards
+   * @param cluster supplies the current cluster image
+   * @param store holds the groups' offsets
+   */
+  public DeleteShareGroupOffsetsHandler(
+      CoordinatorRouter<GroupCoordinatorShard> shards,
+      Supplier<ClusterImage> cluster,
+      ShareStatePersister store) {
+    this.groups = new ShareGroupRouter(shards);
+    this.cluster = cluster;
+    this.store = store;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      DeleteShareGroupOffsets.Request request,
+      KafkaResponder<DeleteShareGroupOffsets.Response> responder) {
+    String groupId = request.groupId();
+    if (!context.authorizeGroup(KafkaAclOperation.DELETE, groupId)) {
+      responder.send(errorResponse(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED));
+      return;
+    }
+    ClusterImage image = cluster.get();
+    Map<String, Uuid> ids = new HashMap<>();
+    for (DeleteShareGroupOffsets.Request.Topic topic : request.topics()) {
+      TopicImage existing = image.topic(topic.topicName());
+      if (existing != null && context.authorizeTopic(KafkaAclOperation.READ, topic.topicName())) {
+        ids.put(topic.topicName(), existing.id());
+      }
+    }
+    groups.submit(
+        groupId,
+        false,
+        (group, nowMs, out) -> {
+          Map<Uuid, Set<Integer>> initialized = group.initializedPartitions();
+          group.removeTopicMetadata(
+              Set.copyOf(ids.values()),
+              error -> {
+                if (error == ErrorCode.NONE) {
+                  delete(context, request, ids, initialized, responder);
+                } else {
+                  responder.send(errorResponse(groupId, error));
+                }
+              },
+              nowMs,
+              out);
+        },
+        error -> responder.send(errorResponse(groupId, error)));
+  }
+
+  private void delete(
+      RequestContext context,
+      DeleteShareGroupOffsets.Request request,
+      Map<String, Uuid> ids,
+      Map<Uuid, Set<Integer>> initialized,
+      KafkaResponder<DeleteShareGroupOffsets.Response> responder) {
+    List<SharePartitionKey> keys = new ArrayList<>();
+    for (Uuid topicId : ids.values()) {
+      initialized
+          .getOrDefault(topicId, Set.of())
+          .forEach(
+              partitionIndex ->
+                  keys.add(new SharePartitionKey(request.groupId(), topicId, partitionIndex)));
+    }
+    if (!keys.isEmpty()) {
+      log.info(
+          "Deleting share group offsets on a DeleteShareGroupOffsets request group={} partitions={}"
+              + " topics={}",
+          request.groupId(),
+          keys.size(),
+          ids.keySet());
+    }
+    ResultCollector<ErrorCode> outcomes =
+        new ResultCollector<>(
+            keys.size(), errors -> responder.send(response(context, request, ids, initialized)));
+    for (int i = 0; i < keys.size(); i++) {
+      int resultIndex = i;
+      // Errors are ignored: leftover state is overwritten when the group initializes the partition
+      // again.
+      store.delete(keys.get(i), error -> outcomes.set(resultIndex, error));
+    }
+  }
+
+  private static DeleteShareGroupOffsets.Response response(
+      RequestContext context,
+      DeleteShareGroupOffsets.Request request,
+      Map<String, Uuid> ids,
+      Map<Uuid, Set<Integer>> initialized) {
+    List<DeleteShareGroupOffsets.Response.Topic> topics = new ArrayList<>();
+    for (DeleteShareGroupOffsets.Request.Topic topic : request.topics()) {
+      String name = topic.topicName();
+      Uuid id = ids.getOrDefault(name, Uuid.ZERO);
+      ErrorCode error =
+          !context.authorizeTopic(KafkaAclOperation.READ, name)
+              ? ErrorCode.TOPIC_AUTHORIZATION_FAILED
+              : initialized.containsKey(id) ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+      topics.add(
+          new DeleteShareGroupOffsets.Response.Topic(
+              name,
+              id,
+              error.code(),
+              error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && ids.containsKey(name)
+                  ? "There is no offset information to delete."
+                  : null));
+    }
+    return new DeleteShareGroupOffsets.Response(0, ErrorCode.NONE.code(), null, topics);
+  }
+
+  private static DeleteShareGroupOffsets.Response errorResponse(String groupId, ErrorCode error) {
+    return new DeleteShareGroupOffsets.Response(
+        0, error.code(), ShareGroupErrors.message(groupId, error), List.of());
+  }
+}

@@ -1,0 +1,207 @@
+package io.castellan.server.kafka.handler.share;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.handler.RequestDeduplicator;
+import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.kafka.share.coordinator.ShareStateSummary;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.runtime.HighWatermarkFinder;
+import io.castellan.server.kafka.share.runtime.ShareStatePersister;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Handles DescribeShareGroupOffsets: returns share groups' start offsets and lag (KIP-932). A
+ * partition that the group has not initialized gets offset -1.
+ *
+ * <p>Versions 0 and 1. Version 1 adds the lag (KIP-1226).
+ */
+public final class DescribeShareGroupOffsetsHandler
+    implements ApiHandler<DescribeShareGroupOffsets.Request, DescribeShareGroupOffsets.Response> {
+  private final ShareGroupRouter groups;
+  private final Supplier<ClusterImage> cluster;
+  private final ShareStatePersister store;
+  private final HighWatermarkFinder endOffsets;
+
+  private record RequestedPartition(String topic, Uuid topicId, int partition) {}
+
+  /**
+   * Creates the handler.
+   *
+   * @param shards this broker's group coordinator shards
+   * @param cluster supplies the current cluster image
+   * @param store holds the groups' offsets
+   * @param endOffsets fetches the partitions' end offsets
+   */
+  public DescribeShareGroupOffsetsHandler(
+      CoordinatorRouter<GroupCoordinatorShard> shards,
+      Supplier<ClusterImage> cluster,
+      ShareStatePersister store,
+      HighWatermarkFinder endOffsets) {
+    this.groups = new ShareGroupRouter(shards);
+    this.cluster = cluster;
+    this.store = store;
+    this.endOffsets = endOffsets;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      DescribeShareGroupOffsets.Request request,
+      KafkaResponder<DescribeShareGroupOffsets.Response> responder) {
+    RequestDeduplicator<DescribeShareGroupOffsets.Request.Group> duplicates =
+        RequestDeduplicator.of(
+            request.groups(), group -> group.topics() == null ? group.groupId() : null);
+    List<DescribeShareGroupOffsets.Request.Group> requested = duplicates.distinct();
+    ResultCollector<DescribeShareGroupOffsets.Response.Group> outcomes =
+        new ResultCollector<>(
+            requested.size(),
+            all ->
+                responder.send(
+                    new DescribeShareGroupOffsets.Response(0, duplicates.expand(context, all))));
+    for (int i = 0; i < requested.size(); i++) {
+      int resultIndex = i;
+      DescribeShareGroupOffsets.Request.Group group = requested.get(i);
+      if (!context.authorizeGroup(KafkaAclOperation.DESCRIBE, group.groupId())) {
+        outcomes.set(
+            resultIndex, errorResult(group.groupId(), ErrorCode.GROUP_AUTHORIZATION_FAILED));
+        continue;
+      }
+      groups.submit(
+          group.groupId(),
+          false,
+          (shareGroup, nowMs, out) -> {
+            List<RequestedPartition> partitions =
+                requestedPartitions(group, shareGroup.initializedPartitions(), context);
+            out.respond(
+                all -> describe(group.groupId(), all, entry -> outcomes.set(resultIndex, entry)),
+                partitions);
+          },
+          error -> outcomes.set(resultIndex, errorResult(group.groupId(), error)));
+    }
+  }
+
+  /** Returns the requested partitions, or all initialized ones if the request lists no topics. */
+  private List<RequestedPartition> requestedPartitions(
+      DescribeShareGroupOffsets.Request.Group group,
+      Map<Uuid, Set<Integer>> initialized,
+      RequestContext context) {
+    ClusterImage image = cluster.get();
+    List<RequestedPartition> requested = new ArrayList<>();
+    List<DescribeShareGroupOffsets.Request.Topic> topics = group.topics();
+    if (topics == null) {
+      initialized.forEach(
+          (topicId, partitions) -> {
+            TopicImage topic = image.topic(topicId);
+            String name = topic == null ? null : topic.name();
+            if (name != null && context.canDescribe(ResourceType.TOPIC, name)) {
+              partitions.forEach(
+                  partitionIndex ->
+                      requested.add(new RequestedPartition(name, topicId, partitionIndex)));
+            }
+          });
+      return requested;
+    }
+    for (DescribeShareGroupOffsets.Request.Topic topic : topics) {
+      TopicImage existing = image.topic(topic.topicName());
+      boolean visible = context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic.topicName());
+      Uuid id = existing == null || !visible ? Uuid.ZERO : existing.id();
+      topic
+          .partitions()
+          .forEach(
+              partitionIndex ->
+                  requested.add(new RequestedPartition(topic.topicName(), id, partitionIndex)));
+    }
+    return requested;
+  }
+
+  private void describe(
+      String groupId,
+      List<RequestedPartition> requested,
+      Consumer<DescribeShareGroupOffsets.Response.Group> responder) {
+    ResultCollector<DescribeShareGroupOffsets.Response.Partition> outcomes =
+        new ResultCollector<>(
+            requested.size(),
+            all -> responder.accept(encode(groupId, requested, List.copyOf(all))));
+    for (int i = 0; i < requested.size(); i++) {
+      int resultIndex = i;
+      RequestedPartition entry = requested.get(i);
+      if (entry.topicId.isZero()) {
+        outcomes.set(
+            resultIndex,
+            encode(entry, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ShareStateSummary.NONE, -1));
+        continue;
+      }
+      store.summary(
+          new SharePartitionKey(groupId, entry.topicId, entry.partition),
+          (error, summary) -> {
+            if (error != ErrorCode.NONE || summary.startOffset() < 0) {
+              outcomes.set(resultIndex, encode(entry, error, summary, -1));
+            } else {
+              endOffsets.find(
+                  new TopicPartition(entry.topic, entry.partition),
+                  end -> outcomes.set(resultIndex, encode(entry, error, summary, end)));
+            }
+          });
+    }
+  }
+
+  /**
+   * Encodes one partition's result.
+   *
+   * @param end the partition's end offset, or -1 if unknown
+   */
+  private static DescribeShareGroupOffsets.Response.Partition encode(
+      RequestedPartition entry, ErrorCode error, ShareStateSummary summary, long end) {
+    long lag =
+        end < 0 || summary.deliveryCompleteCount() < 0
+            ? -1
+            : Math.max(0, end - summary.startOffset() - summary.deliveryCompleteCount());
+    return new DescribeShareGroupOffsets.Response.Partition(
+        entry.partition, summary.startOffset(), summary.leaderEpoch(), lag, error.code(), null);
+  }
+
+  private static DescribeShareGroupOffsets.Response.Group encode(
+      String groupId,
+      List<RequestedPartition> requested,
+      List<DescribeShareGroupOffsets.Response.Partition> found) {
+    Map<String, Uuid> ids = new LinkedHashMap<>();
+    Map<String, List<DescribeShareGroupOffsets.Response.Partition>> topics = new LinkedHashMap<>();
+    for (int i = 0; i < requested.size(); i++) {
+      RequestedPartition entry = requested.get(i);
+      ids.put(entry.topic, entry.topicId);
+      topics.computeIfAbsent(entry.topic, name -> new ArrayList<>()).add(found.get(i));
+    }
+    List<DescribeShareGroupOffsets.Response.Topic> topicResults = new ArrayList<>();
+    topics.forEach(
+        (name, partitions) ->
+            topicResults.add(
+                new DescribeShareGroupOffsets.Response.Topic(
+                    name, ids.getOrDefault(name, Uuid.ZERO), partitions)));
+    return new DescribeShareGroupOffsets.Response.Group(
+        groupId, topicResults, ErrorCode.NONE.code(), null);
+  }
+
+  private static DescribeShareGroupOffsets.Response.Group errorResult(
+      String groupId, ErrorCode error) {
+    return new DescribeShareGroupOffsets.Response.Group(
+        groupId, List.of(), error.code(), ShareGroupErrors.message(groupId, error));
+  }
+}

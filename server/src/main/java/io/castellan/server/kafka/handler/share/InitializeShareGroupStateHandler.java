@@ -1,0 +1,74 @@
+package io.castellan.server.kafka.handler.share;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.InitializeShareGroupState;
+import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import java.util.function.Consumer;
+
+/**
+ * Handles InitializeShareGroupState: initializes a share group's state for some partitions, or
+ * resets their start offsets (KIP-932). See {@link ShareCoordinatorShard#initialize}.
+ *
+ * <p>Version 0. Sent only by brokers.
+ */
+public final class InitializeShareGroupStateHandler
+    implements ApiHandler<InitializeShareGroupState.Request, InitializeShareGroupState.Response> {
+  private static final ShareStateRequestDispatcher<
+          InitializeShareGroupState.Request.InitializeStateData,
+          InitializeShareGroupState.Request.PartitionData,
+          InitializeShareGroupState.Response.PartitionResult>
+      DISPATCHER =
+          new ShareStateRequestDispatcher<>(
+              InitializeShareGroupState.Request.InitializeStateData::topicId,
+              InitializeShareGroupState.Request.InitializeStateData::partitions,
+              InitializeShareGroupState.Request.PartitionData::partition);
+
+  private final CoordinatorRouter<ShareCoordinatorShard> shards;
+
+  public InitializeShareGroupStateHandler(CoordinatorRouter<ShareCoordinatorShard> shards) {
+    this.shards = shards;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      InitializeShareGroupState.Request request,
+      KafkaResponder<InitializeShareGroupState.Response> responder) {
+    DISPATCHER.dispatch(
+        context,
+        request.groupId(),
+        request.topics(),
+        this::initialize,
+        InitializeShareGroupStateHandler::toResult,
+        InitializeShareGroupState.Response.InitializeStateResult::new,
+        results -> responder.send(new InitializeShareGroupState.Response(results)));
+  }
+
+  private void initialize(
+      SharePartitionKey key,
+      InitializeShareGroupState.Request.PartitionData partition,
+      Consumer<InitializeShareGroupState.Response.PartitionResult> callback) {
+    shards.submit(
+        key.asCoordinatorKey(),
+        (shard, nowMs, out) ->
+            shard.initialize(
+                key,
+                partition.stateEpoch(),
+                partition.startOffset(),
+                error -> callback.accept(toResult(key, error)),
+                nowMs,
+                out),
+        error -> callback.accept(toResult(key, error)));
+  }
+
+  private static InitializeShareGroupState.Response.PartitionResult toResult(
+      SharePartitionKey key, ErrorCode error) {
+    return new InitializeShareGroupState.Response.PartitionResult(
+        key.partition(), error.code(), null);
+  }
+}

@@ -1,0 +1,183 @@
+package io.castellan.server.kafka.handler.share;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.ShareFetch;
+import io.castellan.server.kafka.handler.BrokerTopicStats;
+import io.castellan.server.kafka.handler.ClusterLookup;
+import io.castellan.server.kafka.handler.PartitionLookup;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.runtime.SharePartitionManager;
+import io.castellan.server.kafka.share.runtime.ShareSessionCache;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Handles ShareFetch: a share group member acquires records exclusively and acknowledges those it
+ * acquired earlier (KIP-932).
+ *
+ * <p>Versions 1 and 2. Version 2 adds a strict record limit (KIP-1206) and the renewal of
+ * acquisition locks (KIP-1222). Epoch 0 opens a share session and -1 closes it.
+ *
+ * <p>Difference from Apache Kafka: a group's start offset in a partition is persisted immediately,
+ * not with the first acknowledgement, so that it survives a leader change.
+ */
+public final class ShareFetchHandler
+    implements ApiHandler<ShareFetch.Request, ShareFetch.Response> {
+  private final PartitionLookup partitions;
+  private final SharePartitionManager sharePartitionManager;
+  private final ShareSessionCache sessions;
+  private final int maxBytes;
+  private final BrokerTopicStats topicStats;
+
+  /**
+   * Creates the handler.
+   *
+   * @param table the partitions that this broker hosts
+   * @param cluster looks up the other partitions
+   * @param sharePartitionManager manages the share partitions
+   * @param sessions the broker's share sessions
+   * @param maxBytes the value of {@code fetch.max.bytes}, which only a response's first batch may
+   *     exceed
+   * @param topicStats records fetch metrics
+   */
+  public ShareFetchHandler(
+      PartitionTable table,
+      ClusterLookup cluster,
+      SharePartitionManager sharePartitionManager,
+      ShareSessionCache sessions,
+      int maxBytes,
+      BrokerTopicStats topicStats) {
+    this.partitions = new PartitionLookup(table, cluster);
+    this.sharePartitionManager = sharePartitionManager;
+    this.sessions = sessions;
+    this.maxBytes = maxBytes;
+    this.topicStats = topicStats;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      ShareFetch.Request request,
+      KafkaResponder<ShareFetch.Response> responder) {
+    String groupId = request.groupId();
+    String memberId = request.memberId();
+    if (groupId == null || memberId == null || (request.isRenewAck() && wantsRecords(request))) {
+      responder.send(errorResponse(ErrorCode.INVALID_REQUEST));
+      return;
+    }
+    if (!context.authorizeGroup(KafkaAclOperation.READ, groupId)) {
+      responder.send(errorResponse(ErrorCode.GROUP_AUTHORIZATION_FAILED));
+      return;
+    }
+    ShareRequestContext member =
+        new ShareRequestContext(
+            partitions, sharePartitionManager, sessions, context, groupId, memberId);
+    Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements = new LinkedHashMap<>();
+    ShareSessionCache.SessionResult scope = open(member, request, acknowledgements);
+    if (scope.error() != ErrorCode.NONE) {
+      responder.send(errorResponse(scope.error()));
+      return;
+    }
+    // the decoded request does not refer to the frame, and the fetch may be delayed
+    context.releaseFrame();
+    new DelayedShareFetch(
+            partitions,
+            sharePartitionManager,
+            member,
+            context,
+            withoutEntries(request),
+            scope.partitions(),
+            responder)
+        .withLimits(maxBytes, topicStats)
+        .start(acknowledgements);
+  }
+
+  /**
+   * Returns the request without its partition lists, to save memory during the delay. The session
+   * holds the partitions.
+   */
+  private static ShareFetch.Request withoutEntries(ShareFetch.Request request) {
+    return new ShareFetch.Request(
+        request.groupId(),
+        request.memberId(),
+        request.shareSessionEpoch(),
+        request.maxWaitMs(),
+        request.minBytes(),
+        request.maxBytes(),
+        request.maxRecords(),
+        request.batchSize(),
+        request.shareAcquireMode(),
+        request.isRenewAck(),
+        List.of(),
+        List.of());
+  }
+
+  /**
+   * Returns whether the request also fetches records, which a request that renews locks must not do
+   * (KIP-1222).
+   */
+  private static boolean wantsRecords(ShareFetch.Request request) {
+    return request.maxWaitMs() != 0
+        || request.minBytes() != 0
+        || request.maxBytes() != 0
+        || request.maxRecords() != 0;
+  }
+
+  private ShareSessionCache.SessionResult open(
+      ShareRequestContext member,
+      ShareFetch.Request request,
+      Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements) {
+    List<SharePartitionKey> requestedKeys = new ArrayList<>();
+    for (ShareFetch.Request.FetchTopic topic : request.topics()) {
+      for (ShareFetch.Request.FetchPartition partition : topic.partitions()) {
+        SharePartitionKey key =
+            new SharePartitionKey(member.groupId(), topic.topicId(), partition.partitionIndex());
+        requestedKeys.add(key);
+        if (!partition.acknowledgementBatches().isEmpty()) {
+          acknowledgements.put(
+              key,
+              partition.acknowledgementBatches().stream()
+                  .map(
+                      batch ->
+                          new AcknowledgementBatch(
+                              batch.firstOffset(),
+                              batch.lastOffset(),
+                              List.copyOf(batch.acknowledgeTypes())))
+                  .toList());
+        }
+      }
+    }
+    int epoch = request.shareSessionEpoch();
+    if (epoch == ShareSessionCache.INITIAL_EPOCH) {
+      // A request that opens a session cannot contain acknowledgements.
+      return acknowledgements.isEmpty()
+          ? member.beginSession(requestedKeys)
+          : new ShareSessionCache.SessionResult(ErrorCode.INVALID_REQUEST, List.of());
+    }
+    if (epoch == ShareSessionCache.FINAL_EPOCH) {
+      boolean sessionExists = sessions.onDisconnect(member.groupId(), member.memberId()) != null;
+      return new ShareSessionCache.SessionResult(
+          sessionExists ? ErrorCode.NONE : ErrorCode.SHARE_SESSION_NOT_FOUND, List.of());
+    }
+    List<SharePartitionKey> forgotten = new ArrayList<>();
+    for (ShareFetch.Request.ForgottenTopic topic : request.forgottenTopicsData()) {
+      for (int partition : topic.partitions()) {
+        forgotten.add(new SharePartitionKey(member.groupId(), topic.topicId(), partition));
+      }
+    }
+    return sessions.update(member.groupId(), member.memberId(), epoch, requestedKeys, forgotten);
+  }
+
+  /** Returns a response with only a top-level error. */
+  private static ShareFetch.Response errorResponse(ErrorCode error) {
+    return new ShareFetch.Response(0, error.code(), null, 0, List.of(), List.of());
+  }
+}

@@ -1,0 +1,139 @@
+package io.castellan.server.kafka.handler.share;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.ShareFetch;
+import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.castellan.server.kafka.handler.ClusterLookup;
+import io.castellan.server.kafka.handler.LeaderHints;
+import io.castellan.server.kafka.handler.fetch.LogSlicePayload;
+import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.runtime.SharePartitionFetchResult;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Accumulates the partition results of one ShareFetch response. It owns the batches until {@link
+ * #response} passes them on. Owned by the request.
+ */
+final class ShareFetchResponseBuilder {
+  private static final ShareFetch.Response.LeaderIdAndEpoch NO_LEADER =
+      new ShareFetch.Response.LeaderIdAndEpoch(0, 0);
+
+  private record PartitionResult(@Nullable String topic, SharePartitionFetchResult reading) {}
+
+  private final LeaderHints hints;
+  private final int lockMs;
+  private final Map<SharePartitionKey, PartitionResult> results = new LinkedHashMap<>();
+  private Map<SharePartitionKey, ErrorCode> acknowledgeResults = Map.of();
+  private Collection<SharePartitionKey> alwaysIncluded = List.of();
+  private long records;
+  private long bytes;
+
+  ShareFetchResponseBuilder(LeaderHints hints, int lockMs) {
+    this.hints = hints;
+    this.lockMs = lockMs;
+  }
+
+  /**
+   * Sets the results of the member's acknowledgements. Their partitions are always included in the
+   * response.
+   */
+  void setAcknowledgeResults(Map<SharePartitionKey, ErrorCode> outcomes) {
+    acknowledgeResults = outcomes;
+  }
+
+  /**
+   * Includes these partitions even if they have no records, as the first response of a session
+   * must.
+   */
+  void includeAll(Collection<SharePartitionKey> partitions) {
+    alwaysIncluded = partitions;
+  }
+
+  /** Adds a partition's result, unless it has neither records nor an error. */
+  void add(SharePartitionKey key, @Nullable String topic, SharePartitionFetchResult reading) {
+    LogSlice slice = reading.slice();
+    if (slice != null || reading.error() != ErrorCode.NONE) {
+      results.put(key, new PartitionResult(topic, reading));
+      records += reading.count();
+      bytes += slice == null ? 0 : slice.sizeInBytes();
+    }
+  }
+
+  /** Returns the number of acquired records. */
+  long records() {
+    return records;
+  }
+
+  /** Returns the total size of the batches. */
+  long bytes() {
+    return bytes;
+  }
+
+  /**
+   * Returns whether any partition has records or an error, so that the response should be sent now.
+   */
+  boolean hasResults() {
+    return !results.isEmpty();
+  }
+
+  /** Builds the response, which takes ownership of the batches. */
+  ShareFetch.Response response() {
+    Map<SharePartitionKey, PartitionResult> all = new LinkedHashMap<>(results);
+    PartitionResult empty =
+        new PartitionResult(null, SharePartitionFetchResult.empty(ErrorCode.NONE));
+    acknowledgeResults.keySet().forEach(key -> all.putIfAbsent(key, empty));
+    alwaysIncluded.forEach(key -> all.putIfAbsent(key, empty));
+    Map<Uuid, List<ShareFetch.Response.PartitionData>> topics = new LinkedHashMap<>();
+    all.forEach(
+        (key, entry) ->
+            topics
+                .computeIfAbsent(key.topicId(), id -> new ArrayList<>())
+                .add(toPartitionData(key, entry)));
+    return new ShareFetch.Response(
+        0,
+        ErrorCode.NONE.code(),
+        null,
+        lockMs,
+        topics.entrySet().stream()
+            .map(
+                topic ->
+                    new ShareFetch.Response.ShareFetchableTopicResponse(
+                        topic.getKey(), topic.getValue()))
+            .toList(),
+        hints.endpoints(ShareFetch.Response.NodeEndpoint::new));
+  }
+
+  private ShareFetch.Response.PartitionData toPartitionData(
+      SharePartitionKey key, PartitionResult entry) {
+    SharePartitionFetchResult reading = entry.reading;
+    LogSlice slice = reading.slice();
+    ClusterLookup.Leader leader =
+        reading.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER && entry.topic != null
+            ? hints.leader(entry.topic, key.partition())
+            : null;
+    return new ShareFetch.Response.PartitionData(
+        key.partition(),
+        reading.error().code(),
+        null,
+        acknowledgeResults.getOrDefault(key, ErrorCode.NONE).code(),
+        null,
+        leader == null
+            ? NO_LEADER
+            : new ShareFetch.Response.LeaderIdAndEpoch(leader.id(), leader.leaderEpoch()),
+        slice == null ? RecordsPayload.of(Unpooled.EMPTY_BUFFER) : new LogSlicePayload(slice),
+        reading.acquired().stream()
+            .map(
+                records ->
+                    new ShareFetch.Response.AcquiredRecords(
+                        records.firstOffset(), records.lastOffset(), records.deliveryCount()))
+            .toList());
+  }
+}

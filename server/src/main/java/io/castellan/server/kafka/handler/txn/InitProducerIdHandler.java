@@ -1,0 +1,137 @@
+package io.castellan.server.kafka.handler.txn;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.InitProducerId;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.handler.TxnErrors;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.kafka.txn.core.InitProducerIdParams;
+import io.castellan.server.kafka.txn.core.ProducerEpochResult;
+import io.castellan.server.kafka.txn.core.ProducerIdManager;
+import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles InitProducerId (KIP-98). An idempotent producer gets the next producer ID with epoch 0. A
+ * transactional producer gets its ID and epoch from the coordinator, which fences earlier producers
+ * with the same transactional ID.
+ *
+ * <p>Versions 0 to 5. Version 3 lets a producer bump the epoch of its existing ID (KIP-360).
+ * Version 4 adds {@code PRODUCER_FENCED}. If no producer ID block is available, {@code
+ * COORDINATOR_LOAD_IN_PROGRESS} makes the client retry.
+ */
+public final class InitProducerIdHandler
+    implements ApiHandler<InitProducerId.Request, InitProducerId.Response> {
+  private static final int FENCED_SINCE = 4;
+
+  private final ProducerIdManager ids;
+  private final ProducerEpochRequestSubmitter submitter;
+  private final int maxTimeoutMs;
+
+  /**
+   * Creates the handler.
+   *
+   * @param ids allocates producer IDs
+   * @param transactions this broker's transaction coordinator shards
+   * @param maxTimeoutMs the value of {@code transaction.max.timeout.ms}
+   */
+  public InitProducerIdHandler(
+      ProducerIdManager ids,
+      CoordinatorRouter<TransactionCoordinatorShard> transactions,
+      int maxTimeoutMs) {
+    this.ids = ids;
+    this.submitter = new ProducerEpochRequestSubmitter(ids, transactions);
+    this.maxTimeoutMs = maxTimeoutMs;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      InitProducerId.Request request,
+      KafkaResponder<InitProducerId.Response> responder) {
+    ErrorCode authorizationError = authorize(context, request.transactionalId());
+    ErrorCode rejection =
+        authorizationError == ErrorCode.NONE ? validate(request) : authorizationError;
+    if (rejection != ErrorCode.NONE) {
+      send(responder, context, ProducerEpochResult.forError(rejection));
+      return;
+    }
+    String transactionalId = request.transactionalId();
+    if (transactionalId == null) {
+      ids.next(
+          id ->
+              send(
+                  responder,
+                  context,
+                  id == null
+                      ? ProducerEpochResult.forError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+                      : new ProducerEpochResult(ErrorCode.NONE, id, (short) 0, false)));
+      return;
+    }
+    InitProducerIdParams initRequest =
+        new InitProducerIdParams(
+            transactionalId,
+            request.transactionTimeoutMs(),
+            request.producerId(),
+            request.producerEpoch(),
+            RecordBatch.NO_PRODUCER_ID);
+    submitter.submit(
+        transactionalId,
+        (shard, newProducerId, onResult, nowMs, out) ->
+            shard.initProducerId(
+                initRequest.withSpareProducerId(newProducerId), onResult, nowMs, out),
+        granted -> send(responder, context, granted));
+  }
+
+  private static ErrorCode authorize(RequestContext context, @Nullable String transactionalId) {
+    if (transactionalId != null) {
+      return context.authorizeTransactionalId(KafkaAclOperation.WRITE, transactionalId)
+          ? ErrorCode.NONE
+          : ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    }
+    // WRITE on any topic also permits idempotent writes (KIP-679).
+    boolean allowed =
+        context
+                .authorizer()
+                .authorizeByResourceType(
+                    context.connection(), KafkaAclOperation.WRITE, ResourceType.TOPIC)
+            || context.authorizeCluster(KafkaAclOperation.IDEMPOTENT_WRITE);
+    return allowed ? ErrorCode.NONE : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+  }
+
+  private ErrorCode validate(InitProducerId.Request request) {
+    boolean hasId = request.producerId() != RecordBatch.NO_PRODUCER_ID;
+    boolean hasEpoch = request.producerEpoch() != RecordBatch.NO_PRODUCER_EPOCH;
+    if (hasId != hasEpoch) {
+      return ErrorCode.INVALID_REQUEST;
+    }
+    String transactionalId = request.transactionalId();
+    if (transactionalId == null) {
+      return ErrorCode.NONE;
+    }
+    if (transactionalId.isEmpty()) {
+      return ErrorCode.INVALID_REQUEST;
+    }
+    int timeoutMs = request.transactionTimeoutMs();
+    return timeoutMs > 0 && timeoutMs <= maxTimeoutMs
+        ? ErrorCode.NONE
+        : ErrorCode.INVALID_TRANSACTION_TIMEOUT;
+  }
+
+  private static void send(
+      KafkaResponder<InitProducerId.Response> responder,
+      RequestContext context,
+      ProducerEpochResult result) {
+    responder.send(
+        new InitProducerId.Response(
+            0,
+            TxnErrors.code(result.error(), context.version(), FENCED_SINCE),
+            result.producerId(),
+            result.epoch()));
+  }
+}

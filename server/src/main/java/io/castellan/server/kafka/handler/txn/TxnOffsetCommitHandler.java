@@ -1,0 +1,226 @@
+package io.castellan.server.kafka.handler.txn;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.TxnOffsetCommit;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.group.CommitOffsetsRequest;
+import io.castellan.server.kafka.group.CommittedOffset;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.OffsetsTopic;
+import io.castellan.server.kafka.group.common.CommitterIdentity;
+import io.castellan.server.kafka.handler.RequestTopicRef;
+import io.castellan.server.kafka.handler.TxnErrors;
+import io.castellan.server.kafka.handler.group.OffsetCommitHandler;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
+import io.castellan.server.kafka.txn.core.TxnProducer;
+import io.castellan.server.lane.Clock;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Handles TxnOffsetCommit: stores a group's offsets, which take effect when the producer's
+ * transaction commits (KIP-98).
+ *
+ * <p>Versions 0 to 6. Version 2 adds leader epochs, and its clients handle {@code
+ * COORDINATOR_LOAD_IN_PROGRESS}. Version 3 identifies the consuming member, so that a fenced one is
+ * rejected (KIP-447). Version 4 adds {@code TRANSACTION_ABORTABLE}. From version 5 the broker, not
+ * the client, adds the offsets partition to the transaction (KIP-890). Version 6 uses topic IDs and
+ * has a separate error for a stale member epoch (KIP-1319).
+ */
+public final class TxnOffsetCommitHandler
+    implements ApiHandler<TxnOffsetCommit.Request, TxnOffsetCommit.Response> {
+  private static final int LOADING_SINCE = 2;
+  private static final int ABORTABLE_SINCE = 4;
+  private static final int ADDED_SINCE = 5;
+  private static final int IDS_SINCE = 6;
+  private static final int EPOCHS_SINCE = 6;
+  private static final long DEFAULT_RETENTION = -1;
+
+  private final CoordinatorRouter<GroupCoordinatorShard> groups;
+  private final Supplier<ClusterImage> cluster;
+  private final Clock clock;
+  private final TxnPartitionVerifier membership;
+  private final BooleanSupplier verificationEnabled;
+
+  /**
+   * Creates the handler.
+   *
+   * @param membership adds partitions to transactions, or verifies that they were added
+   * @param verificationEnabled the value of {@code transaction.partition.verification.enable}:
+   *     whether to verify partitions that the client has added itself
+   */
+  public TxnOffsetCommitHandler(
+      CoordinatorRouter<GroupCoordinatorShard> groups,
+      Supplier<ClusterImage> cluster,
+      Clock clock,
+      TxnPartitionVerifier membership,
+      BooleanSupplier verificationEnabled) {
+    this.membership = membership;
+    this.verificationEnabled = verificationEnabled;
+    this.groups = groups;
+    this.cluster = cluster;
+    this.clock = clock;
+  }
+
+  @Override
+  public void handle(
+      RequestContext context,
+      TxnOffsetCommit.Request request,
+      KafkaResponder<TxnOffsetCommit.Response> responder) {
+    boolean byId = context.version() >= IDS_SINCE;
+    ClusterImage image = cluster.get();
+    long nowMs = clock.wallClockMs();
+    List<ErrorCode> errors = new ArrayList<>();
+    List<CommitOffsetsRequest.Offset> offsets = new ArrayList<>();
+    for (TxnOffsetCommit.Request.Topic topic : request.topics()) {
+      RequestTopicRef topicRef = RequestTopicRef.of(image, byId, topic.name(), topic.topicId());
+      ErrorCode authorizationError = authorize(context, request, topicRef);
+      for (TxnOffsetCommit.Request.Partition partition : topic.partitions()) {
+        ErrorCode error =
+            authorizationError == ErrorCode.NONE
+                ? topicRef.check(image, partition.partitionIndex())
+                : authorizationError;
+        errors.add(error);
+        if (error == ErrorCode.NONE) {
+          offsets.add(
+              new CommitOffsetsRequest.Offset(
+                  new TopicPartition(topicRef.nameOrEmpty(), partition.partitionIndex()),
+                  toCommittedOffset(partition, nowMs)));
+        }
+      }
+    }
+    if (request.groupId().isEmpty()) {
+      Collections.fill(errors, ErrorCode.INVALID_GROUP_ID);
+      responder.send(encode(request, errors));
+      return;
+    }
+    if (offsets.isEmpty()) {
+      responder.send(encode(request, errors));
+      return;
+    }
+    CommitOffsetsRequest commit =
+        new CommitOffsetsRequest(
+            new CommitterIdentity(
+                request.memberId(),
+                request.groupInstanceId(),
+                request.generationIdOrMemberEpoch(),
+                true,
+                context.version() >= EPOCHS_SINCE),
+            new CoordinatorEffects.Producer(request.producerId(), request.producerEpoch()),
+            offsets);
+    Consumer<List<ErrorCode>> whenCommitted =
+        committed -> responder.send(encode(request, OffsetCommitHandler.merge(errors, committed)));
+    Consumer<ErrorCode> onError =
+        error ->
+            whenCommitted.accept(
+                Collections.nCopies(offsets.size(), toClientError(error, context.version())));
+    TopicImage offsetsTopic = image.topic(OffsetsTopic.NAME);
+    if (offsetsTopic == null) {
+      // this broker coordinates no group, but another may have newer metadata
+      onError.accept(ErrorCode.NOT_COORDINATOR);
+      return;
+    }
+    ensureInTransaction(
+        context.version(),
+        request,
+        offsetsTopic,
+        error -> {
+          if (error == ErrorCode.NONE) {
+            groups.submitBrief(
+                request.groupId(),
+                (shard, shardNowMs, out) ->
+                    shard.commit(request.groupId(), commit, whenCommitted, shardNowMs, out),
+                onError);
+          } else {
+            onError.accept(
+                TxnErrors.fromCoordinator(
+                    error,
+                    context.version() >= ABORTABLE_SINCE,
+                    ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
+          }
+        });
+  }
+
+  /** Adds the group's offsets partition to the transaction, or verifies that it was added. */
+  private void ensureInTransaction(
+      int version,
+      TxnOffsetCommit.Request request,
+      TopicImage offsets,
+      Consumer<ErrorCode> callback) {
+    TopicPartition partition =
+        new TopicPartition(
+            OffsetsTopic.NAME,
+            CoordinatorRouter.partitionOf(request.groupId(), offsets.partitions().size()));
+    TxnProducer producer =
+        new TxnProducer(request.transactionalId(), request.producerId(), request.producerEpoch());
+    if (version >= ADDED_SINCE) {
+      membership.add(producer, partition, callback);
+    } else if (verificationEnabled.getAsBoolean()) {
+      membership.verify(producer, partition, callback);
+    } else {
+      callback.accept(ErrorCode.NONE);
+    }
+  }
+
+  /**
+   * Maps COORDINATOR_LOAD_IN_PROGRESS for clients before 2.3, which cannot handle it (KAFKA-7296).
+   */
+  private static ErrorCode toClientError(ErrorCode error, int version) {
+    return error == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS && version < LOADING_SINCE
+        ? ErrorCode.COORDINATOR_NOT_AVAILABLE
+        : error;
+  }
+
+  private static ErrorCode authorize(
+      RequestContext context, TxnOffsetCommit.Request request, RequestTopicRef topic) {
+    if (!context.authorizeTransactionalId(KafkaAclOperation.WRITE, request.transactionalId())) {
+      return ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    }
+    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
+      return ErrorCode.GROUP_AUTHORIZATION_FAILED;
+    }
+    String name = topic.name();
+    return name == null || context.authorizeTopic(KafkaAclOperation.READ, name)
+        ? ErrorCode.NONE
+        : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  }
+
+  private static CommittedOffset toCommittedOffset(
+      TxnOffsetCommit.Request.Partition partition, long nowMs) {
+    String metadata = partition.committedMetadata();
+    return new CommittedOffset(
+        partition.committedOffset(),
+        partition.committedLeaderEpoch(),
+        metadata == null ? "" : metadata,
+        nowMs,
+        DEFAULT_RETENTION);
+  }
+
+  private static TxnOffsetCommit.Response encode(
+      TxnOffsetCommit.Request request, List<ErrorCode> errors) {
+    List<TxnOffsetCommit.Response.Topic> topics = new ArrayList<>();
+    int next = 0;
+    for (TxnOffsetCommit.Request.Topic topic : request.topics()) {
+      List<TxnOffsetCommit.Response.Partition> partitions = new ArrayList<>();
+      for (TxnOffsetCommit.Request.Partition partition : topic.partitions()) {
+        partitions.add(
+            new TxnOffsetCommit.Response.Partition(
+                partition.partitionIndex(), errors.get(next++).code()));
+      }
+      topics.add(new TxnOffsetCommit.Response.Topic(topic.name(), topic.topicId(), partitions));
+    }
+    return new TxnOffsetCommit.Response(0, topics);
+  }
+}

@@ -1,0 +1,16 @@
+package io.castellan.server.kafka.log;
+
+/** What a log needs to know about a finished compaction to advance its cleaner offset. */
+public interface CompactionPass {
+  /** Returns the offset up to which the log is clean once all groups have been swapped in. */
+  long endOffset();
+
+  /** Returns the log's truncation count when the pass started. */
+  int truncationCount();
+
+  /**
+   * Returns true if this pass is for the given log instance, and not for an earlier log of the same
+   * partition.
+   */
+  boolean isFor(PartitionLog other);
+}

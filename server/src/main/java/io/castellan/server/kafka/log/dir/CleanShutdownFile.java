@@ -1,0 +1,65 @@
+package io.castellan.server.kafka.log.dir;
+
+import io.castellan.server.storage.CheckpointFile;
+import io.castellan.server.storage.DurableFileOps;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The {@code .kafka_cleanshutdown} file, which records that all logs in a log directory were closed
+ * cleanly.
+ */
+final class CleanShutdownFile {
+  private static final Logger log = LoggerFactory.getLogger(CleanShutdownFile.class);
+
+  private static final String FILE = ".kafka_cleanshutdown";
+
+  /**
+   * Apache Kafka 3.7 and later read a broker epoch here, which is -1 in ZooKeeper mode. Older
+   * releases only check that the file exists.
+   */
+  private static final String CONTENT = "{\"version\":0,\"brokerEpoch\":-1}";
+
+  /**
+   * Appended to the content if records may have been lost and the controller has not been notified.
+   * Sharing the file makes the two flags atomic, and an Apache Kafka broker removes both together.
+   */
+  private static final String DATA_LOSS_SUFFIX = "\nrecords may be lacking\n";
+
+  private CleanShutdownFile() {}
+
+  /**
+   * Returns true if a valid clean shutdown file exists. Apache Kafka before 3.7 leaves it empty;
+   * later releases write JSON.
+   */
+  static boolean exists(Path directory) {
+    String text = file(directory).read();
+    if (text != null && !text.isEmpty() && !text.startsWith("{")) {
+      log.warn(
+          "Clean shutdown file is damaged; recovering the logs as after a crash file={}",
+          file(directory).path());
+      return false;
+    }
+    return text != null;
+  }
+
+  /** Returns true if the file exists and carries the possible-data-loss flag. */
+  static boolean hasDataLossFlag(Path directory) {
+    String text = file(directory).read();
+    return text != null && text.endsWith(DATA_LOSS_SUFFIX);
+  }
+
+  /** Writes and fsyncs the file. */
+  static void write(Path directory, boolean possibleDataLoss) {
+    file(directory).write(possibleDataLoss ? CONTENT + DATA_LOSS_SUFFIX : CONTENT);
+  }
+
+  static void delete(Path directory) {
+    DurableFileOps.delete(file(directory).path());
+  }
+
+  private static CheckpointFile file(Path directory) {
+    return new CheckpointFile(directory.resolve(FILE));
+  }
+}

@@ -1,0 +1,828 @@
+package io.castellan.server.kafka.log.dir;
+
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.BootIdFile;
+import io.castellan.server.kafka.log.CheckpointOffsets;
+import io.castellan.server.kafka.log.FileDeletionQueue;
+import io.castellan.server.kafka.log.LogRecovery;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.segment.SegmentFiles;
+import io.castellan.server.storage.DirectoryLock;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One of the broker's {@code log.dirs}: its lock, {@code meta.properties}, checkpoint files and
+ * partition directories.
+ *
+ * <p>Lifecycle: {@link #open} locks the directory and reads the checkpoints. After {@link
+ * #markInUse}, any number of threads may call {@link #openLog} concurrently. One thread calls
+ * {@link #writeCheckpoints} periodically. Once all logs are closed, call {@link #markCleanShutdown}
+ * and {@link #close}.
+ */
+public final class LogDirectory implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
+
+  private static final String LOCK_FILE = ".lock";
+  private static final String RECOVERY_POINT_CHECKPOINT = "recovery-point-offset-checkpoint";
+  private static final String LOG_START_OFFSET_CHECKPOINT = "log-start-offset-checkpoint";
+  private static final String CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
+  private static final String HIGH_WATERMARK_CHECKPOINT = "replication-offset-checkpoint";
+
+  private final Path path;
+  private final DirectoryLock lock;
+  private final boolean hadCleanShutdown;
+  private final boolean hostCrashed;
+
+  /**
+   * Whether records may have been lost and the controller has not been notified. The flag survives
+   * a restart.
+   */
+  private volatile boolean possibleDataLoss;
+
+  /**
+   * Whether possible data loss was detected after startup, so that the next startup must run full
+   * recovery.
+   */
+  private volatile boolean needsFullRecovery;
+
+  /**
+   * False if the recovery point checkpoint was lost. Without it, offset gaps left by old
+   * compactions cannot be distinguished from records lost in a power failure.
+   */
+  private final boolean recoveryPointsKnown;
+
+  private final Map<TopicPartition, Long> recoveryPoints;
+  private final Map<TopicPartition, Long> logStartOffsets;
+  private final Map<TopicPartition, Long> highWatermarks;
+  private final Map<TopicPartition, Long> cleanerOffsets;
+  private final Set<TopicPartition> unopened = ConcurrentHashMap.newKeySet();
+  private Map<TopicPartition, Long> writtenCleanerOffsets;
+
+  /**
+   * The checkpointed high watermarks of non-empty logs whose directories were missing at startup.
+   */
+  private final Map<TopicPartition, Long> missingLogs = new TreeMap<>();
+
+  /** The checkpoint files that could not be parsed at startup. */
+  private final Set<String> corruptCheckpoints = new HashSet<>();
+
+  /** The directory's device and inode, or null if the file system has no file keys. */
+  private final @Nullable Object fileKey;
+
+  private volatile @Nullable MetaProperties knownMeta;
+
+  /**
+   * The checkpoint files that this process has read or written, and that should therefore exist.
+   */
+  private final Set<String> expectedCheckpoints = ConcurrentHashMap.newKeySet();
+
+  private LogDirectory(Path path, DirectoryLock lock) {
+    this.path = path;
+    this.lock = lock;
+    this.fileKey = fileKey(path);
+    Set<String> names = listNames();
+    boolean hasLogs = names.stream().anyMatch(LogDirectory::isLog);
+    this.hadCleanShutdown = CleanShutdownFile.exists(path);
+    this.recoveryPoints = loadCheckpoint(RECOVERY_POINT_CHECKPOINT, names, hasLogs);
+    this.recoveryPointsKnown =
+        !hasLogs
+            || (names.contains(RECOVERY_POINT_CHECKPOINT)
+                && !corruptCheckpoints.contains(RECOVERY_POINT_CHECKPOINT));
+    this.logStartOffsets = loadCheckpoint(LOG_START_OFFSET_CHECKPOINT, names, hasLogs);
+    this.cleanerOffsets = loadCheckpoint(CLEANER_CHECKPOINT, names, hasLogs);
+    this.writtenCleanerOffsets = Map.copyOf(cleanerOffsets);
+    this.highWatermarks = loadCheckpoint(HIGH_WATERMARK_CHECKPOINT, names, hasLogs);
+    this.hostCrashed =
+        !hadCleanShutdown
+            && (BootIdFile.hasRebootedSinceLastUse(path)
+                || (hasLogs && BootIdFile.isBootIdUnavailable() && !BootIdFile.exists(path)));
+    this.possibleDataLoss = hostCrashed || CleanShutdownFile.hasDataLossFlag(path);
+    if (possibleDataLoss) {
+      LOG.warn(
+          "Log directory may have lost unflushed records: the host crashed, or the disk failed or"
+              + " was replaced directory={}",
+          path);
+    }
+  }
+
+  private static boolean isLog(String name) {
+    return PartitionDirectoryName.parse(name).state() == PartitionDirectoryName.State.LIVE;
+  }
+
+  /**
+   * Loads a checkpoint and returns the entries of the logs that exist. Entries of deleted logs,
+   * left by a crash, are also removed from the file at once. Otherwise, after another crash, a new
+   * log with the same name would inherit them and lose its first records.
+   */
+  private Map<TopicPartition, Long> loadCheckpoint(
+      String checkpoint, Set<String> names, boolean hasLogs) {
+    OffsetCheckpointFile file = new OffsetCheckpointFile(path.resolve(checkpoint));
+    Map<TopicPartition, Long> all = new ConcurrentHashMap<>();
+    try {
+      all.putAll(file.read());
+      if (names.contains(checkpoint)) {
+        expectedCheckpoints.add(checkpoint);
+      }
+    } catch (StorageException e) {
+      if (e.getCause() != null) {
+        throw e;
+      }
+      corruptCheckpoints.add(checkpoint);
+      LOG.warn(
+          "Checkpoint is damaged and is rebuilt; {} reason={}",
+          consequence(checkpoint),
+          e.getMessage());
+      SegmentFiles.delete(path.resolve(checkpoint));
+    }
+    // A clean shutdown writes an entry for every log to these two checkpoints.
+    boolean complete =
+        checkpoint.equals(RECOVERY_POINT_CHECKPOINT)
+            || checkpoint.equals(HIGH_WATERMARK_CHECKPOINT);
+    boolean lost =
+        complete
+            ? all.isEmpty()
+            : checkpoint.equals(LOG_START_OFFSET_CHECKPOINT) && !names.contains(checkpoint);
+    if (lost
+        && hasLogs
+        && !corruptCheckpoints.contains(checkpoint)
+        && (hadCleanShutdown
+            || (checkpoint.equals(RECOVERY_POINT_CHECKPOINT) && !names.contains(checkpoint)))) {
+      LOG.warn(
+          "Checkpoint is missing or empty and is rebuilt; {} file={}",
+          consequence(checkpoint),
+          path.resolve(checkpoint));
+    }
+    Map<TopicPartition, Long> present = new ConcurrentHashMap<>(all);
+    present.keySet().removeIf(partition -> !names.contains(partition.toString()));
+    if (checkpoint.equals(HIGH_WATERMARK_CHECKPOINT) && present.size() < all.size()) {
+      findMissingLogs(all, names);
+    }
+    // A new directory gets a recovery point checkpoint at once, so that a missing file later means
+    // it was lost.
+    boolean initialized =
+        !checkpoint.equals(RECOVERY_POINT_CHECKPOINT) || names.contains(checkpoint);
+    if (present.size() < all.size() || (!initialized && !hasLogs)) {
+      try {
+        file.write(present);
+      } catch (StorageException e) {
+        if (e.isFull()) {
+          return all; // see hasCheckpointEntry()
+        }
+        throw e;
+      }
+    }
+    return present;
+  }
+
+  private static String consequence(String checkpoint) {
+    return switch (checkpoint) {
+      case RECOVERY_POINT_CHECKPOINT -> "crash recovery will scan every segment";
+      case LOG_START_OFFSET_CHECKPOINT ->
+          "records that DeleteRecords removed from the oldest segment of a log can be read again,"
+              + " so repeat that request if it matters";
+      case CLEANER_CHECKPOINT -> "compacted logs will be compacted again from the log start offset";
+      default ->
+          "consumers see the records of a replicated partition once its followers have fetched";
+    };
+  }
+
+  /**
+   * Finds checkpointed logs whose directories are missing. A log that this broker renamed with a
+   * suffix, such as {@code -delete} or {@code -stray}, does not count.
+   */
+  private void findMissingLogs(Map<TopicPartition, Long> offsets, Set<String> names) {
+    Set<String> known = new HashSet<>(names);
+    for (String name : names) {
+      if (PartitionDirectoryName.parse(name).state() != PartitionDirectoryName.State.LIVE
+          && name.contains(".")) {
+        known.add(name.substring(0, name.lastIndexOf('.')));
+      }
+    }
+    offsets.forEach(
+        (partition, offset) -> {
+          if (offset > 0 && !known.contains(partition.toString())) {
+            missingLogs.put(partition, offset);
+          }
+        });
+  }
+
+  /**
+   * Returns the non-empty logs whose directories were missing at startup, with their checkpointed
+   * high watermarks.
+   */
+  public Map<TopicPartition, Long> missingLogs() {
+    return Collections.unmodifiableMap(missingLogs);
+  }
+
+  private static @Nullable Object fileKey(Path directory) {
+    try {
+      return Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
+    } catch (IOException e) {
+      throw StorageException.failed("read the attributes of", directory, e);
+    }
+  }
+
+  /**
+   * Returns true if the path still refers to the directory that was opened, and false if that
+   * directory was removed or its volume unmounted. Thread-safe.
+   */
+  public boolean isInPlace() {
+    try {
+      return Objects.equals(fileKey, fileKey(path));
+    } catch (StorageException e) {
+      return false;
+    }
+  }
+
+  /** Returns true if a checkpoint file has been deleted externally since it was read or written. */
+  public boolean isCheckpointMissing() {
+    return Stream.of(
+            RECOVERY_POINT_CHECKPOINT,
+            LOG_START_OFFSET_CHECKPOINT,
+            HIGH_WATERMARK_CHECKPOINT,
+            CLEANER_CHECKPOINT)
+        .anyMatch(
+            name -> expectedCheckpoints.contains(name) && Files.notExists(path.resolve(name)));
+  }
+
+  /** Rewrites {@code meta.properties} if it has been deleted externally since it was read. */
+  public void restoreMeta(long nowMs) {
+    MetaProperties known = knownMeta;
+    if (known != null && Files.notExists(path.resolve(MetaProperties.FILE)) && isInPlace()) {
+      known.write(path, nowMs);
+      LOG.warn(
+          "File was deleted while the server was running; wrote it again file={}",
+          path.resolve(MetaProperties.FILE));
+    }
+  }
+
+  private void write(String checkpoint, Map<TopicPartition, Long> offsets) {
+    if (!isInPlace()) {
+      throw StorageException.failed(
+          "find",
+          path,
+          new NoSuchFileException(
+              path.toString(), null, "the directory was removed or its volume unmounted"));
+    }
+    new OffsetCheckpointFile(path.resolve(checkpoint)).write(offsets);
+    expectedCheckpoints.add(checkpoint);
+  }
+
+  private Set<String> listNames() {
+    try (Stream<Path> entries = Files.list(path)) {
+      return entries.map(entry -> entry.getFileName().toString()).collect(Collectors.toSet());
+    } catch (IOException e) {
+      throw StorageException.failed("list", path, e);
+    }
+  }
+
+  /**
+   * Creates the directory if necessary, locks it and reads its checkpoints.
+   *
+   * @throws StorageException if another process holds the lock or the directory is unreadable
+   */
+  public static LogDirectory open(Path path) {
+    DurableFileOps.createDirectory(path);
+    DirectoryLock lock = DirectoryLock.acquire(path, LOCK_FILE);
+    boolean opened = false;
+    try {
+      LogDirectory directory = new LogDirectory(path, lock);
+      opened = true;
+      return directory;
+    } finally {
+      if (!opened) {
+        lock.close();
+      }
+    }
+  }
+
+  public Path path() {
+    return path;
+  }
+
+  /** Returns true if the previous process shut down cleanly. */
+  public boolean hadCleanShutdown() {
+    return hadCleanShutdown;
+  }
+
+  /**
+   * Returns true if the host crashed or rebooted while the previous process was running, so that
+   * unflushed data may be lost and the logs need full recovery.
+   */
+  public boolean hadHostCrash() {
+    return hostCrashed;
+  }
+
+  /**
+   * Returns true if records may have been lost and the controller has not yet been notified. The
+   * flag survives a clean shutdown and is cleared by {@link #clearDataLossFlag}.
+   */
+  public boolean mayHaveLostRecords() {
+    return possibleDataLoss;
+  }
+
+  /**
+   * Clears the possible-data-loss flag once the controller has been notified, by recording the
+   * host's current boot id.
+   */
+  public void clearDataLossFlag() {
+    boolean marked = BootIdFile.write(path, unopened.stream().map(this::directoryOf).toList());
+    possibleDataLoss &= !marked; // if the disk is full, the flag stays set for the next startup
+    needsFullRecovery &= !marked;
+  }
+
+  /**
+   * Flags possible data loss without a host crash: the disk is new, or it failed and the kernel may
+   * have dropped dirty pages. The next startup treats this like a power loss unless {@link
+   * #clearDataLossFlag} is called first.
+   */
+  public void markPossibleDataLoss() {
+    possibleDataLoss = true;
+    needsFullRecovery = true;
+    BootIdFile.markPossibleDataLoss(path);
+  }
+
+  /**
+   * Durably removes the clean shutdown file before any log is opened, so that a crash triggers
+   * recovery. Call this as late as possible: a startup that fails on ZooKeeper or a port has not
+   * touched any log.
+   */
+  public void markInUse() {
+    if (!possibleDataLoss) {
+      // Record the boot id first, so that a process crash right after this is not mistaken for a
+      // host crash.
+      BootIdFile.write(path, List.of());
+    }
+    CleanShutdownFile.delete(path);
+  }
+
+  /** Returns the contents of {@code meta.properties}, or null if the file does not exist. */
+  public @Nullable MetaProperties meta() {
+    MetaProperties meta = MetaProperties.read(path);
+    if (meta != null) {
+      knownMeta = meta;
+    }
+    return meta;
+  }
+
+  /** Writes and fsyncs {@code meta.properties}, preserving any unknown keys. */
+  public void writeMeta(int brokerId, String clusterId, long nowMs) {
+    MetaProperties present = meta();
+    MetaProperties meta =
+        new MetaProperties(
+            brokerId, clusterId, present == null ? Map.of() : present.otherProperties());
+    meta.write(path, nowMs);
+    knownMeta = meta;
+  }
+
+  /** Returns the partitions that have a log in this directory. */
+  public List<TopicPartition> partitions() {
+    List<TopicPartition> found = new ArrayList<>();
+    for (Path directory : directories()) {
+      PartitionDirectoryName name =
+          PartitionDirectoryName.parse(directory.getFileName().toString());
+      TopicPartition partition = name.topicPartition();
+      switch (name.state()) {
+        case LIVE -> {
+          if (partition != null) {
+            found.add(partition);
+          }
+        }
+        case FUTURE ->
+            LOG.info(
+                "Found a future log from an unfinished move between log directories directory={}",
+                directory);
+        case STRAY -> LOG.debug("Ignoring stray log directory={}", directory);
+        case DELETING, FOREIGN ->
+            LOG.debug(
+                "Skipping a directory that is not a live partition log directory={}", directory);
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Returns the directories of future logs left by unfinished moves into this log directory, by
+   * partition.
+   */
+  public Map<TopicPartition, Path> futureLogDirectories() {
+    Map<TopicPartition, Path> found = new HashMap<>();
+    for (Path directory : directories()) {
+      PartitionDirectoryName name =
+          PartitionDirectoryName.parse(directory.getFileName().toString());
+      TopicPartition partition = name.topicPartition();
+      if (name.state() == PartitionDirectoryName.State.FUTURE && partition != null) {
+        found.put(partition, directory);
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Queues the directories that a previous process marked for deletion, and logs a warning about
+   * stray logs, which are kept.
+   */
+  public void resumeDeletions(FileDeletionQueue deletions, long dueMs) {
+    List<String> deleting = new ArrayList<>();
+    List<String> stray = new ArrayList<>();
+    for (Path directory : directories()) {
+      String name = directory.getFileName().toString();
+      PartitionDirectoryName.State state = PartitionDirectoryName.parse(name).state();
+      if (state == PartitionDirectoryName.State.DELETING) {
+        deletions.add(dueMs, () -> deleteTree(directory));
+        deleting.add(name);
+      } else if (state == PartitionDirectoryName.State.STRAY) {
+        stray.add(name);
+      }
+    }
+    if (!deleting.isEmpty()) {
+      LOG.info(
+          "Deleting directories that were marked for deletion before the restart directory={}"
+              + " count={} examples={}",
+          path,
+          deleting.size(),
+          deleting.stream().limit(10).toList());
+    }
+    if (!stray.isEmpty()) {
+      LOG.warn(
+          "Stray logs are neither served nor deleted; remove them when their records are not needed"
+              + " directory={} count={} examples={}",
+          path,
+          stray.size(),
+          stray.stream().limit(10).toList());
+    }
+  }
+
+  /** Returns the path of a partition's directory, which need not exist. */
+  public Path directoryOf(TopicPartition topicPartition) {
+    return path.resolve(topicPartition.toString());
+  }
+
+  /**
+   * Opens and recovers a partition's log, or creates an empty one.
+   *
+   * @param deletions the deletion queue of the lane that will own the log
+   * @param ownerCheck throws if called off the owning lane; not called until the log is handed over
+   * @param progress notified of the segments that need recovery
+   * @throws StorageException if a file is unreadable or corrupt
+   */
+  public PartitionLog openLog(
+      TopicPartition topicPartition,
+      LogConfig config,
+      FileDeletionQueue deletions,
+      Runnable ownerCheck,
+      LogRecovery.ProgressListener progress,
+      long nowMs) {
+    Path directory = directoryOf(topicPartition);
+    if (!Files.isDirectory(directory)) {
+      removeCheckpointEntries(topicPartition);
+      // The new directory is fsynced with its first records, so that creating a topic does not cost
+      // one fsync per partition.
+      createDirectory(directory);
+      return new PartitionLog(
+          LogRecovery.ofNewDirectory(topicPartition, directory, nowMs),
+          config,
+          deletions,
+          ownerCheck);
+    }
+    unopened.add(topicPartition);
+    // A host crash also counts if it was detected by an earlier process that never opened this log.
+    boolean logHostCrashed =
+        hostCrashed || (!hadCleanShutdown && BootIdFile.hasRebootedSinceLastUse(directory));
+    long cleanerOffset = cleanerOffsets.getOrDefault(topicPartition, -1L);
+    PartitionLog log =
+        new PartitionLog(
+            LogRecovery.open(
+                topicPartition,
+                directory,
+                config,
+                new LogRecovery.CheckpointState(
+                    hadCleanShutdown,
+                    logHostCrashed,
+                    recoveryPoints.getOrDefault(topicPartition, -1L),
+                    logStartOffsets.getOrDefault(topicPartition, 0L),
+                    highWatermarks.getOrDefault(topicPartition, -1L),
+                    recoveryPointsKnown && !corruptCheckpoints.contains(CLEANER_CHECKPOINT)
+                        ? cleanerOffset
+                        : Long.MAX_VALUE),
+                progress,
+                nowMs),
+            config,
+            deletions,
+            ownerCheck);
+    log.restoreCleanerOffset(cleanerOffset);
+    if (logHostCrashed) {
+      BootIdFile.delete(directory);
+    }
+    unopened.remove(topicPartition);
+    return log;
+  }
+
+  /**
+   * Returns true if the checkpoints may have an entry for this partition. The entry can belong to a
+   * deleted log if the disk was too full to rewrite them at startup. Creating a new log clears it.
+   */
+  public boolean hasCheckpointEntry(TopicPartition topicPartition) {
+    return recoveryPoints.containsKey(topicPartition)
+        || logStartOffsets.containsKey(topicPartition)
+        || highWatermarks.containsKey(topicPartition)
+        || cleanerOffsets.containsKey(topicPartition);
+  }
+
+  /** Marks a log as not opened, so that its checkpoint entries are preserved. */
+  public void leaveUnopened(TopicPartition topicPartition) {
+    unopened.add(topicPartition);
+  }
+
+  /**
+   * Drops a log's checkpointed offsets, so that a new log with the same name does not inherit them.
+   */
+  private void removeCheckpointEntries(TopicPartition topicPartition) {
+    unopened.remove(topicPartition);
+    recoveryPoints.remove(topicPartition);
+    logStartOffsets.remove(topicPartition);
+    highWatermarks.remove(topicPartition);
+    cleanerOffsets.remove(topicPartition);
+  }
+
+  /** Carries the checkpoint entries of unopened logs over into a new checkpoint. */
+  private void preserveUnopenedEntries(
+      Map<TopicPartition, Long> known, Map<TopicPartition, Long> checkpoint) {
+    for (TopicPartition partition : unopened) {
+      Long offset = known.get(partition);
+      if (offset != null) {
+        checkpoint.putIfAbsent(partition, offset);
+      }
+    }
+  }
+
+  /**
+   * Opens or creates the future log that moves a partition into this log directory.
+   *
+   * @param existingDirectory the future log's directory from a previous process, or null
+   * @param deletions a deletion queue used only by the future log
+   * @param ownerCheck as in {@link #openLog}
+   */
+  public PartitionLog openFuture(
+      TopicPartition topicPartition,
+      @Nullable Path existingDirectory,
+      LogConfig config,
+      FileDeletionQueue deletions,
+      Runnable ownerCheck,
+      long nowMs) {
+    if (existingDirectory == null) {
+      Path directory =
+          path.resolve(PartitionDirectoryName.future(topicPartition, UUID.randomUUID()));
+      createDirectory(directory);
+      return new PartitionLog(
+          LogRecovery.ofNewDirectory(topicPartition, directory, nowMs),
+          config,
+          deletions,
+          ownerCheck);
+    }
+    return new PartitionLog(
+        LogRecovery.open(
+            topicPartition,
+            existingDirectory,
+            config,
+            LogRecovery.CheckpointState.FUTURE_LOG,
+            LogRecovery.ProgressListener.NONE,
+            nowMs),
+        config,
+        deletions,
+        ownerCheck);
+  }
+
+  /**
+   * Promotes a caught-up future log to be the partition's log: fsyncs it, renames it and reopens
+   * it. As in Apache Kafka, the caller deletes the old log afterwards, so that a crash leaves two
+   * complete logs rather than none.
+   *
+   * @param future the future log, which is closed on return
+   * @param logStartOffset the old log's start offset; the future log may start earlier
+   * @param highWatermark the old log's high watermark
+   */
+  public PartitionLog promoteFuture(
+      PartitionLog future,
+      long logStartOffset,
+      long highWatermark,
+      LogConfig config,
+      FileDeletionQueue deletions,
+      Runnable ownerCheck,
+      long nowMs) {
+    TopicPartition topicPartition = future.topicPartition();
+    future.flushForClose();
+    long end = future.logEndOffset();
+    DurableFileOps.rename(future.directory(), directoryOf(topicPartition));
+    // closed last, so that the future log stays usable if the disk is full
+    future.closeWithoutFlush();
+    // The old log's cleaner offset does not apply, because the future log may have been copied
+    // before that compaction. It is compacted from the start.
+    return new PartitionLog(
+        LogRecovery.open(
+            topicPartition,
+            directoryOf(topicPartition),
+            config,
+            new LogRecovery.CheckpointState(true, false, end, logStartOffset, highWatermark, -1),
+            LogRecovery.ProgressListener.NONE,
+            nowMs),
+        config,
+        deletions,
+        ownerCheck);
+  }
+
+  /** Synchronously deletes a log that has no readers. Runs on the log's lane. */
+  public void deleteNow(PartitionLog log) {
+    log.closeWithoutFlush();
+    deleteTree(log.directory());
+  }
+
+  /** Schedules the deletion of a future log left by a previous process. */
+  public void deleteFuture(
+      TopicPartition topicPartition, Path future, FileDeletionQueue deletions, long dueMs) {
+    Path to = path.resolve(PartitionDirectoryName.deleting(topicPartition, UUID.randomUUID()));
+    DurableFileOps.rename(future, to);
+    deletions.add(dueMs, () -> deleteTree(to));
+  }
+
+  /**
+   * Returns true if the partition's future log directory name, which is longer than the log's, fits
+   * the file name limit.
+   */
+  public static boolean canMove(TopicPartition topicPartition) {
+    return PartitionDirectoryName.future(topicPartition, new UUID(0, 0)).length()
+        <= PartitionDirectoryName.MAX_LENGTH;
+  }
+
+  /** Marks a partition's directory for deletion because another log directory also has its log. */
+  public void deleteDuplicate(TopicPartition topicPartition) {
+    Path to = path.resolve(PartitionDirectoryName.deleting(topicPartition, UUID.randomUUID()));
+    DurableFileOps.rename(directoryOf(topicPartition), to);
+  }
+
+  private static void createDirectory(Path directory) {
+    try {
+      Files.createDirectory(directory);
+    } catch (IOException e) {
+      throw StorageException.failed("create", directory, e);
+    }
+  }
+
+  /**
+   * Deletes a log. The directory is renamed now, so that the topic can be recreated at once, and
+   * removed after {@code file.delete.delay.ms}. Runs on the log's lane.
+   */
+  public void deleteLog(PartitionLog log, FileDeletionQueue deletions, long nowMs) {
+    log.closeWithoutFlush();
+    Path from = log.directory();
+    Path to =
+        path.resolve(PartitionDirectoryName.deleting(log.topicPartition(), UUID.randomUUID()));
+    if (!Files.notExists(from)) {
+      DurableFileOps.rename(from, to);
+      deletions.add(nowMs + log.config().fileDeleteDelayMs(), () -> deleteTree(to));
+    }
+  }
+
+  /**
+   * Closes a log and gives its directory the {@code -stray} suffix, so that it is kept but never
+   * opened. Returns the new path.
+   */
+  public Path renameToStray(PartitionLog log) {
+    Path to = path.resolve(PartitionDirectoryName.stray(log.topicPartition(), UUID.randomUUID()));
+    log.flushForClose();
+    DurableFileOps.rename(log.directory(), to);
+    log.closeWithoutFlush();
+    removeCheckpointEntries(log.topicPartition());
+    return to;
+  }
+
+  /** Schedules the deletion of a partition directory whose log is not open. */
+  public void deleteUnopened(
+      TopicPartition topicPartition, FileDeletionQueue deletions, long dueMs) {
+    removeCheckpointEntries(topicPartition);
+    Path from = directoryOf(topicPartition);
+    if (Files.isDirectory(from)) {
+      Path to = path.resolve(PartitionDirectoryName.deleting(topicPartition, UUID.randomUUID()));
+      DurableFileOps.rename(from, to);
+      deletions.add(dueMs, () -> deleteTree(to));
+    }
+  }
+
+  /** Durably replaces the recovery point and log start offset checkpoints. */
+  public void writeCheckpoints(Collection<CheckpointOffsets> logs) {
+    Map<TopicPartition, Long> points = new HashMap<>();
+    Map<TopicPartition, Long> starts = new HashMap<>();
+    for (CheckpointOffsets log : logs) {
+      points.put(log.topicPartition(), log.recoveryPoint());
+      if (log.logStartOffset() >= 0) {
+        starts.put(log.topicPartition(), log.logStartOffset());
+      }
+    }
+    preserveUnopenedEntries(recoveryPoints, points);
+    preserveUnopenedEntries(logStartOffsets, starts);
+    write(RECOVERY_POINT_CHECKPOINT, points);
+    write(LOG_START_OFFSET_CHECKPOINT, starts);
+  }
+
+  /** Durably replaces the cleaner offset checkpoint if it has changed. */
+  public void writeCleanerCheckpoint(Collection<CheckpointOffsets> logs) {
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    for (CheckpointOffsets log : logs) {
+      if (log.cleanerOffset() >= 0) {
+        offsets.put(log.topicPartition(), log.cleanerOffset());
+      }
+    }
+    preserveUnopenedEntries(cleanerOffsets, offsets);
+    // Skip unchanged content, so that an idle broker does no disk writes.
+    if (!offsets.equals(writtenCleanerOffsets)
+        || (expectedCheckpoints.contains(CLEANER_CHECKPOINT)
+            && Files.notExists(path.resolve(CLEANER_CHECKPOINT)))) {
+      write(CLEANER_CHECKPOINT, offsets);
+      writtenCleanerOffsets = offsets;
+    }
+  }
+
+  /** Durably replaces the high watermark checkpoint. */
+  public void writeHighWatermarks(Collection<CheckpointOffsets> logs) {
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    for (CheckpointOffsets log : logs) {
+      offsets.put(log.topicPartition(), log.highWatermark());
+    }
+    preserveUnopenedEntries(highWatermarks, offsets);
+    write(HIGH_WATERMARK_CHECKPOINT, offsets);
+  }
+
+  /**
+   * Records a clean shutdown, after all logs are closed and all checkpoints written. The next
+   * startup skips recovery unless a log was left unopened or {@link #markPossibleDataLoss} was
+   * called. A possible-data-loss flag that the controller has not seen is carried over.
+   */
+  public void markCleanShutdown() {
+    if (needsFullRecovery) {
+      return;
+    }
+    if (!possibleDataLoss) {
+      // All data is fsynced, so a reboot can no longer lose records. The boot id is also removed
+      // because the next process may be Apache Kafka, which would leave it stale.
+      BootIdFile.delete(path);
+    }
+    if (unopened.isEmpty()) {
+      CleanShutdownFile.write(path, possibleDataLoss);
+    }
+  }
+
+  /** Releases the directory lock. */
+  @Override
+  public void close() {
+    lock.close();
+  }
+
+  private List<Path> directories() {
+    try (Stream<Path> entries = Files.list(path)) {
+      return entries.filter(Files::isDirectory).sorted().toList();
+    } catch (IOException e) {
+      throw StorageException.failed("list", path, e);
+    }
+  }
+
+  private static void deleteTree(Path directory) {
+    List<Path> all;
+    try (Stream<Path> tree = Files.walk(directory)) {
+      all = tree.sorted(Comparator.reverseOrder()).toList();
+    } catch (IOException e) {
+      throw StorageException.failed("list", directory, e);
+    }
+    for (Path file : all) {
+      try {
+        Files.deleteIfExists(file);
+      } catch (IOException e) {
+        throw StorageException.failed("delete", file, e);
+      }
+    }
+  }
+}

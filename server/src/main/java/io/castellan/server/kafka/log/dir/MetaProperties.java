@@ -1,0 +1,108 @@
+package io.castellan.server.kafka.log.dir;
+
+import io.castellan.server.storage.CheckpointFile;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Properties;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@code meta.properties} file, which ties a log directory to a broker and a cluster.
+ *
+ * @param brokerId the broker id, or -1 if absent
+ * @param clusterId the cluster id, or null if absent
+ * @param otherProperties keys unused in ZooKeeper mode, which are preserved when the file is
+ *     rewritten
+ */
+public record MetaProperties(
+    int brokerId, @Nullable String clusterId, Map<String, String> otherProperties) {
+  /** The name of the file. */
+  public static final String FILE = "meta.properties";
+
+  private static final String VERSION = "version";
+  private static final String BROKER_ID = "broker.id";
+  private static final String CLUSTER_ID = "cluster.id";
+
+  /**
+   * Reads the file from a log directory, or returns null if it does not exist.
+   *
+   * @throws StorageException if the version is not 0; version 1 is a KRaft directory, which a
+   *     ZooKeeper-mode broker must not modify
+   */
+  public static @Nullable MetaProperties read(Path directory) {
+    Path file = directory.resolve(FILE);
+    String text = new CheckpointFile(file).read();
+    if (text == null) {
+      return null;
+    }
+    Properties properties = new Properties();
+    try {
+      properties.load(new StringReader(text));
+    } catch (IOException | IllegalArgumentException e) {
+      throw corruptFileError(file, "not a properties file: " + e.getMessage());
+    }
+    String version = properties.getProperty(VERSION, "").trim();
+    if (version.isEmpty()) {
+      throw corruptFileError(file, "no version line");
+    }
+    if (!version.equals("0")) {
+      throw StorageException.corrupt(
+          file,
+          "version: "
+              + version
+              + " (expected: 0, a broker on ZooKeeper). Version 1 is a KRaft directory; set"
+              + " log.dirs to a different directory");
+    }
+    Map<String, String> otherProperties = new TreeMap<>();
+    for (String key : properties.stringPropertyNames()) {
+      if (!key.equals(VERSION) && !key.equals(BROKER_ID) && !key.equals(CLUSTER_ID)) {
+        otherProperties.put(key, properties.getProperty(key));
+      }
+    }
+    return new MetaProperties(
+        brokerId(properties, file), properties.getProperty(CLUSTER_ID), otherProperties);
+  }
+
+  /**
+   * Returns the error for a corrupt file. The file is not rebuilt, because only it stops a broker
+   * from serving the logs of another broker or cluster.
+   */
+  private static StorageException corruptFileError(Path file, String problem) {
+    return StorageException.corrupt(
+        file,
+        "the file is empty or damaged ("
+            + problem
+            + "). Check that broker.id is set to the id that this directory was used with and that"
+            + " zookeeper.connect names its cluster, then delete the file; it is written again at"
+            + " the next start");
+  }
+
+  private static int brokerId(Properties properties, Path file) {
+    String text = properties.getProperty(BROKER_ID, "-1").trim();
+    try {
+      return Integer.parseInt(text);
+    } catch (NumberFormatException e) {
+      throw StorageException.corrupt(file, "broker.id: " + text + " (expected: a number)");
+    }
+  }
+
+  /** Durably replaces the file in a log directory. */
+  void write(Path directory, long nowMs) {
+    StringBuilder text = new StringBuilder("#\n#").append(Instant.ofEpochMilli(nowMs)).append('\n');
+    if (clusterId != null) {
+      text.append(CLUSTER_ID).append('=').append(clusterId).append('\n');
+    }
+    if (brokerId >= 0) {
+      text.append(BROKER_ID).append('=').append(brokerId).append('\n');
+    }
+    text.append(VERSION).append("=0\n");
+    otherProperties.forEach(
+        (key, value) -> text.append(key).append('=').append(value).append('\n'));
+    new CheckpointFile(directory.resolve(FILE)).write(text.toString());
+  }
+}

@@ -1,0 +1,15 @@
+package io.castellan.server.kafka.log.producer;
+
+/** The source of an append, which determines what is validated and whether offsets are assigned. */
+public enum AppendOrigin {
+  /** A producer. The batch is fully validated and gets offsets, a leader epoch and timestamps. */
+  CLIENT,
+  /**
+   * A coordinator, which is trusted with control batches and producer state. Offsets are assigned.
+   */
+  COORDINATOR,
+  /** A transaction coordinator that bumps the producer epoch with every marker (KIP-890). */
+  EPOCH_BUMPING_COORDINATOR,
+  /** The partition's leader. Offsets and leader epochs are already assigned and are kept. */
+  REPLICATION
+}

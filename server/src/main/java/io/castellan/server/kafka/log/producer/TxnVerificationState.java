@@ -1,0 +1,152 @@
+package io.castellan.server.kafka.log.producer;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.netty.util.collection.LongObjectHashMap;
+import io.netty.util.collection.LongObjectMap;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks, per producer, the batches that would start a transaction on a partition and await
+ * verification by the transaction coordinator (KIP-890). Owned by the partition's lane.
+ */
+public final class TxnVerificationState {
+  private static final class PendingVerification {
+    final short epoch;
+    final long createdMs;
+
+    /**
+     * The lowest sequence number awaiting verification. No later batch may be appended before it.
+     */
+    int lowestSequence;
+
+    /** One guard per in-flight batch of the producer. */
+    final ArrayDeque<VerificationGuard> guards =
+        new ArrayDeque<>(ProducerStateEntry.NUM_BATCHES_TO_RETAIN);
+
+    PendingVerification(short epoch, int sequence, long nowMs) {
+      this.epoch = epoch;
+      this.lowestSequence = sequence;
+      this.createdMs = nowMs;
+    }
+
+    ProducerStateManager.Rejection add(VerificationGuard guard) {
+      if (guards.size() == ProducerStateEntry.NUM_BATCHES_TO_RETAIN) {
+        guards.remove();
+      }
+      guards.add(guard);
+      guard.requireVerification();
+      return new ProducerStateManager.Rejection(
+          ErrorCode.INVALID_TXN_STATE,
+          "The transaction must be verified with the transaction coordinator");
+    }
+  }
+
+  private final LongObjectMap<PendingVerification> pending = new LongObjectHashMap<>(4);
+
+  /** Checks whether a batch may start a transaction. Returns the rejection, or null if it may. */
+  public ProducerStateManager.@Nullable Rejection check(
+      RecordBatch batch, VerificationGuard guard, long nowMs) {
+    PendingVerification entry = pending.get(batch.producerId());
+    if (guard.isVerificationRequired()) {
+      if (entry == null || !entry.guards.contains(guard)) {
+        return new ProducerStateManager.Rejection(
+            ErrorCode.INVALID_TXN_STATE,
+            "The transaction ended before this batch could be appended");
+      }
+      return batch.baseSequence() <= entry.lowestSequence
+          ? null
+          : new ProducerStateManager.Rejection(
+              ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+              "sequence number of producer "
+                  + batch.producerId()
+                  + ": "
+                  + batch.baseSequence()
+                  + " (expected: <= "
+                  + entry.lowestSequence
+                  + ", the sequence number of an earlier batch that awaits verification)");
+    }
+    if (entry != null && entry.epoch > batch.producerEpoch()) {
+      return new ProducerStateManager.Rejection(
+          ErrorCode.INVALID_PRODUCER_EPOCH,
+          "epoch of producer "
+              + batch.producerId()
+              + ": "
+              + batch.producerEpoch()
+              + " (expected: >= "
+              + entry.epoch
+              + ", the epoch of a transaction that awaits verification)");
+    }
+    if (entry == null || entry.epoch < batch.producerEpoch()) {
+      entry = new PendingVerification(batch.producerEpoch(), batch.baseSequence(), nowMs);
+      pending.put(batch.producerId(), entry);
+    }
+    entry.lowestSequence = Math.min(entry.lowestSequence, batch.baseSequence());
+    return entry.add(guard);
+  }
+
+  /**
+   * Sends an out-of-order batch through verification if earlier batches of its producer are still
+   * being verified, so that all are retried in order. A producer has up to five batches in flight.
+   *
+   * <p>Without this, the following could happen: batches 0 and 1 await verification; 0 is retried
+   * and starts the transaction; 2 arrives and is rejected; 1 is retried and accepted. The producer
+   * then sees 0 and 1 succeed and 2 fail with OUT_OF_ORDER_SEQUENCE_NUMBER, which is fatal.
+   */
+  public ProducerStateManager.Rejection deferIfOutOfOrder(
+      RecordBatch batch,
+      @Nullable VerificationGuard guard,
+      ProducerStateManager.Rejection rejection) {
+    PendingVerification entry = pending.get(batch.producerId());
+    return rejection.error() == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
+            && guard != null
+            && !guard.isVerificationRequired()
+            && entry != null
+            && entry.epoch == batch.producerEpoch()
+        ? entry.add(guard)
+        : rejection;
+  }
+
+  /** Removes the guard of a batch that has been accepted into a transaction. */
+  public void onBatchAccepted(long producerId, @Nullable VerificationGuard guard) {
+    if (guard != null && guard.isVerificationRequired()) {
+      PendingVerification entry = pending.get(producerId);
+      if (entry != null) {
+        entry.guards.remove(guard);
+        if (entry.guards.isEmpty()) {
+          pending.remove(producerId);
+        }
+      }
+    }
+  }
+
+  /**
+   * Invalidates the producer's pending guards when a marker ends its transaction on this partition.
+   *
+   * <p>The producer learns that a transaction has ended before the partitions do, so its next
+   * transaction may already be awaiting verification. If markers bump the epoch, that transaction
+   * has the marker's epoch and is kept.
+   */
+  public void onMarker(RecordBatch marker, AppendOrigin origin) {
+    PendingVerification entry = pending.get(marker.producerId());
+    if (entry != null
+        && (origin != AppendOrigin.EPOCH_BUMPING_COORDINATOR
+            || entry.epoch < marker.producerEpoch())) {
+      pending.remove(marker.producerId());
+    }
+  }
+
+  /**
+   * Invalidates all guards on becoming leader, because another leader may have ended any
+   * transaction.
+   */
+  public void clear() {
+    pending.clear();
+  }
+
+  /** Removes pending verifications whose batches were never retried. */
+  public void expire(long nowMs, long expirationMs) {
+    pending.values().removeIf(verification -> nowMs - verification.createdMs >= expirationMs);
+  }
+}

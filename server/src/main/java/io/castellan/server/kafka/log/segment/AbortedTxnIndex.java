@@ -1,0 +1,151 @@
+package io.castellan.server.kafka.log.segment;
+
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * A segment's {@code .txnindex} file: its aborted transactions in marker order. The file exists
+ * only if there is at least one.
+ *
+ * <pre>
+ * version int16 = 0, producerId int64, firstOffset int64, lastOffset int64, lastStableOffset int64
+ * </pre>
+ *
+ * <p>All entries are kept in memory because aborts are rare. Owned by the partition's lane; any
+ * thread may call {@link #all}, which returns an immutable list.
+ */
+public final class AbortedTxnIndex {
+  static final int ENTRY_BYTES = 34;
+  private static final short VERSION = 0;
+
+  private volatile List<AbortedTxn> entries = List.of();
+  private volatile Path path;
+
+  /**
+   * Backs {@code entries}, unless it is empty. A slot that readers can see is never overwritten.
+   */
+  private AbortedTxn[] backingArray = {};
+
+  AbortedTxnIndex(Path path) {
+    this.path = path;
+  }
+
+  /**
+   * Loads the entries from the file.
+   *
+   * @return false if the file is corrupt
+   */
+  boolean load() {
+    try {
+      ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(path));
+      List<AbortedTxn> loaded = new ArrayList<>(bytes.remaining() / ENTRY_BYTES);
+      while (bytes.remaining() >= ENTRY_BYTES) {
+        short version = bytes.getShort();
+        AbortedTxn txn =
+            new AbortedTxn(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getLong());
+        boolean ascending =
+            loaded.isEmpty() || txn.lastOffset() > loaded.get(loaded.size() - 1).lastOffset();
+        boolean zeroed = txn.lastOffset() == 0 && txn.lastStableOffset() == 0;
+        if (version != VERSION || txn.firstOffset() > txn.lastOffset() || !ascending || zeroed) {
+          return false;
+        }
+        loaded.add(txn);
+      }
+      entries = List.copyOf(loaded);
+      backingArray = new AbortedTxn[0];
+      // an empty file is invalid: it is created with its first entry
+      return !bytes.hasRemaining() && !loaded.isEmpty();
+    } catch (NoSuchFileException e) {
+      return true;
+    } catch (IOException e) {
+      throw StorageException.failed("read", path, e);
+    }
+  }
+
+  /** Returns the aborted transactions in marker order. */
+  public List<AbortedTxn> all() {
+    return entries;
+  }
+
+  /**
+   * Appends an aborted transaction to the file and to the in-memory list.
+   *
+   * @return true if this created the file
+   */
+  public boolean append(AbortedTxn txn) {
+    int count = entries.size();
+    ByteBuffer bytes =
+        ByteBuffer.allocate(ENTRY_BYTES)
+            .putShort(VERSION)
+            .putLong(txn.producerId())
+            .putLong(txn.firstOffset())
+            .putLong(txn.lastOffset())
+            .putLong(txn.lastStableOffset())
+            .flip();
+    try (FileChannel file =
+        FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      long position = (long) count * ENTRY_BYTES;
+      while (bytes.hasRemaining()) {
+        position += file.write(bytes, position);
+      }
+    } catch (IOException e) {
+      throw StorageException.failed("append to", path, e);
+    }
+    if (count >= backingArray.length) {
+      backingArray = entries.toArray(new AbortedTxn[2 * count + 1]);
+    }
+    backingArray[count] = txn;
+    entries = Collections.unmodifiableList(Arrays.asList(backingArray).subList(0, count + 1));
+    return count == 0;
+  }
+
+  /** Removes the transactions whose abort markers are at or above the offset. */
+  void truncateTo(long offset) {
+    List<AbortedTxn> kept = entries.stream().filter(txn -> txn.lastOffset() < offset).toList();
+    try {
+      if (kept.isEmpty()) {
+        Files.deleteIfExists(path);
+      } else {
+        try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
+          file.truncate((long) kept.size() * ENTRY_BYTES);
+        }
+      }
+    } catch (IOException e) {
+      throw StorageException.failed("truncate", path, e);
+    }
+    entries = kept;
+    backingArray = new AbortedTxn[0];
+  }
+
+  /** Fsyncs the file if it exists. */
+  void fsync() {
+    if (entries.isEmpty()) {
+      return;
+    }
+    try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
+      file.force(true);
+    } catch (NoSuchFileException e) {
+      return; // the file has since been renamed for deletion
+    } catch (IOException e) {
+      throw StorageException.unrecoverable("fsync", path, e);
+    }
+  }
+
+  Path path() {
+    return path;
+  }
+
+  void setPath(Path to) {
+    path = to;
+  }
+}

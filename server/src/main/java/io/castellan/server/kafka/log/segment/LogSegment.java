@@ -1,0 +1,717 @@
+package io.castellan.server.kafka.log.segment;
+
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.Records;
+import io.castellan.server.config.LogConfig;
+import io.castellan.server.kafka.log.LogRecovery;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.storage.AppendFile;
+import io.castellan.server.storage.StorageException;
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One segment of a partition's log: a {@code .log} file named after its base offset, and its
+ * indexes.
+ *
+ * <p>Owned by the partition's lane, which alone appends, truncates and renames. Any thread may read
+ * the range that a {@link LogView} exposes, between {@link #retain} and {@link #release}. The log
+ * holds one reference itself, and the last release closes the files. Deleting or renaming does not
+ * wait for readers, because an open file outlives its name.
+ *
+ * <p>Files are opened on first use. While the log holds the only reference, its lane may close them
+ * ({@link OpenSegmentCache}). A concurrent reader spins for those few microseconds and then reopens
+ * them.
+ */
+public final class LogSegment {
+  /** An empty offset index is valid for a segment up to this size. */
+  private static final int MIN_INDEXED_BYTES = 8 << 10;
+
+  /** A larger segment cannot result from a single append, so its offset index must have entries. */
+  private static final int MAX_UNINDEXED_BYTES = 64 << 20;
+
+  private final long baseOffset;
+  private final SegmentIndexes indexes;
+  private final AtomicReference<@Nullable AppendFile> file = new AtomicReference<>();
+  private final PageCacheEstimator pageCache = new PageCacheEstimator(System::nanoTime);
+  private final AtomicBoolean hasOpenFiles = new AtomicBoolean();
+  private final SegmentRefCount refCount = new SegmentRefCount();
+  private final long createdMs;
+  private volatile Path path;
+  private volatile int size;
+  private volatile OpenSegmentCache openFiles = OpenSegmentCache.UNBOUNDED;
+
+  /** The CLOCK reference bit for the open file cache. A lost update only costs a reopen. */
+  private volatile boolean recentlyUsed;
+
+  /** True until the first append creates the files of a new log's first segment. */
+  private volatile boolean filesNotCreated;
+
+  /** The pending CRC check of the batches that recovery skipped, or null. */
+  private volatile @Nullable DeferredCrcCheck verification;
+
+  private boolean sealed;
+
+  /** Whether the file was truncated since the segment was last sealed. */
+  private boolean truncatedSinceSeal;
+
+  private long firstTimestamp = -1;
+  private boolean firstTimestampKnown;
+
+  private LogSegment(Path path, long baseOffset, String suffix, int size, long createdMs) {
+    this.path = path;
+    this.baseOffset = baseOffset;
+    this.size = size;
+    this.createdMs = createdMs;
+    this.indexes = new SegmentIndexes(directory(), baseOffset, suffix, this::onOpen);
+  }
+
+  /**
+   * Creates an empty segment. Existing files with the same base offset are replaced, since they can
+   * only be empty or orphaned.
+   *
+   * @param preallocateBytes the initial file size, or 0 for no preallocation
+   * @param nowMs the creation time, from which the segment's age is measured
+   */
+  public static LogSegment create(
+      Path directory, long baseOffset, int preallocateBytes, long nowMs) {
+    LogSegment segment = create(directory, baseOffset, "", nowMs);
+    if (preallocateBytes > 0) {
+      try {
+        segment.file().preallocate(preallocateBytes);
+      } catch (StorageException e) {
+        segment.release();
+        SegmentFiles.deleteAll(directory, baseOffset, "", e);
+        throw e;
+      }
+    }
+    return segment;
+  }
+
+  /**
+   * Returns the first segment of a new log. Its files are created on the first append, which makes
+   * creating a topic with many partitions much faster.
+   */
+  public static LogSegment ofNewLog(Path directory, long nowMs) {
+    LogSegment segment =
+        new LogSegment(SegmentFiles.path(directory, 0, SegmentFiles.LOG), 0, "", 0, nowMs);
+    segment.filesNotCreated = true;
+    return segment;
+  }
+
+  /** Creates an empty segment whose file names all have the given suffix. */
+  public static LogSegment create(Path directory, long baseOffset, String suffix, long nowMs) {
+    SegmentFiles.createEmpty(directory, baseOffset, suffix);
+    Path path = SegmentFiles.path(directory, baseOffset, SegmentFiles.LOG + suffix);
+    return new LogSegment(path, baseOffset, suffix, 0, nowMs);
+  }
+
+  /**
+   * Opens an existing segment without loading its indexes. The whole file is assumed to hold
+   * records.
+   */
+  public static LogSegment open(Path path, long baseOffset, long nowMs) {
+    long size;
+    try {
+      size = Files.size(path);
+    } catch (IOException e) {
+      throw StorageException.failed("read the size of", path, e);
+    }
+    if (size > Integer.MAX_VALUE) {
+      throw StorageException.corrupt(
+          path, "size: " + size + " (expected: <= " + Integer.MAX_VALUE + ")");
+    }
+    return new LogSegment(path, baseOffset, "", (int) size, nowMs);
+  }
+
+  /**
+   * Loads and sanity-checks the indexes.
+   *
+   * @param endOffset an exclusive upper bound on the segment's offsets
+   * @return false if an index is missing or corrupt, so that {@link LogRecovery} must rebuild them
+   */
+  public boolean loadIndexes(long endOffset) {
+    boolean valid =
+        filesNotCreated
+            || (indexes.load(size)
+                && indexes.allEntriesBelow(endOffset)
+                && !lacksTimestamps()
+                && !lacksOffsets());
+    sealed |= valid;
+    return valid;
+  }
+
+  /**
+   * Returns true if the time index is empty or zeroed although the records have timestamps.
+   * Retention would date a zeroed index to 1970 and delete the records.
+   */
+  public boolean lacksTimestamps() {
+    long indexedMax = maxTimestamp().timestamp();
+    if (indexedMax > 0 || size == 0) {
+      return false;
+    }
+    BatchHeaderCursor cursor = cursor(0, size);
+    try {
+      return cursor.next() && cursor.maxTimestamp() > indexedMax;
+    } catch (InvalidRecordException e) {
+      return true;
+    }
+  }
+
+  /**
+   * Returns a segment to replace this one, with empty indexes whose file names have the given
+   * suffix.
+   */
+  LogSegment replacement(Path logFile, int bytes, String suffix) {
+    return new LogSegment(logFile, baseOffset, suffix, bytes, createdMs);
+  }
+
+  /**
+   * Returns true if the offset index was emptied, so that every read would scan the segment. An
+   * empty index is valid only after very few appends, which also leave few time index entries.
+   */
+  private boolean lacksOffsets() {
+    return indexes.offsets().count() == 0
+        && size > MIN_INDEXED_BYTES
+        && (indexes.times().count() > 2 || size > MAX_UNINDEXED_BYTES);
+  }
+
+  /** Renames the files of a {@link #replacement} to their final names, the log file last. */
+  void renameToFinalNames() {
+    indexes.renameTo(directory(), "");
+    path = SegmentFiles.rename(path, SegmentFiles.path(directory(), baseOffset, SegmentFiles.LOG));
+  }
+
+  public long createdMs() {
+    return createdMs;
+  }
+
+  public boolean isOpen() {
+    return file.get() != null;
+  }
+
+  /** Returns true if the log file was deleted externally. */
+  public boolean isLogMissing() {
+    return !filesNotCreated && Files.notExists(path);
+  }
+
+  /** Returns true if an index file was deleted externally. */
+  public boolean isIndexMissing() {
+    return !filesNotCreated && indexes.isFileMissing();
+  }
+
+  /** Returns true if the {@link DeferredCrcCheck} has found a corrupt batch. */
+  public boolean isDamaged() {
+    DeferredCrcCheck pending = verification();
+    return pending != null && pending.isDamaged();
+  }
+
+  /** Schedules a {@linkplain PartitionLog#repair repair} of the log on its lane. Thread-safe. */
+  public void requestRepair() {
+    openFiles.requestRepair(directory());
+  }
+
+  /**
+   * Returns the pending CRC check of the batches that recovery skipped, or null once all are
+   * verified.
+   */
+  public @Nullable DeferredCrcCheck verification() {
+    DeferredCrcCheck pending = verification;
+    return pending == null || pending.isDone() ? null : pending;
+  }
+
+  /** Schedules a CRC check of the batches between two offsets, which recovery skipped. */
+  public void scheduleVerification(long fromOffset, long endOffset, int endPosition) {
+    verification =
+        new DeferredCrcCheck(this, fromOffset, endOffset, positionOf(fromOffset), endPosition);
+  }
+
+  /** Returns the indexes. Only the owning lane may modify them. */
+  public SegmentIndexes indexes() {
+    return indexes;
+  }
+
+  /** Clears the indexes so that {@link #updateIndexes} can rebuild them batch by batch. */
+  public SegmentIndexes clearIndexes() {
+    sealed = false;
+    return indexes.clear();
+  }
+
+  /**
+   * Returns true if the segment's files have been created. A new log has none until its first
+   * append.
+   */
+  public boolean hasFiles() {
+    return !filesNotCreated;
+  }
+
+  /**
+   * Returns the base offset, which names the files and is a lower bound on the segment's offsets.
+   */
+  public long baseOffset() {
+    return baseOffset;
+  }
+
+  /** Returns the current path of the log file. */
+  public Path path() {
+    return path;
+  }
+
+  /** Returns the size of the records, excluding preallocated space. */
+  public int sizeInBytes() {
+    return size;
+  }
+
+  /** Returns the largest timestamp and its offset, or {@code NONE} if no record has a timestamp. */
+  public TimestampOffset maxTimestamp() {
+    return indexes.maxTimestamp();
+  }
+
+  /**
+   * Returns the time used for retention: the largest timestamp, or the file's modification time if
+   * there is none.
+   */
+  public long largestTimestampMs() {
+    long largest = maxTimestamp().timestamp();
+    return largest >= 0 ? largest : lastModifiedMs();
+  }
+
+  /** Sets the log file's modification time. */
+  public void setLastModifiedMs(long timeMs) {
+    SegmentFiles.setLastModifiedMs(path, timeMs);
+  }
+
+  /** Returns the log file's modification time. */
+  public long lastModifiedMs() {
+    return filesNotCreated ? createdMs : SegmentFiles.lastModifiedMs(path);
+  }
+
+  /**
+   * Adds a reference.
+   *
+   * @return false if the segment is already closed
+   */
+  public boolean retain() {
+    return refCount.retain();
+  }
+
+  /** Releases the log's own reference. Readers may still hold theirs. */
+  public void releaseByOwner() {
+    refCount.markOwnerReleased();
+    release();
+  }
+
+  /** Releases a reference. The last release closes the files. */
+  public void release() {
+    int remaining = refCount.release();
+    if (remaining == 0) {
+      closeAll();
+      if (hasOpenFiles.get()) {
+        openFiles.onClosed(this);
+      }
+    } else if (remaining < 0) {
+      throw new IllegalStateException(
+          "Segment was released more often than it was retained: " + path);
+    }
+  }
+
+  /** Registers the segment with a cache of open files. Runs on the owning lane. */
+  public void setOpenSegmentCache(OpenSegmentCache cache) {
+    openFiles = cache;
+    if (hasOpenFiles.get()) {
+      cache.onOpened(this);
+    }
+  }
+
+  /** Returns true if the files were used since the previous call. */
+  boolean getAndClearRecentlyUsed() {
+    boolean wasUsed = recentlyUsed;
+    recentlyUsed = false;
+    return wasUsed;
+  }
+
+  /**
+   * Closes the files unless they are in use. Runs on the owning lane.
+   *
+   * @return false if they are in use
+   */
+  public boolean closeFiles() {
+    AppendFile open = file.get();
+    if (open != null && !sealed && isLogMissing()) {
+      requestRepair(); // the open file is the only copy of acknowledged records
+      return false;
+    }
+    if ((open != null && !open.isIdle()) || !refCount.tryLockExclusive()) {
+      // if there are no references, the last release closes the files
+      return refCount.isReleased();
+    }
+    try {
+      closeAll();
+      hasOpenFiles.set(false);
+      return true;
+    } finally {
+      refCount.unlockExclusive();
+    }
+  }
+
+  private void closeAll() {
+    AppendFile open = file.getAndSet(null);
+    if (open != null) {
+      open.close();
+    }
+    indexes.close();
+  }
+
+  private void onOpen() {
+    if (hasOpenFiles.compareAndSet(false, true)) {
+      openFiles.onOpened(this);
+    }
+  }
+
+  /** Returns the log file, opening it if necessary. The caller must hold a reference. */
+  private AppendFile file() {
+    recentlyUsed = true;
+    AppendFile open = file.get();
+    return open != null ? open : openFile();
+  }
+
+  private AppendFile openFile() {
+    Path attemptedPath = path;
+    AppendFile opened;
+    try {
+      opened = AppendFile.open(attemptedPath, size);
+    } catch (StorageException e) {
+      if (!(e.getCause() instanceof NoSuchFileException)) {
+        throw e;
+      } else if (!attemptedPath.equals(path)) {
+        return openFile(); // the file was renamed concurrently
+      }
+      throw new SegmentFileMissingException(attemptedPath);
+    }
+    // If two threads race to open the file, the loser uses the winner's.
+    AppendFile existing = file.compareAndExchange(null, opened);
+    if (existing != null) {
+      opened.close();
+      return existing;
+    }
+    onOpen();
+    return opened;
+  }
+
+  /** Opens the log file now, so that it stays readable if it is deleted later. */
+  public void ensureOpen() {
+    file();
+  }
+
+  public FileChannel channel() {
+    return file().channel();
+  }
+
+  /** Returns the estimate of which parts of the file are in the page cache. */
+  public PageCacheEstimator pageCache() {
+    return pageCache;
+  }
+
+  public long offsetIndexBytes() {
+    return (long) indexes.offsets().count() * OffsetIndex.ENTRY_BYTES;
+  }
+
+  public long timeIndexBytes() {
+    return (long) indexes.times().count() * TimeIndex.ENTRY_BYTES;
+  }
+
+  /** Returns the position of a batch from which to scan for an offset. */
+  public int positionOf(long offset) {
+    int position = indexes.offsets().lookup(offset);
+    // bounds-checked because index entries have no checksum
+    return position >= 0 && position < size ? position : 0;
+  }
+
+  public AbortedTxnIndex txnIndex() {
+    return indexes.txns();
+  }
+
+  /**
+   * Creates the files if they do not exist yet.
+   *
+   * @param preallocateBytes as in {@link #create}
+   */
+  public void createFilesIfAbsent(int preallocateBytes) {
+    if (filesNotCreated) {
+      create(directory(), baseOffset, preallocateBytes, createdMs).release();
+      filesNotCreated = false;
+    }
+  }
+
+  /**
+   * Stages complete batches with assigned offsets and indexes them. The buffer is retained until
+   * {@link #write} puts them in the file, and its indexes are not changed.
+   */
+  public void stage(
+      ByteBuf records, long lastOffset, TimestampOffset largest, int indexIntervalBytes) {
+    int position = size;
+    int bytes = records.readableBytes();
+    file().stage(records);
+    pageCache.onAppend(position, records.getLong(records.readerIndex()));
+    if (!firstTimestampKnown && position == 0) {
+      firstTimestamp = largest.timestamp();
+      firstTimestampKnown = true;
+    }
+    updateIndexes(position, bytes, lastOffset, largest, indexIntervalBytes);
+    size = position + bytes;
+  }
+
+  /** Writes the staged batches with one system call. */
+  public void write() {
+    AppendFile open = file.get();
+    if (open != null) { // a closed file has no staged batches
+      open.write();
+    }
+  }
+
+  /**
+   * Discards the staged batches and truncates the log file to a position. Must be followed by
+   * {@link #truncateIndexes}.
+   */
+  public void discardStaged(int position) {
+    if (!filesNotCreated) {
+      file().discardStaged();
+      truncateLog(position);
+    }
+  }
+
+  /**
+   * Appends and writes the output of a compaction. The batches may have offset gaps, so each is
+   * indexed separately.
+   */
+  public void appendCleaned(ByteBuf batches, int indexIntervalBytes) throws InvalidRecordException {
+    int position = size;
+    int bytes = batches.readableBytes();
+    Records records = new Records().wrap(batches);
+    while (records.next()) {
+      long last = records.lastOffset();
+      updateIndexes(
+          position + records.position(),
+          records.sizeInBytes(),
+          last,
+          new TimestampOffset(records.maxTimestamp(), last),
+          indexIntervalBytes);
+    }
+    file().append(batches);
+    size = position + bytes;
+  }
+
+  /** Updates the indexes for a run of appended batches. */
+  public void updateIndexes(
+      int position, int bytes, long lastOffset, TimestampOffset largest, int indexIntervalBytes) {
+    indexes.onAppend(position, bytes, lastOffset, largest, indexIntervalBytes);
+    sealed = false;
+  }
+
+  /** Returns true if the next append must go to a new segment. */
+  public boolean shouldRoll(
+      LogConfig config,
+      long rollMs,
+      int appendBytes,
+      long appendTimestamp,
+      long lastOffset,
+      long nowMs) {
+    return size > config.segmentBytes() - appendBytes
+        || (size > 0 && ageMs(appendTimestamp, nowMs) > rollMs)
+        || indexes.isFull(config.segmentIndexBytes())
+        || lastOffset - baseOffset > Integer.MAX_VALUE;
+  }
+
+  /**
+   * Returns the segment's age, measured in record time from its first batch, or in broker time if
+   * that batch has no timestamp.
+   */
+  private long ageMs(long appendTimestamp, long nowMs) {
+    if (!firstTimestampKnown && size > 0) {
+      firstTimestamp = readFirstTimestamp();
+      firstTimestampKnown = true;
+    }
+    return firstTimestamp >= 0 ? appendTimestamp - firstTimestamp : nowMs - createdMs;
+  }
+
+  private long readFirstTimestamp() {
+    BatchHeaderCursor cursor = cursor(0, size);
+    try {
+      return cursor.next() ? cursor.maxTimestamp() : -1;
+    } catch (InvalidRecordException e) {
+      throw StorageException.corrupt(path, e.position(), String.valueOf(e.getMessage()));
+    }
+  }
+
+  /**
+   * Finishes the segment: adds a final time index entry, writes the indexes and trims preallocated
+   * space. Any earlier truncation is fsynced, so that a power loss cannot restore records that
+   * overlap the next segment.
+   *
+   * @return false if the segment was already sealed or has no files
+   */
+  public boolean seal() {
+    if (sealed || filesNotCreated) {
+      return false;
+    }
+    indexes.seal();
+    if (file().size() > size) {
+      file().truncate(size);
+    }
+    if (truncatedSinceSeal) {
+      file().fsync(true);
+      truncatedSinceSeal = false;
+    }
+    sealed = true;
+    return true;
+  }
+
+  /**
+   * Fsyncs the log file and the transaction index. Any thread that holds a reference may call this,
+   * even if a truncation has made the segment active again and its lane is appending.
+   */
+  public void fsync() {
+    if (!filesNotCreated) {
+      file().fsyncWritten(true);
+      indexes.txns().fsync();
+    }
+  }
+
+  /** Fsyncs the log file and all indexes. Call after {@link #seal}. */
+  public void fsyncWithIndexes() {
+    fsync();
+    indexes.fsync();
+  }
+
+  /**
+   * Returns an exclusive upper bound on the offsets stored before a position, or -1 if the index
+   * has none.
+   */
+  public long upperBoundOffset(int position) {
+    return indexes.offsets().upperBoundOffset(position);
+  }
+
+  /** Returns the calling thread's cursor over the batches between two positions. */
+  public BatchHeaderCursor cursor(int from, int endPosition) {
+    return BatchHeaderCursor.threadLocal().reset(path, channel(), from, endPosition);
+  }
+
+  /**
+   * Returns a cursor from the last index entry at or before an offset to the end of the segment.
+   */
+  public BatchHeaderCursor cursorFrom(long offset) {
+    return cursor(positionOf(offset), size);
+  }
+
+  /**
+   * Returns a cursor from the last index entry to the end of the segment, for finding the end
+   * offset.
+   */
+  public BatchHeaderCursor cursorFromLastEntry() {
+    return cursorFrom(baseOffset + Integer.MAX_VALUE);
+  }
+
+  /**
+   * Finds the first batch whose last offset is at or above an offset.
+   *
+   * @param endPosition the end of the visible range
+   * @return the calling thread's cursor on that batch, or null if there is none
+   */
+  public @Nullable BatchHeaderCursor find(long offset, int endPosition) {
+    return findFrom(positionOf(offset), offset, endPosition);
+  }
+
+  /**
+   * Finds a batch like {@link #find}, scanning from the position of a batch at or before it. If a
+   * corrupt index gave a wrong position, the scan restarts from the beginning of the segment.
+   */
+  public @Nullable BatchHeaderCursor findFrom(int from, long offset, int endPosition) {
+    if (from >= endPosition) {
+      return null;
+    }
+    BatchHeaderCursor cursor = cursor(from, endPosition);
+    try {
+      while (cursor.next()) {
+        if (cursor.lastOffset() >= offset) {
+          boolean overshot = cursor.position() == from && cursor.baseOffset() > offset;
+          return overshot && from > 0 ? findFrom(0, offset, endPosition) : cursor;
+        }
+      }
+      return cursor.end() < endPosition && from > 0 ? findFrom(0, offset, endPosition) : null;
+    } catch (InvalidRecordException e) {
+      if (from > 0) {
+        return findFrom(0, offset, endPosition);
+      }
+      throw StorageException.corrupt(path, e.position(), String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Truncates invalid bytes, which have no index entries, from the end of the file. */
+  public void truncateTail(int position) {
+    file().truncate(position);
+    size = position;
+    truncatedSinceSeal = true;
+  }
+
+  /** Truncates the log file at a batch boundary. Must be followed by {@link #truncateIndexes}. */
+  public void truncateLog(int position) {
+    AppendFile open = file();
+    DeferredCrcCheck pending = verification;
+    if (pending != null) {
+      pending.truncateTo(position);
+    }
+    open.truncate(position);
+    truncatedSinceSeal |= position < size;
+    size = position;
+    sealed = false;
+    if (position == 0) {
+      firstTimestampKnown = false;
+      firstTimestamp = -1;
+    }
+  }
+
+  /** Removes the index entries at or above an offset. Can be retried after a failure. */
+  public void truncateIndexes(long offset) {
+    if (!filesNotCreated) {
+      sealed = false;
+      indexes.truncateTo(offset);
+      indexes.setMaxTimestamp(TimestampSearch.findMaxTimestamp(this));
+    }
+  }
+
+  /**
+   * Renames all of the segment's files to have the given suffix, such as {@link
+   * SegmentFiles#DELETED}, or none.
+   */
+  public void renameTo(String suffix) {
+    Path directory = directory();
+    Path to = SegmentFiles.path(directory, baseOffset, SegmentFiles.LOG + suffix);
+    boolean alreadyDeleted = suffix.equals(SegmentFiles.DELETED) && isLogMissing();
+    path = filesNotCreated || alreadyDeleted ? to : SegmentFiles.rename(path, to);
+    indexes.renameTo(directory, suffix);
+  }
+
+  /** Deletes the files. Readers that have them open are unaffected. */
+  public void deleteFiles() {
+    SegmentFiles.delete(path);
+    indexes.files().forEach(SegmentFiles::delete);
+  }
+
+  private Path directory() {
+    Path parent = path.getParent();
+    return parent == null ? Path.of("") : parent;
+  }
+
+  @Override
+  public String toString() {
+    return path + " (" + size + " bytes)";
+  }
+}

@@ -1,0 +1,90 @@
+package io.castellan.server.kafka.log.segment;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/**
+ * A segment's {@code .index} file, which maps offsets to file positions. Every batch that ends
+ * after an entry's offset starts at or after the entry's position.
+ *
+ * <pre>
+ * relativeOffset int32 (to the base offset), position int32 (in the .log file)
+ * </pre>
+ */
+public final class OffsetIndex extends SparseIndex {
+  static final int ENTRY_BYTES = 8;
+
+  private long lastOffset = -1;
+
+  OffsetIndex(Path path, long baseOffset, Runnable onOpen) {
+    super(path, baseOffset, ENTRY_BYTES, onOpen);
+  }
+
+  /** Returns true if the first and last entries are plausible for a log file of this size. */
+  boolean isValid(long logBytes) {
+    int count = count();
+    if (count == 0) {
+      lastOffset = -1;
+      return true;
+    }
+    // A preallocated tail of zeros, left by an unclean shutdown, shows up in the last entry.
+    ByteBuffer last = entry(count - 1);
+    int relative = last.getInt(0);
+    int position = last.getInt(4);
+    lastOffset = baseOffset + relative;
+    return relative >= 0
+        && position > 0
+        && position < logBytes
+        && (count == 1 || relative > entry(0).getInt(0));
+  }
+
+  /** Returns the offset of the last entry, or -1 if the index is empty. */
+  long lastOffset() {
+    return lastOffset;
+  }
+
+  /** Appends an entry unless the offset is at or below the last indexed offset. */
+  void append(long offset, int position) {
+    if (offset <= lastOffset) {
+      return;
+    }
+    reserve().putInt((int) (offset - baseOffset)).putInt(position);
+    publish();
+    lastOffset = offset;
+  }
+
+  /** Returns true if another entry would exceed {@code maxBytes}. */
+  boolean isFull(int maxBytes) {
+    return count() >= maxBytes / ENTRY_BYTES;
+  }
+
+  /** Returns the file position from which to scan for the batch that contains an offset. */
+  int lookup(long offset) {
+    long relative = offset - baseOffset;
+    int found = floor(entry -> entry.getInt(0) <= relative);
+    return found < 0 ? 0 : entry(found).getInt(4);
+  }
+
+  /**
+   * Returns an exclusive upper bound on the offsets stored before a position, or -1 if the index
+   * has none.
+   */
+  long upperBoundOffset(int position) {
+    int index = floor(entry -> entry.getInt(4) < position) + 1;
+    return index >= count() ? -1 : baseOffset + entry(index).getInt(0) + 1;
+  }
+
+  /** Removes the entries at or above an offset. */
+  void truncateTo(long offset) {
+    long relative = offset - baseOffset - 1;
+    truncateTo(floor(entry -> entry.getInt(0) <= relative) + 1);
+    int count = count();
+    lastOffset = count == 0 ? -1 : baseOffset + entry(count - 1).getInt(0);
+  }
+
+  @Override
+  void delete() {
+    super.delete();
+    lastOffset = -1;
+  }
+}

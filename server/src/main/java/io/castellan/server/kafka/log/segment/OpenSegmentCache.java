@@ -1,0 +1,147 @@
+package io.castellan.server.kafka.log.segment;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import io.castellan.server.net.FileDescriptorBudget;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+
+/**
+ * Limits how many of a lane's segments have open files. A segment opens its files on first use.
+ * Over the limit, the least recently used segments are closed and reopen on demand, so a broker can
+ * host more logs than it has file descriptors.
+ *
+ * <p>Recency is approximated with the CLOCK (second chance) algorithm, because exact LRU order
+ * would add a contended write to every read.
+ *
+ * <p>Any thread may open a file. Only the lane closes files, because only it knows that no append
+ * is in progress.
+ */
+public final class OpenSegmentCache {
+  /** The log file, the offset index and the time index. */
+  private static final int FILES_PER_SEGMENT = 3;
+
+  /** A cache that never closes files. */
+  public static final OpenSegmentCache UNBOUNDED =
+      new OpenSegmentCache(Integer.MAX_VALUE, Runnable::run);
+
+  /** The number of segments kept open when connections have exhausted the file descriptors. */
+  private static final int SEGMENTS_WHEN_EXHAUSTED = 4;
+
+  private static final int MIN_OPEN_SEGMENTS = 64;
+  private static final int MAX_OPEN_SEGMENTS = 20_000;
+
+  private final int maxOpenSegments;
+  private final Executor lane;
+  private final ConcurrentLinkedQueue<LogSegment> opened = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger count = new AtomicInteger();
+  private final AtomicBoolean evictionScheduled = new AtomicBoolean();
+  private final FileDescriptorBudget budget = FileDescriptorBudget.ofProcess();
+  private final Consumer<Path> repair;
+  private final Set<Path> pendingRepairs = ConcurrentHashMap.newKeySet();
+
+  /**
+   * Creates a cache that ignores repair requests.
+   *
+   * @param maxOpenSegments the limit on segments with open files, which may be exceeded briefly
+   * @param lane the lane that owns the logs
+   */
+  public OpenSegmentCache(int maxOpenSegments, Executor lane) {
+    this(maxOpenSegments, lane, directory -> {});
+  }
+
+  /**
+   * Creates a cache.
+   *
+   * @param repair called on the lane with the directory of a log that has a missing or corrupt file
+   */
+  public OpenSegmentCache(int maxOpenSegments, Executor lane, Consumer<Path> repair) {
+    this.maxOpenSegments = maxOpenSegments;
+    this.lane = lane;
+    this.repair = repair;
+  }
+
+  /**
+   * Returns the process-wide limit on open segments. They may use half of the file descriptor
+   * limit, leaving the rest for connections.
+   */
+  public static int defaultMaxOpenSegments() {
+    long files =
+        ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+            ? unix.getMaxFileDescriptorCount()
+            : 1024;
+    return (int)
+        Math.max(MIN_OPEN_SEGMENTS, Math.min(MAX_OPEN_SEGMENTS, files / 2 / FILES_PER_SEGMENT));
+  }
+
+  /** Returns the number of segments with open files. */
+  public int count() {
+    return count.get();
+  }
+
+  /**
+   * Schedules a repair of the log in this directory, which has a missing or corrupt file.
+   * Thread-safe.
+   */
+  void requestRepair(Path directory) {
+    if (pendingRepairs.add(directory)) {
+      lane.execute(
+          () -> {
+            pendingRepairs.remove(directory);
+            repair.accept(directory);
+          });
+    }
+  }
+
+  /** Registers a segment that has opened its first file. Thread-safe. */
+  void onOpened(LogSegment segment) {
+    if (maxOpenSegments == Integer.MAX_VALUE) {
+      return;
+    }
+    opened.add(segment);
+    count(1);
+    if (isOverLimit() && evictionScheduled.compareAndSet(false, true)) {
+      lane.execute(this::evict);
+    }
+  }
+
+  /** Unregisters an open segment that has been closed permanently. Thread-safe. */
+  void onClosed(LogSegment segment) {
+    if (maxOpenSegments != Integer.MAX_VALUE && opened.remove(segment)) {
+      count(-1);
+    }
+  }
+
+  private void count(int segments) {
+    count.addAndGet(segments);
+    budget.addLogFiles(segments * FILES_PER_SEGMENT);
+  }
+
+  private boolean isOverLimit() {
+    int open = count.get();
+    return open > maxOpenSegments || (open > SEGMENTS_WHEN_EXHAUSTED && budget.isExhausted());
+  }
+
+  private void evict() {
+    evictionScheduled.set(false);
+    int maxVisits = 2 * count.get(); // the second round evicts even recently used segments
+    for (int i = 0; i < maxVisits && isOverLimit(); i++) {
+      LogSegment segment = opened.poll();
+      if (segment == null) {
+        return;
+      }
+      boolean secondChance = segment.getAndClearRecentlyUsed() && i < maxVisits / 2;
+      if (!secondChance && segment.closeFiles()) {
+        count(-1);
+      } else {
+        opened.add(segment);
+      }
+    }
+  }
+}

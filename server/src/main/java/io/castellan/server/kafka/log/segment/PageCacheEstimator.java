@@ -1,0 +1,249 @@
+package io.castellan.server.kafka.log.segment;
+
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Estimates which parts of a segment are in the page cache and can be sent without blocking on
+ * disk. Thread-safe, except for {@link #onAppend}.
+ *
+ * <p>Recently written data is assumed to be cached. Other ranges are probed by timing a transfer to
+ * {@code /dev/null}, which is almost free for cached data and loads uncached data. If the probe is
+ * fast for both the range and one byte a few MiB further on, everything in between is assumed to be
+ * cached. Otherwise each range is loaded before it is sent.
+ *
+ * <p>A few cached ranges are remembered, one per reader; additional readers evict each other's
+ * ranges, which only costs more probes. Estimates expire quickly, because a busy broker's page
+ * cache turns over in minutes and the tail of an idle partition goes cold too.
+ */
+public final class PageCacheEstimator {
+  /** Loads a byte range of the file into the page cache. */
+  interface Probe {
+    /** Loads the range and returns true if it seems to have been cached already. */
+    boolean wasCached(long position, int size) throws IOException;
+  }
+
+  /**
+   * A range of positions that was found to be cached at a given time; {@code until} is exclusive.
+   */
+  private record CachedRange(int from, long until, long atNanos) {}
+
+  /** The start of an append. All records before the position have lower offsets. */
+  private record AppendPosition(int position, long offset) {}
+
+  /**
+   * The recent appends, kept as two generations so that they never all expire at once.
+   *
+   * @param older the start of the previous generation, if it is still recent
+   * @param newer the start of the current generation
+   * @param atNanos the time at which the current generation started
+   */
+  private record RecentAppends(AppendPosition older, AppendPosition newer, long atNanos) {}
+
+  /** Denotes an unknown position. */
+  public static final int UNKNOWN = -1;
+
+  /** How long an estimate stays valid. */
+  static final long ESTIMATE_TTL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** How far beyond a cached range the file is probed and then assumed to be cached. */
+  private static final int LOOKAHEAD_BYTES = 4 << 20;
+
+  /** How many of the most recently written bytes are assumed to be cached. */
+  private static final int RECENT_WRITE_BYTES = 2 << 20;
+
+  /**
+   * The probe time per MiB that counts as cached: well above a page cache read, and below any disk
+   * read.
+   */
+  private static final long CACHED_NANOS_PER_MIB = TimeUnit.MICROSECONDS.toNanos(200);
+
+  /** The allowance for system call overhead, which is less than one page read from disk. */
+  private static final long CACHED_BASE_NANOS = TimeUnit.MICROSECONDS.toNanos(60);
+
+  /** The number of readers at distant positions that can each have a cached range. */
+  private static final int MAX_CACHED_RANGES = 8;
+
+  private static final CachedRange[] NO_RANGES = {};
+
+  private static final @Nullable FileChannel DEV_NULL = openDevNull();
+
+  private final LongSupplier nanoTime;
+
+  /**
+   * The cached ranges, newest first. The array is copy-on-write; a lost update only costs another
+   * probe.
+   */
+  private volatile CachedRange[] cachedRanges = NO_RANGES;
+
+  private volatile @Nullable RecentAppends recentAppends;
+
+  /** The last lookahead position that was probed and found uncached. */
+  private volatile long lastMissPosition = -1;
+
+  PageCacheEstimator(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+  }
+
+  private static @Nullable FileChannel openDevNull() {
+    try {
+      return FileChannel.open(Path.of("/dev/null"), StandardOpenOption.WRITE);
+    } catch (IOException e) {
+      return null; // without /dev/null nothing is probed, and reads may block on disk
+    }
+  }
+
+  /** Records an append at a position and offset. Runs on the segment's lane. */
+  void onAppend(int position, long offset) {
+    RecentAppends last = recentAppends;
+    long now = nanoTime.getAsLong();
+    if (last == null
+        || position < last.newer.position
+        || now - last.atNanos >= ESTIMATE_TTL_NANOS) {
+      // the first append, or the first after a truncation or a pause
+      AppendPosition first = new AppendPosition(position, offset);
+      recentAppends = new RecentAppends(first, first, now);
+    } else if (now - last.atNanos >= ESTIMATE_TTL_NANOS / 2) {
+      recentAppends = new RecentAppends(last.newer, new AppendPosition(position, offset), now);
+    }
+  }
+
+  /**
+   * Returns the start position of the recent appends if they contain the offset, otherwise {@link
+   * #UNKNOWN}.
+   */
+  public int recentAppendPosition(long offset) {
+    RecentAppends last = recentAppends;
+    return last != null && offset >= last.older.offset && isFresh(last.atNanos)
+        ? last.older.position
+        : UNKNOWN;
+  }
+
+  /** Returns true if everything from a position to the end of the file was written recently. */
+  public boolean isRecentlyWritten(int position, int fileBytes) {
+    RecentAppends last = recentAppends;
+    return last != null
+        && position >= Math.max(last.older.position, fileBytes - RECENT_WRITE_BYTES)
+        && isFresh(last.atNanos);
+  }
+
+  /** Returns true if a byte range is probably in the page cache. */
+  public boolean isLikelyCached(int position, int size, int fileBytes) {
+    if (isRecentlyWritten(position, fileBytes)) {
+      return true;
+    }
+    for (CachedRange range : cachedRanges) {
+      if (position >= range.from && position + size <= range.until && isFresh(range.atNanos)) {
+        return true;
+      }
+    }
+    return DEV_NULL == null;
+  }
+
+  /**
+   * Returns true if the segment was recently read from the page cache, so that its index is
+   * probably cached too.
+   */
+  public boolean isBeingRead() {
+    CachedRange[] all = cachedRanges;
+    return all.length > 0 && isFresh(all[0].atNanos);
+  }
+
+  private boolean isFresh(long sinceNanos) {
+    return nanoTime.getAsLong() - sinceNanos < ESTIMATE_TTL_NANOS;
+  }
+
+  /**
+   * Loads a byte range into the page cache. May block on disk.
+   *
+   * @return true if the reader is reading cached data, false if it is reading from disk
+   */
+  public boolean load(Path path, FileChannel file, int position, int size, int fileBytes) {
+    FileChannel devNull = DEV_NULL;
+    if (devNull == null) {
+      return true;
+    }
+    try {
+      return load(
+          position, size, fileBytes, (from, bytes) -> wasCached(file, from, bytes, devNull));
+    } catch (IOException e) {
+      throw StorageException.failed("read at position " + position, path, e);
+    }
+  }
+
+  /**
+   * Prefetches a byte range into the page cache without updating the estimate. May block on disk.
+   */
+  public static void readAhead(FileChannel file, int position, int size) throws IOException {
+    FileChannel devNull = DEV_NULL;
+    if (devNull != null) {
+      wasCached(file, position, size, devNull);
+    }
+  }
+
+  boolean load(int position, int size, int fileBytes, Probe probe) throws IOException {
+    long end = (long) position + size;
+    long lookaheadPosition = Math.min(end + LOOKAHEAD_BYTES, fileBytes) - 1;
+    boolean cached =
+        probe.wasCached(position, size)
+            && (lookaheadPosition < end || isLookaheadCached(end, lookaheadPosition, probe));
+    if (cached) {
+      addCachedRange(new CachedRange(position, end + LOOKAHEAD_BYTES, nanoTime.getAsLong()));
+    }
+    return cached;
+  }
+
+  /**
+   * Returns true if the lookahead position is cached. Kernel readahead makes each next range look
+   * cached to a sequential reader, so only a distant byte is informative. A miss costs a seek and
+   * is therefore remembered.
+   */
+  private boolean isLookaheadCached(long end, long lookaheadPosition, Probe probe)
+      throws IOException {
+    long missing = lastMissPosition;
+    if (missing >= end && missing <= lookaheadPosition) {
+      return false;
+    }
+    if (probe.wasCached(lookaheadPosition, 1)) {
+      return true;
+    }
+    lastMissPosition = lookaheadPosition;
+    return false;
+  }
+
+  /** Adds a cached range, replacing the range that it continues or else the oldest one. */
+  private void addCachedRange(CachedRange newest) {
+    List<CachedRange> kept = new ArrayList<>(List.of(newest));
+    boolean replaced = false;
+    for (CachedRange older : cachedRanges) {
+      if (!replaced && newest.from >= older.from && newest.from <= older.until) {
+        replaced = true;
+      } else if (kept.size() < MAX_CACHED_RANGES) {
+        kept.add(older);
+      }
+    }
+    cachedRanges = kept.toArray(NO_RANGES);
+  }
+
+  private static boolean wasCached(FileChannel file, long position, int size, FileChannel devNull)
+      throws IOException {
+    long startNanos = System.nanoTime();
+    for (long done = 0; done < size; ) {
+      long transferred = file.transferTo(position + done, size - done, devNull);
+      if (transferred <= 0) {
+        break; // the file was truncated; the sender will detect that
+      }
+      done += transferred;
+    }
+    return System.nanoTime() - startNanos
+        < CACHED_BASE_NANOS + ((CACHED_NANOS_PER_MIB * size) >> 20);
+  }
+}

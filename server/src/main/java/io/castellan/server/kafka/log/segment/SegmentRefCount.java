@@ -1,0 +1,77 @@
+package io.castellan.server.kafka.log.segment;
+
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The reference count of a {@link LogSegment}, initially 1 for the owning log. Thread-safe.
+ *
+ * <p>A count of 1 does not imply that the owner holds the reference, because a reader can outlive
+ * it. The same atomic word therefore has an owner-released bit, so that {@link #tryLockExclusive}
+ * checks both at once.
+ */
+final class SegmentRefCount {
+  private static final int EXCLUSIVE = Integer.MIN_VALUE;
+  private static final int OWNER_RELEASED = 1 << 30;
+  private static final int COUNT_MASK = OWNER_RELEASED - 1;
+
+  private final AtomicInteger state = new AtomicInteger(1);
+
+  /** Adds a reference. Returns false if the count has already reached zero. */
+  boolean retain() {
+    while (true) {
+      int current = awaitShared();
+      if ((current & COUNT_MASK) == 0) {
+        return false;
+      } else if (state.compareAndSet(current, current + 1)) {
+        return true;
+      }
+    }
+  }
+
+  /** Removes a reference. Returns the remaining count, or -1 if it was already zero. */
+  int release() {
+    while (true) {
+      int current = awaitShared();
+      if ((current & COUNT_MASK) == 0 || state.compareAndSet(current, current - 1)) {
+        return (current & COUNT_MASK) - 1;
+      }
+    }
+  }
+
+  /**
+   * Records that the owner is about to release its reference. {@link #tryLockExclusive} fails from
+   * now on.
+   */
+  void markOwnerReleased() {
+    int current;
+    do {
+      current = awaitShared();
+    } while (!state.compareAndSet(current, current | OWNER_RELEASED));
+  }
+
+  /** Returns true if all references have been released. */
+  boolean isReleased() {
+    int current = state.get();
+    return current != EXCLUSIVE && (current & COUNT_MASK) == 0;
+  }
+
+  /**
+   * Takes exclusive access if the owner holds the only reference. Other threads spin until {@link
+   * #unlockExclusive}, so it must be held only for microseconds.
+   */
+  boolean tryLockExclusive() {
+    return state.compareAndSet(1, EXCLUSIVE);
+  }
+
+  void unlockExclusive() {
+    state.set(1);
+  }
+
+  private int awaitShared() {
+    int current;
+    while ((current = state.get()) == EXCLUSIVE) {
+      Thread.onSpinWait();
+    }
+    return current;
+  }
+}

@@ -1,0 +1,83 @@
+package io.castellan.server.kafka.log.segment;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/**
+ * A segment's {@code .timeindex} file, which maps timestamps to offsets (KIP-33). Every record with
+ * a larger timestamp than an entry's comes after the entry's offset.
+ *
+ * <pre>
+ * timestamp int64 (ms), relativeOffset int32 (to the base offset)
+ * </pre>
+ */
+public final class TimeIndex extends SparseIndex {
+  public static final int ENTRY_BYTES = 12;
+
+  private long lastTimestamp = -1;
+
+  TimeIndex(Path path, long baseOffset, Runnable onOpen) {
+    super(path, baseOffset, ENTRY_BYTES, onOpen);
+  }
+
+  /** Returns true if the first and last entries are plausible and in order. */
+  boolean isValid() {
+    int count = count();
+    if (count == 0) {
+      lastTimestamp = -1;
+      return true;
+    }
+    long first = entry(0).getLong(0);
+    ByteBuffer last = entry(count - 1);
+    lastTimestamp = last.getLong(0);
+    return last.getInt(8) >= 0 && lastTimestamp >= 0 && (count == 1 || first < lastTimestamp);
+  }
+
+  /** Appends an entry if its timestamp is larger than the last entry's. */
+  void append(TimestampOffset entry) {
+    if (entry.timestamp() <= lastTimestamp) {
+      return;
+    }
+    reserve().putLong(entry.timestamp()).putInt((int) (entry.offset() - baseOffset));
+    publish();
+    lastTimestamp = entry.timestamp();
+  }
+
+  /**
+   * Returns true if the only free slot is the one reserved for the entry added when the segment is
+   * sealed.
+   */
+  boolean isFull(int maxBytes) {
+    return count() >= maxBytes / ENTRY_BYTES - 1;
+  }
+
+  /** Returns the last entry, or {@code NONE} if the index is empty. */
+  public TimestampOffset last() {
+    int count = count();
+    return count == 0 ? TimestampOffset.NONE : entryAt(count - 1);
+  }
+
+  /** Returns the last entry at or below this timestamp, or {@code NONE}. */
+  TimestampOffset lookup(long timestamp) {
+    int found = floor(entry -> entry.getLong(0) <= timestamp);
+    return found < 0 ? TimestampOffset.NONE : entryAt(found);
+  }
+
+  /** Removes the entries at or above an offset. */
+  void truncateTo(long offset) {
+    long relative = offset - baseOffset;
+    truncateTo(floor(entry -> entry.getInt(8) < relative) + 1);
+    lastTimestamp = last().timestamp();
+  }
+
+  /** Removes all entries. */
+  void clear() {
+    truncateTo(0);
+    lastTimestamp = -1;
+  }
+
+  private TimestampOffset entryAt(int index) {
+    ByteBuffer entry = entry(index);
+    return new TimestampOffset(entry.getLong(0), baseOffset + entry.getInt(8));
+  }
+}

@@ -1,0 +1,306 @@
+package io.castellan.server.kafka.membership;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.AlterPartition;
+import io.castellan.kafka.protocol.message.AlterPartition.Request.BrokerState;
+import io.castellan.kafka.protocol.message.AlterPartition.Request.PartitionData;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.ActiveControllerApi;
+import io.castellan.server.kafka.controller.core.IsrChangeRequest;
+import io.castellan.server.kafka.controller.core.IsrChangeResult;
+import io.castellan.server.kafka.interbroker.BrokerApiVersions;
+import io.castellan.server.kafka.interbroker.InterBrokerCallback;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.partition.AlterPartitionResult;
+import io.castellan.server.kafka.partition.IsrChangeSubmitter;
+import io.castellan.server.kafka.replication.core.IsrChange;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.Timer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Submits the ISR changes of local leaders to the controller (KIP-497). A local controller is
+ * called directly. Otherwise one AlterPartition request is in flight at a time and carries all
+ * changes queued since the last. Owned by the controller lane.
+ */
+final class AlterPartitionManager implements IsrChangeSubmitter {
+  /**
+   * The inter-broker protocol version from which leaders use AlterPartition instead of writing to
+   * ZooKeeper.
+   */
+  static final String MIN_PROTOCOL_VERSION = "2.7-IV2";
+
+  /** The backoff before a change without a usable response is reported as lost. */
+  private static final int RETRY_MS = 100;
+
+  private static final int FIRST_VERSION_WITH_TOPIC_IDS = 2;
+  private static final int FIRST_VERSION_WITH_BROKER_EPOCHS = 3;
+
+  private final ControllerClient controllerClient;
+  private final RemoteControllerConnection controller;
+  private final Lane lane;
+  private final Map<TopicPartition, PendingChange> unsent = new LinkedHashMap<>();
+  private @Nullable InterBrokerClient negotiatedClient;
+  private int version;
+  private boolean sendScheduled;
+  private boolean requestInFlight;
+
+  private record PendingChange(
+      Uuid topicId, IsrChange change, Consumer<AlterPartitionResult> callback) {}
+
+  AlterPartitionManager(
+      ControllerClient controllerClient, RemoteControllerConnection controller, Lane lane) {
+    this.controllerClient = controllerClient;
+    this.controller = controller;
+    this.lane = lane;
+  }
+
+  @Override
+  public void submit(
+      TopicPartition topicPartition,
+      Uuid topicId,
+      IsrChange change,
+      Consumer<AlterPartitionResult> callback) {
+    lane.execute(
+        () -> {
+          PendingChange older =
+              unsent.put(topicPartition, new PendingChange(topicId, change, callback));
+          if (older != null) {
+            older.callback.accept(new AlterPartitionResult.Unknown());
+          }
+          if (!sendScheduled) {
+            // Send after the tasks already queued, so that one request carries their changes too.
+            sendScheduled = true;
+            lane.execute(
+                () -> {
+                  sendScheduled = false;
+                  controllerClient.withController(this::send);
+                });
+          }
+        });
+  }
+
+  private void send(@Nullable ActiveControllerApi controllerApi) {
+    if (controllerApi == null) {
+      send();
+      return;
+    }
+    Map<IsrChangeRequest, Consumer<AlterPartitionResult>> batch = new LinkedHashMap<>();
+    unsent.forEach(
+        (partition, pending) ->
+            batch.put(toIsrChangeRequest(partition, pending.change), pending.callback));
+    unsent.clear();
+    controllerApi.alterIsrs(
+        List.copyOf(batch.keySet()),
+        (pending, result) -> requireNonNull(batch.get(pending)).accept(toResult(result)));
+  }
+
+  private IsrChangeRequest toIsrChangeRequest(TopicPartition topicPartition, IsrChange change) {
+    return new IsrChangeRequest(
+        topicPartition,
+        controllerClient.brokerId(),
+        change.isr(),
+        change.brokerEpochs(),
+        change.leaderEpoch(),
+        change.partitionEpoch(),
+        false,
+        false);
+  }
+
+  private static AlterPartitionResult toResult(IsrChangeResult result) {
+    PartitionStateZnode state = result.state();
+    if (result.error() == ErrorCode.NONE && state != null) {
+      return new AlterPartitionResult.Committed(
+          state.leader(),
+          state.leaderEpoch(),
+          state.isr(),
+          state.recovering(),
+          result.partitionEpoch());
+    }
+    return errorResult(result.error());
+  }
+
+  /**
+   * Maps an error code to a result. Errors that say nothing about the partition state count as lost
+   * responses.
+   */
+  private static AlterPartitionResult errorResult(ErrorCode error) {
+    return error == ErrorCode.NOT_CONTROLLER
+            || error == ErrorCode.STALE_BROKER_EPOCH
+            || error == ErrorCode.UNKNOWN_SERVER_ERROR
+        ? new AlterPartitionResult.Unknown()
+        : new AlterPartitionResult.Rejected(error);
+  }
+
+  /** Sends the queued changes unless a request is in flight. */
+  private void send() {
+    if (requestInFlight || unsent.isEmpty()) {
+      return;
+    }
+    requestInFlight = true;
+    InterBrokerClient client = controller.client();
+    if (client == null) {
+      finishRequest(Map.copyOf(unsent));
+    } else if (client != negotiatedClient) {
+      negotiateVersion(client);
+    } else {
+      send(client);
+    }
+  }
+
+  /**
+   * Negotiates the AlterPartition version with ApiVersions, because the controller's support does
+   * not follow from the inter-broker protocol version.
+   */
+  private void negotiateVersion(InterBrokerClient client) {
+    BrokerApiVersions.fetch(
+        client,
+        known ->
+            lane.execute(
+                () -> {
+                  negotiatedClient = client;
+                  version =
+                      known.usableVersion(
+                          ApiKey.ALTER_PARTITION, ApiKey.ALTER_PARTITION.maxVersion());
+                  requestInFlight = false;
+                  send();
+                }),
+        reason -> lane.execute(() -> finishRequest(Map.copyOf(unsent))));
+  }
+
+  private void send(InterBrokerClient client) {
+    Map<TopicPartition, PendingChange> batch = new LinkedHashMap<>(unsent);
+    unsent.clear();
+    boolean allHaveIds = batch.values().stream().noneMatch(pending -> pending.topicId.isZero());
+    int apiVersion = allHaveIds ? version : Math.min(version, FIRST_VERSION_WITH_TOPIC_IDS - 1);
+    client.send(
+        ApiKey.ALTER_PARTITION,
+        apiVersion,
+        request(batch, apiVersion),
+        AlterPartition.Response.class,
+        new InterBrokerCallback<AlterPartition.Response>() {
+          @Override
+          public void onResponse(AlterPartition.Response response) {
+            Map<TopicPartition, AlterPartitionResult> results = parseResults(batch, response);
+            lane.execute(
+                () -> {
+                  Map<TopicPartition, PendingChange> unanswered = new LinkedHashMap<>(batch);
+                  results.forEach(
+                      (partition, result) -> {
+                        PendingChange pending = unanswered.get(partition);
+                        if (pending != null && !(result instanceof AlterPartitionResult.Unknown)) {
+                          unanswered.remove(partition);
+                          pending.callback.accept(result);
+                        }
+                      });
+                  finishRequest(unanswered);
+                });
+          }
+
+          @Override
+          public void onFailure(String reason) {
+            lane.execute(() -> finishRequest(batch));
+          }
+        });
+  }
+
+  private AlterPartition.Request request(Map<TopicPartition, PendingChange> batch, int apiVersion) {
+    Map<String, AlterPartition.Request.TopicData> topics = new LinkedHashMap<>();
+    batch.forEach(
+        (partition, pending) ->
+            topics
+                .computeIfAbsent(
+                    partition.topic(),
+                    name ->
+                        new AlterPartition.Request.TopicData(
+                            name, pending.topicId, new ArrayList<>()))
+                .partitions()
+                .add(partition(partition.partition(), pending.change, apiVersion)));
+    return new AlterPartition.Request(
+        controllerClient.brokerId(), controllerClient.brokerEpoch(), List.copyOf(topics.values()));
+  }
+
+  private static PartitionData partition(int partition, IsrChange change, int apiVersion) {
+    boolean epochs = apiVersion >= FIRST_VERSION_WITH_BROKER_EPOCHS;
+    List<BrokerState> members = new ArrayList<>();
+    for (int i = 0; epochs && i < change.isr().size(); i++) {
+      members.add(new BrokerState(change.isr().get(i), change.brokerEpochs().get(i)));
+    }
+    return new PartitionData(
+        partition,
+        change.leaderEpoch(),
+        epochs ? List.of() : change.isr(),
+        members,
+        (byte) 0,
+        change.partitionEpoch());
+  }
+
+  private static Map<TopicPartition, AlterPartitionResult> parseResults(
+      Map<TopicPartition, PendingChange> batch, AlterPartition.Response response) {
+    // Since version 2, topics are identified only by ID.
+    Map<Uuid, String> names = new HashMap<>();
+    batch.forEach((partition, pending) -> names.put(pending.topicId, partition.topic()));
+    Map<TopicPartition, AlterPartitionResult> results = new LinkedHashMap<>();
+    for (AlterPartition.Response.TopicData topic : response.topics()) {
+      String name =
+          topic.topicId().isZero() ? topic.topicName() : names.getOrDefault(topic.topicId(), "");
+      for (AlterPartition.Response.PartitionData partitionData : topic.partitions()) {
+        TopicPartition partition = new TopicPartition(name, partitionData.partitionIndex());
+        PendingChange pending = batch.get(partition);
+        if (pending != null
+            && (topic.topicId().isZero() || topic.topicId().equals(pending.topicId))) {
+          results.put(partition, toResult(partitionData));
+        }
+      }
+    }
+    return results;
+  }
+
+  private static AlterPartitionResult toResult(
+      AlterPartition.Response.PartitionData partitionData) {
+    ErrorCode error = ErrorCode.forCode(partitionData.errorCode());
+    return error == ErrorCode.NONE
+        ? new AlterPartitionResult.Committed(
+            partitionData.leaderId(),
+            partitionData.leaderEpoch(),
+            partitionData.isr(),
+            partitionData.leaderRecoveryState() == 1,
+            partitionData.partitionEpoch())
+        : errorResult(error);
+  }
+
+  /**
+   * Finishes a request and sends the next. Lost changes are reported after a backoff, so that a
+   * failing controller is not flooded with retries.
+   */
+  private void finishRequest(Map<TopicPartition, PendingChange> unanswered) {
+    if (unanswered.isEmpty()) {
+      requestInFlight = false;
+      send();
+      return;
+    }
+    Timer unused =
+        lane.schedule(
+            RETRY_MS,
+            () -> {
+              unanswered.forEach(
+                  (partition, pending) -> {
+                    unsent.remove(partition, pending);
+                    pending.callback.accept(new AlterPartitionResult.Unknown());
+                  });
+              requestInFlight = false;
+              send();
+            });
+  }
+}

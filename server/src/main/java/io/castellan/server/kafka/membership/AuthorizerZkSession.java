@@ -1,0 +1,149 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.server.config.ZooKeeperConnect;
+import io.castellan.server.kafka.common.ClusterJoinException;
+import io.castellan.server.kafka.zk.data.AclChangeNotificationZnode;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.ZkAclStore;
+import io.castellan.server.kafka.zk.store.ZnodeAclPolicy;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.Timer;
+import io.castellan.server.zkclient.SessionCredentials;
+import io.castellan.server.zkclient.SessionListener;
+import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientLogin;
+import io.castellan.server.zkclient.ZkClientSettings;
+import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.zk.protocol.EventType;
+import io.castellan.zk.protocol.KeeperError;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The authorizer's own ZooKeeper session, for ACLs that are stored apart from the broker's metadata
+ * ({@code authorizer.zookeeper.url}). Owned by its lane; the public methods are thread-safe.
+ */
+public final class AuthorizerZkSession implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(AuthorizerZkSession.class);
+
+  private final ZooKeeperConnect connect;
+  private final String address;
+  private final Lane lane;
+  private final ZkClient zk;
+  private final RetryingZkClient znodes;
+  private final ZkAclStore store;
+  private final CompletableFuture<Void> ready = new CompletableFuture<>();
+  private boolean closed;
+
+  /** Starts connecting to ZooKeeper. */
+  public AuthorizerZkSession(ZooKeeperConnect connect, ZkEndpoints servers, Lane lane) {
+    this.connect = connect;
+    this.address = servers.description() + connect.chroot();
+    this.lane = lane;
+    this.zk =
+        ZkClient.start(
+            servers,
+            new ZkClientSettings(connect.chroot(), connect.sessionTimeoutMs())
+                .withMaxInFlight(connect.maxInFlight())
+                .withLogin(ZkClientLogin.find()),
+            lane,
+            new SessionEventHandler());
+    this.znodes = new RetryingZkClient(zk, new ZnodeAclPolicy(connect.setsAcls()));
+    this.store = new ZkAclStore(znodes, lane, lane.clock()::wallClockMs);
+  }
+
+  /**
+   * Waits for the session, creates the chroot if it is missing, and loads the ACLs.
+   *
+   * @return a future for the store, which then tracks ACL changes; it fails with {@link
+   *     ClusterJoinException} if ZooKeeper cannot be used
+   */
+  public CompletableFuture<ZkAclStore> open() {
+    lane.execute(
+        () -> {
+          int timeoutMs = connect.connectionTimeoutMs();
+          Timer unused =
+              lane.schedule(timeoutMs, () -> fail("no session within " + timeoutMs + " ms"));
+          createChroot();
+        });
+    return ready.thenCompose(connected -> store.loadAndWatch()).thenApply(loaded -> onLoaded());
+  }
+
+  /**
+   * Logs the result. An empty store is a warning, because a mistyped chroot is created like any
+   * other.
+   */
+  private ZkAclStore onLoaded() {
+    int resources = store.snapshot().acls().size();
+    if (resources == 0) {
+      log.warn(
+          "The authorizer's ZooKeeper has no ACLs. If there should be some, check"
+              + " authorizer.zookeeper.url; ACLs stored anywhere else are not enforced address={}",
+          address);
+    } else {
+      log.info("Loaded ACLs address={} resources={}", address, resources);
+    }
+    return store;
+  }
+
+  private void createChroot() {
+    znodes.createChroot(
+        error -> {
+          if (error == KeeperError.OK) {
+            // Without a chroot nothing has been sent yet, so use a read to confirm the session.
+            znodes.exists(
+                AclChangeNotificationZnode.LITERAL_PARENT, false, read -> ready.complete(null));
+          } else {
+            fail("cannot create the chroot: " + error);
+          }
+        });
+  }
+
+  private void fail(String reason) {
+    ready.completeExceptionally(
+        new ClusterJoinException(
+            "Cannot load ACLs from ZooKeeper at "
+                + address
+                + " ("
+                + reason
+                + "). Check the authorizer.zookeeper.* keys and that this ZooKeeper is running"));
+  }
+
+  @Override
+  public void close() {
+    lane.execute(
+        () -> {
+          closed = true;
+          znodes.close();
+        });
+    zk.close();
+  }
+
+  private final class SessionEventHandler implements SessionListener {
+    @Override
+    public void onConnected(SessionCredentials session) {}
+
+    @Override
+    public void onDisconnected() {}
+
+    @Override
+    public void onExpired() {
+      if (!closed) {
+        store.onExpired();
+      }
+    }
+
+    @Override
+    public void onAuthFailed() {
+      fail("authentication failed");
+    }
+
+    @Override
+    public void onEvent(EventType type, String path) {
+      if (!closed) {
+        store.onEvent(path);
+      }
+    }
+  }
+}

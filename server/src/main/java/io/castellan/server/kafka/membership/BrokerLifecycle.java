@@ -1,0 +1,435 @@
+package io.castellan.server.kafka.membership;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.server.config.ZooKeeperConnect;
+import io.castellan.server.kafka.common.ClusterJoinException;
+import io.castellan.server.kafka.controller.BrokerMembershipConfig;
+import io.castellan.server.kafka.controller.ControllerDriver;
+import io.castellan.server.kafka.controller.ControllerElector;
+import io.castellan.server.kafka.controller.ControllerLifecycle;
+import io.castellan.server.kafka.controller.LocalLeaderAndIsrApplier;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import io.castellan.server.kafka.partition.ReplicationStats;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.UuidGenerator;
+import io.castellan.server.kafka.zk.store.ZnodeAclPolicy;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.Timer;
+import io.castellan.server.zkclient.SessionCredentials;
+import io.castellan.server.zkclient.SessionListener;
+import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientLogin;
+import io.castellan.server.zkclient.ZkClientSettings;
+import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.zk.protocol.EventType;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The broker's life cycle in its cluster. It opens the ZooKeeper session, determines the broker and
+ * cluster ids, registers the broker (again after a session expires), takes part in controller
+ * elections, and performs the controlled shutdown. Owned by the controller lane; public methods may
+ * be called from any thread.
+ *
+ * <p>Call {@link #connect}, {@link #resolveIdentity}, {@link #join} and {@link #close} in this
+ * order. Request handlers do not use this class, but the {@link MetadataCache}, {@link ZkStores}
+ * and {@link ControllerClient} that it creates.
+ */
+public final class BrokerLifecycle implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(BrokerLifecycle.class);
+  private static final int REGISTRATION_RETRY_MS = 1000;
+
+  private final BrokerMembershipConfig settings;
+  private final InterBrokerClientFactory clientFactory;
+  private final Lane lane;
+  private final ZkSessionKeyFile sessionFile;
+  private final ZkClient zk;
+  private final RetryingZkClient znodes;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+  private final ControllerClient controllerClient;
+  private final ReplicationStats replicationCounts = new ReplicationStats();
+  private final ZkSessionStats sessionCounts = new ZkSessionStats();
+  private final CompletableFuture<ClusterAndBrokerId> identified = new CompletableFuture<>();
+  private final CompletableFuture<Void> joined = new CompletableFuture<>();
+  private @Nullable Membership membership;
+  private long sessionId;
+  private boolean closed;
+
+  /** The components that exist once the broker has joined. */
+  private record Membership(
+      BrokerZkRegistration registration,
+      ControllerElector election,
+      DynamicConfigWatcher configs) {}
+
+  private BrokerLifecycle(
+      BrokerMembershipConfig settings,
+      ZkEndpoints servers,
+      InterBrokerClientFactory clientFactory,
+      Lane lane,
+      @Nullable Path sessionFile) {
+    this.settings = settings;
+
+    this.clientFactory = clientFactory;
+    this.lane = lane;
+    this.sessionFile = new ZkSessionKeyFile(sessionFile);
+    this.metadataCache = new MetadataCache(lane, this::onImagePublished);
+    ZooKeeperConnect connect = settings.config().zooKeeper();
+    ZkClientSettings zkSettings =
+        new ZkClientSettings(connect.chroot(), connect.sessionTimeoutMs())
+            .withMaxInFlight(connect.maxInFlight())
+            .withLogin(ZkClientLogin.find())
+            .withAbandoned(this.sessionFile.read());
+    this.zk =
+        ZkClient.start(servers, zkSettings, lane, sessionCounts.wrap(new SessionEventHandler()));
+    this.znodes = new RetryingZkClient(zk, new ZnodeAclPolicy(connect.setsAcls()));
+    this.zkStores =
+        new ZkStores(znodes, settings.format(), lane, metadataCache, this::activeController);
+    this.controllerClient =
+        new ControllerClient(
+            settings, clientFactory, lane, metadataCache, zkStores, this::onControllerDown);
+  }
+
+  /**
+   * Starts the ZooKeeper session.
+   *
+   * @param clientFactory creates clients for other brokers
+   * @param lane the controller lane
+   * @param sessionFile stores the session's key, so that after a kill the next process can close
+   *     the session and register immediately; null to disable. The file is derived state: deleting
+   *     it only costs time.
+   */
+  public static BrokerLifecycle connect(
+      BrokerMembershipConfig settings,
+      ZkEndpoints servers,
+      InterBrokerClientFactory clientFactory,
+      Lane lane,
+      @Nullable Path sessionFile) {
+    BrokerLifecycle member =
+        new BrokerLifecycle(settings, servers, clientFactory, lane, sessionFile);
+    lane.execute(member::startConnectionTimer);
+    return member;
+  }
+
+  /**
+   * Creates missing top-level znodes and resolves the cluster ID and broker ID.
+   *
+   * @param storedBrokerId the broker ID in meta.properties
+   * @return a future that fails with {@link ClusterJoinException} if there is no session within
+   *     {@code zookeeper.connection.timeout.ms} or ZooKeeper rejects an operation
+   */
+  public CompletableFuture<ClusterAndBrokerId> resolveIdentity(OptionalInt storedBrokerId) {
+    lane.execute(
+        () ->
+            new ZkClusterInitializer(
+                    znodes, UuidGenerator::next, settings.config().identity(), this::failStart)
+                .run(
+                    storedBrokerId,
+                    (clusterId, id) -> {
+                      metadataCache.onIdentified(clusterId, id);
+                      ZnodeFormatDetector.detect(
+                          znodes,
+                          settings,
+                          found -> {
+                            zkStores.onFormat(found);
+                            identified.complete(new ClusterAndBrokerId(clusterId, id));
+                          });
+                    }));
+    return identified;
+  }
+
+  /**
+   * Registers the broker, runs for controller, and stays in the cluster until {@link #close}.
+   *
+   * @param host this broker's replicas
+   * @param endpoints supplies the advertised endpoints on the controller lane, at each registration
+   *     and after {@link #updateRegistration}
+   * @param possibleDataLoss whether the logs may have lost records since the last run; called at
+   *     the same times
+   * @return a future that completes when a controller is known and, if it is this broker, the local
+   *     replicas have applied their states; it fails with {@link ClusterJoinException} if the
+   *     broker ID is in use
+   */
+  public CompletableFuture<Void> join(
+      ReplicaLifecycle host,
+      Supplier<List<BrokerEndpoint>> endpoints,
+      BooleanSupplier possibleDataLoss) {
+    lane.execute(() -> joinOnLane(host, endpoints, possibleDataLoss));
+    return joined;
+  }
+
+  /** Rewrites the broker's registration after its content has changed. */
+  public void updateRegistration() {
+    lane.execute(
+        () -> {
+          if (membership != null && !closed) {
+            membership.registration.update();
+          }
+        });
+  }
+
+  public MetadataCache metadataCache() {
+    return metadataCache;
+  }
+
+  public ZkStores zkStores() {
+    return zkStores;
+  }
+
+  public ControllerClient controllerClient() {
+    return controllerClient;
+  }
+
+  /** Returns the replication counters, to which the controller contributes. */
+  public ReplicationStats replicationCounts() {
+    return replicationCounts;
+  }
+
+  /** Returns the ZooKeeper session counters. */
+  public ZkSessionStats sessionCounts() {
+    return sessionCounts;
+  }
+
+  /**
+   * Moves partition leadership and the controller role to other brokers before shutdown.
+   *
+   * @return a future that completes on success or after {@code controlled.shutdown.max.retries}
+   *     attempts
+   */
+  public CompletableFuture<Void> controlledShutdown() {
+    return joined.isDone() && !joined.isCompletedExceptionally()
+        ? ControlledShutdownRequester.request(settings, metadataCache, controllerClient, lane)
+            .thenRun(() -> lane.execute(this::resignAsController))
+        : CompletableFuture.completedFuture(null);
+  }
+
+  private void resignAsController() {
+    Membership member = membership;
+    if (member != null && metadataCache.currentImage().brokers().size() > 1) {
+      member.election.resignForShutdown();
+    }
+  }
+
+  /** Closes the ZooKeeper session, which removes the registration. Waits at most one second. */
+  @Override
+  public void close() {
+    lane.execute(
+        () -> {
+          closed = true;
+          znodes.close();
+          controllerClient.close();
+        });
+    if (zk.closeAndConfirm()) {
+      // Otherwise the next process closes the session, as after a kill.
+      sessionFile.clear();
+    }
+  }
+
+  private void startConnectionTimer() {
+    lane.onDrained(metadataCache::publishPending);
+    int timeoutMs = settings.config().zooKeeper().connectionTimeoutMs();
+    Timer unused =
+        lane.schedule(
+            timeoutMs,
+            () -> {
+              if (sessionId == 0) {
+                failStart(
+                    "Cannot connect to ZooKeeper at "
+                        + settings.config().zooKeeper().servers()
+                        + ". Check zookeeper.connect and that ZooKeeper is running (no session"
+                        + " within zookeeper.connection.timeout.ms="
+                        + timeoutMs
+                        + ")");
+              }
+            });
+  }
+
+  private void joinOnLane(
+      ReplicaLifecycle host,
+      Supplier<List<BrokerEndpoint>> endpoints,
+      BooleanSupplier possibleDataLoss) {
+    int brokerId = metadataCache.brokerId();
+    ZnodeFormat format = zkStores.format();
+    BrokerZkRegistration registration =
+        new BrokerZkRegistration(
+            znodes,
+            brokerId,
+            () ->
+                settings
+                    .registration(
+                        endpoints.get(),
+                        lane.clock().wallClockMs(),
+                        possibleDataLoss.getAsBoolean())
+                    .encode(format),
+            lane,
+            settings.config().zooKeeper().sessionTimeoutMs());
+    ControllerLifecycle lifecycle =
+        new ControllerLifecycle(
+            brokerId,
+            settings,
+            format,
+            znodes,
+            new LocalLeaderAndIsrApplier(
+                host, metadataCache::currentImage, metadataCache::publish, lane),
+            host,
+            replicationCounts,
+            clientFactory,
+            lane,
+            metadataCache::currentImage,
+            metadataCache::publish,
+            () -> requireNonNull(membership).election.onFenced());
+    controllerClient.onJoined(lifecycle);
+    membership =
+        new Membership(
+            registration,
+            new ControllerElector(
+                znodes,
+                brokerId,
+                lane.clock()::wallClockMs,
+                () -> controllerClient.onControllerEpoch(0),
+                lifecycle),
+            new DynamicConfigWatcher(
+                znodes,
+                lane.clock()::wallClockMs,
+                metadataCache::publish,
+                (topic, config) -> onTopicConfig(host, topic, config),
+                lifecycle::onClusterConfigChanged,
+                this::onUnknownFeature));
+    startSession(membership);
+    metadataCache.awaitOnLane(
+        onSatisfied -> onSatisfied.controllerId() >= 0,
+        Long.MAX_VALUE >> 24,
+        matched -> joined.complete(null),
+        () -> {});
+  }
+
+  private void onTopicConfig(ReplicaLifecycle host, String topic, Map<String, String> config) {
+    host.updateTopicConfig(topic, config);
+    ControllerDriver elected = activeController();
+    if (elected != null) {
+      elected.onTopicConfigChanged(topic);
+    }
+  }
+
+  /** Starts a session's work: watches configs, registers the broker and checks for a controller. */
+  private void startSession(Membership member) {
+    member.configs.start(() -> register(member));
+  }
+
+  private void register(Membership member) {
+    member.registration.register(
+        epoch -> {
+          controllerClient.onRegistered(epoch);
+          member.election.checkController();
+        },
+        reason -> onRegistrationFailed(member, reason));
+  }
+
+  private void onRegistrationFailed(Membership member, String reason) {
+    if (!joined.isDone()) {
+      failStart(reason);
+    } else if (!closed) {
+      log.error("Broker registration failed, retrying: {}", reason);
+      Timer unused = lane.schedule(REGISTRATION_RETRY_MS, () -> register(member));
+    }
+  }
+
+  /**
+   * Stops the broker because the cluster has finalized a feature level that this release does not
+   * support.
+   */
+  private void onUnknownFeature(String reason) {
+    if (joined.isDone()) {
+      throw new IllegalStateException(reason); // This stops the lane and with it the process.
+    }
+    failStart(reason);
+  }
+
+  private void failStart(String reason) {
+    ClusterJoinException failure = new ClusterJoinException(reason);
+    identified.completeExceptionally(failure);
+    joined.completeExceptionally(failure);
+  }
+
+  private void onImagePublished(ClusterImage image) {
+    if (membership != null && !closed) {
+      controllerClient.link().onImageChanged(image.controllerId() != metadataCache.brokerId());
+    }
+  }
+
+  private @Nullable ControllerDriver activeController() {
+    return controllerClient.driver();
+  }
+
+  private void onControllerDown(int controllerId) {
+    if (membership != null && !closed) {
+      membership.election.evictDeadController(controllerId);
+    }
+  }
+
+  /** Handles ZooKeeper session and watch events on the lane. */
+  private final class SessionEventHandler implements SessionListener {
+    @Override
+    public void onConnected(SessionCredentials session) {
+      if (session.sessionId() != sessionId) {
+        sessionFile.write(session);
+      }
+      sessionId = session.sessionId();
+    }
+
+    @Override
+    public void onDisconnected() {
+      log.debug("Disconnected from ZooKeeper session=0x{}", Long.toHexString(sessionId));
+    }
+
+    @Override
+    public void onExpired() {
+      if (closed) {
+        return;
+      }
+      zkStores.onExpired();
+      if (membership != null) {
+        membership.registration.onExpired(sessionId);
+        membership.election.onExpired();
+        startSession(membership);
+      }
+    }
+
+    @Override
+    public void onAuthFailed() {
+      failStart(
+          "ZooKeeper authentication failed. Check the broker's ZooKeeper client credentials in its"
+              + " JAAS config");
+    }
+
+    @Override
+    public void onEvent(EventType type, String path) {
+      // ACLs and tokens are watched before the broker joins, and a skipped event would not re-arm
+      // its watch.
+      if (closed || zkStores.onEvent(path) || membership == null) {
+        return;
+      }
+      if (ControllerElector.isElectionPath(path)) {
+        membership.election.checkController();
+      } else if (!membership.configs.onEvent(path)) {
+        ControllerDriver elected = activeController();
+        if (elected != null) {
+          elected.onEvent(type, path);
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.kafka.protocol.message.AllocateProducerIds;
+import io.castellan.server.kafka.controller.ActiveControllerApi;
+import io.castellan.server.kafka.controller.BrokerMembershipConfig;
+import io.castellan.server.kafka.controller.ControllerDriver;
+import io.castellan.server.kafka.controller.ControllerLifecycle;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.partition.IsrChangeSubmitter;
+import io.castellan.server.kafka.txn.core.ProducerIdBlockSource;
+import io.castellan.server.lane.Lane;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This broker's access to the controller: by a direct call while the broker is the controller, and
+ * over the network otherwise. Also holds the broker epoch and the controller epoch that fence
+ * requests in both directions. Public methods may be called from any thread, the others only on the
+ * controller lane.
+ */
+public final class ControllerClient {
+  private final BrokerMembershipConfig settings;
+  private final Lane lane;
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+  private final RemoteControllerConnection controllerConnection;
+  private final AtomicInteger highestControllerEpoch = new AtomicInteger();
+  private volatile long brokerEpoch = -1;
+  private volatile @Nullable ControllerLifecycle controllerLifecycle;
+
+  /** Creates a client that passes the id of a controller whose process died to {@code onGone}. */
+  ControllerClient(
+      BrokerMembershipConfig settings,
+      InterBrokerClientFactory clientFactory,
+      Lane lane,
+      MetadataCache metadataCache,
+      ZkStores zkStores,
+      IntConsumer onGone) {
+    this.settings = settings;
+    this.lane = lane;
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
+    this.controllerConnection =
+        new RemoteControllerConnection(
+            metadataCache::currentImage,
+            clientFactory,
+            () -> settings.clientConfig(metadataCache.brokerId()),
+            settings.config().listeners(),
+            lane,
+            onGone);
+  }
+
+  /**
+   * Returns this broker's epoch, which is the czxid of its registration, or -1 before it is
+   * registered.
+   */
+  public long brokerEpoch() {
+    return brokerEpoch;
+  }
+
+  /**
+   * Records the epoch of a controller request.
+   *
+   * @return the highest controller epoch that this broker has seen or held
+   */
+  public int onControllerEpoch(int epoch) {
+    ControllerLifecycle lifecycle = this.controllerLifecycle;
+    int elected = lifecycle == null ? 0 : lifecycle.lastEpoch();
+    return highestControllerEpoch.accumulateAndGet(Math.max(epoch, elected), Math::max);
+  }
+
+  /**
+   * Runs an action against the local controller.
+   *
+   * @param action runs on the controller lane; receives null if another broker is the controller or
+   *     this one has not loaded the cluster state yet
+   */
+  public void withController(Consumer<@Nullable ActiveControllerApi> action) {
+    lane.execute(
+        () -> {
+          ControllerDriver elected = driver();
+          action.accept(
+              elected != null && elected.isActive() ? new ActiveControllerApi(elected) : null);
+        });
+  }
+
+  /** Returns the source of producer ID blocks for this broker. */
+  public ProducerIdBlockSource producerIdBlocks() {
+    ProducerIdBlockSource znode = zkStores.ownProducerIdBlocks();
+    return settings.interBrokerVersion().isAtLeast(RpcProducerIdAllocator.MIN_PROTOCOL_VERSION)
+        ? new RpcProducerIdAllocator(
+            () -> new AllocateProducerIds.Request(brokerId(), brokerEpoch),
+            () -> metadataCache.isController() ? null : controllerConnection.client(),
+            znode,
+            lane)
+        : znode;
+  }
+
+  /** Returns the channel through which local leaders submit ISR changes. */
+  public IsrChangeSubmitter isrRequests() {
+    return settings.interBrokerVersion().isAtLeast(AlterPartitionManager.MIN_PROTOCOL_VERSION)
+        ? new AlterPartitionManager(this, controllerConnection, lane)
+        : zkStores.isrRequests();
+  }
+
+  /**
+   * Returns the active controller's driver, or null if this broker is not the controller. Must be
+   * called on the lane.
+   */
+  @Nullable ControllerDriver driver() {
+    lane.assertOwner();
+    return controllerLifecycle == null ? null : controllerLifecycle.driver();
+  }
+
+  int brokerId() {
+    return metadataCache.brokerId();
+  }
+
+  RemoteControllerConnection link() {
+    return controllerConnection;
+  }
+
+  /** Records that the broker takes part in controller elections from now on. */
+  void onJoined(ControllerLifecycle localController) {
+    controllerLifecycle = localController;
+  }
+
+  void onRegistered(long epoch) {
+    brokerEpoch = epoch;
+  }
+
+  /** Resigns if this broker is the controller, and closes the connection to a remote one. */
+  void close() {
+    if (controllerLifecycle != null) {
+      controllerLifecycle.close();
+    }
+    controllerConnection.close();
+  }
+}

@@ -1,0 +1,251 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
+import io.castellan.server.kafka.zk.data.ConfigZnode;
+import io.castellan.server.kafka.zk.data.EntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.FeatureZnode;
+import io.castellan.server.kafka.zk.store.QuotaEntityConfigReader;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
+import io.castellan.zk.protocol.KeeperError;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the dynamic configs of topics, brokers, users, clients, IP addresses and groups, and the
+ * finalized features. Owned by the controller lane.
+ *
+ * <p>A writer updates the config znode and then creates a change notification. This class watches
+ * the notifications and rereads the entity that each one names. Notifications that exist at the
+ * start are skipped, because a full load follows.
+ */
+final class DynamicConfigWatcher {
+  private static final Logger log = LoggerFactory.getLogger(DynamicConfigWatcher.class);
+
+  /** How long a change notification is kept so that every broker sees it. */
+  private static final long NOTIFICATION_RETENTION_MS = TimeUnit.MINUTES.toMillis(15);
+
+  private static final String TOPICS = "topics/";
+  private static final String BROKERS = "brokers/";
+  private static final String USERS = "users/";
+
+  private final RetryingZkClient znodes;
+  private final ZkClusterStateReader reader;
+  private final QuotaEntityConfigReader entities;
+  private final GroupAndMetricsConfigWatcher extendedConfigs;
+  private final FinalizedFeatureWatcher features;
+  private final LongSupplier wallClockMs;
+  private final Consumer<ClusterDelta> publish;
+  private final BiConsumer<String, Map<String, String>> onTopicConfig;
+  private final Runnable onBrokerConfig;
+  private final Map<String, Long> seenCtimeMs = new HashMap<>();
+  private long lastSequence = -1;
+
+  /**
+   * Creates the watcher.
+   *
+   * @param publish makes config changes visible
+   * @param onTopicConfig called when a topic's config changes
+   * @param onBrokerConfig runs when a broker's config or the cluster-wide default changes
+   */
+  DynamicConfigWatcher(
+      RetryingZkClient znodes,
+      LongSupplier wallClockMs,
+      Consumer<ClusterDelta> publish,
+      BiConsumer<String, Map<String, String>> onTopicConfig,
+      Runnable onBrokerConfig,
+      Consumer<String> onUnknownFeature) {
+    this.znodes = znodes;
+    this.reader = new ZkClusterStateReader(znodes);
+    this.entities = new QuotaEntityConfigReader(znodes);
+    this.extendedConfigs = new GroupAndMetricsConfigWatcher(znodes, publish);
+    this.features = new FinalizedFeatureWatcher(znodes, publish, onUnknownFeature);
+    this.wallClockMs = wallClockMs;
+    this.publish = publish;
+    this.onTopicConfig = onTopicConfig;
+    this.onBrokerConfig = onBrokerConfig;
+  }
+
+  /** Sets the watches and loads all configs. Called again in each new session. */
+  void start(Runnable done) {
+    extendedConfigs.start();
+    features.refresh();
+    seenCtimeMs.clear();
+    reader.childNames(
+        ConfigChangeNotificationZnode.PARENT,
+        names -> {
+          for (String name : names) {
+            lastSequence = Math.max(lastSequence, ConfigChangeNotificationZnode.sequence(name));
+            recordCreationTime(name);
+          }
+          readAll(done);
+        });
+  }
+
+  /** Handles a watch event and returns whether it was about configs or features. */
+  boolean onEvent(String path) {
+    if (path.equals(FeatureZnode.PATH)) {
+      features.refresh();
+    } else if (path.equals(ConfigChangeNotificationZnode.PARENT)) {
+      onNotifications();
+    } else {
+      return extendedConfigs.onEvent(path);
+    }
+    return true;
+  }
+
+  private void onNotifications() {
+    reader.childNames(
+        ConfigChangeNotificationZnode.PARENT,
+        names -> {
+          List<String> newNames = new ArrayList<>();
+          for (String name : names) {
+            if (ConfigChangeNotificationZnode.sequence(name) > lastSequence) {
+              newNames.add(name);
+            }
+          }
+          newNames.sort(Comparator.comparingLong(ConfigChangeNotificationZnode::sequence));
+          for (String name : newNames) {
+            lastSequence = ConfigChangeNotificationZnode.sequence(name);
+            onNotification(name);
+          }
+          purgeOldNotifications();
+        });
+  }
+
+  private void onNotification(String name) {
+    String path = ConfigChangeNotificationZnode.PARENT + "/" + name;
+    znodes.read(
+        path,
+        false,
+        result -> {
+          if (!result.isOk()) {
+            return;
+          }
+          seenCtimeMs.put(name, result.get().stat().ctimeMs());
+          String entity = ConfigChangeNotificationZnode.decode(path, result.get().data());
+          if (entity == null) {
+            log.warn("Ignoring a config change notification in an unknown format path={}", path);
+          } else if (entity.startsWith(TOPICS)) {
+            readTopic(entity.substring(TOPICS.length()));
+          } else if (entity.startsWith(BROKERS)) {
+            readBroker(entity.substring(BROKERS.length()));
+          } else if (entity.startsWith(USERS) && entity.indexOf('/', USERS.length()) < 0) {
+            readUser(entity.substring(USERS.length()));
+          } else {
+            entities.read(entity, publish);
+          }
+        });
+  }
+
+  private void readTopic(String topic) {
+    reader.configIfReadable(
+        ConfigZnode.topicPath(topic),
+        config -> {
+          log.info("Topic config changed topic={} config={}", topic, config);
+          ClusterDelta delta = new ClusterDelta();
+          delta.putTopicConfig(topic, config);
+          publish.accept(delta);
+          onTopicConfig.accept(topic, config);
+        });
+  }
+
+  private void readBroker(String brokerId) {
+    reader.configIfReadable(
+        ConfigZnode.BROKERS + "/" + brokerId,
+        config -> {
+          log.info("Broker config changed broker={} keys={}", brokerId, config.keySet());
+          ClusterDelta delta = new ClusterDelta();
+          delta.putBrokerConfig(brokerId, config);
+          publish.accept(delta);
+          onBrokerConfig.run();
+        });
+  }
+
+  private void readUser(String name) {
+    reader.configIfReadable(
+        ConfigZnode.USERS + "/" + name,
+        config -> {
+          log.info("User config changed user={} keys={}", name, config.keySet());
+          ClusterDelta delta = new ClusterDelta();
+          delta.putUserConfig(EntityNameSanitizer.desanitize(name), config);
+          publish.accept(delta);
+        });
+  }
+
+  private void readAll(Runnable done) {
+    ClusterDelta delta = new ClusterDelta();
+    readChildConfigs(
+        ConfigZnode.BROKERS,
+        delta::putBrokerConfig,
+        () ->
+            readChildConfigs(
+                ConfigZnode.TOPICS,
+                (topic, config) -> {
+                  delta.putTopicConfig(topic, config);
+                  // The config may have changed between sessions.
+                  onTopicConfig.accept(topic, config);
+                },
+                () ->
+                    readChildConfigs(
+                        ConfigZnode.USERS,
+                        (name, config) ->
+                            delta.putUserConfig(EntityNameSanitizer.desanitize(name), config),
+                        () ->
+                            entities.readAll(
+                                delta,
+                                () -> {
+                                  publish.accept(delta);
+                                  done.run();
+                                }))));
+  }
+
+  private void readChildConfigs(
+      String parent, BiConsumer<String, Map<String, String>> action, Runnable done) {
+    znodes.children(
+        parent,
+        false,
+        result -> {
+          if (result.isOk() || result.error() == KeeperError.NO_NODE) {
+            reader.configs(
+                parent, result.isOk() ? result.get().children() : List.of(), action, done);
+          }
+        });
+  }
+
+  private void recordCreationTime(String name) {
+    znodes.exists(
+        ConfigChangeNotificationZnode.PARENT + "/" + name,
+        false,
+        result -> {
+          if (result.isOk()) {
+            seenCtimeMs.put(name, result.get().stat().ctimeMs());
+          }
+        });
+  }
+
+  private void purgeOldNotifications() {
+    long oldest = wallClockMs.getAsLong() - NOTIFICATION_RETENTION_MS;
+    seenCtimeMs
+        .entrySet()
+        .removeIf(
+            seen -> {
+              boolean old = seen.getValue() < oldest;
+              if (old) {
+                znodes.delete(
+                    ConfigChangeNotificationZnode.PARENT + "/" + seen.getKey(), ignored -> {});
+              }
+              return old;
+            });
+  }
+}

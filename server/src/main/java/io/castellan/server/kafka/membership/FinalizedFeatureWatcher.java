@@ -1,0 +1,88 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterFeatures;
+import io.castellan.server.kafka.metadata.FinalizedFeatures;
+import io.castellan.server.kafka.zk.data.FeatureZnode;
+import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the finalized features in {@code /feature}. Runs on every broker and is owned by the
+ * controller lane.
+ */
+final class FinalizedFeatureWatcher {
+  private static final Logger log = LoggerFactory.getLogger(FinalizedFeatureWatcher.class);
+
+  private final RetryingZkClient znodes;
+  private final Consumer<ClusterDelta> publish;
+  private final Consumer<String> onUnsupported;
+
+  /**
+   * Creates the watcher.
+   *
+   * @param onUnsupported receives an error message if a finalized level is not supported; the
+   *     broker must then stop, because it could not read what others write
+   */
+  FinalizedFeatureWatcher(
+      RetryingZkClient znodes, Consumer<ClusterDelta> publish, Consumer<String> onUnsupported) {
+    this.znodes = znodes;
+    this.publish = publish;
+    this.onUnsupported = onUnsupported;
+  }
+
+  /** Reads and watches the znode. Called again in each new session. */
+  void refresh() {
+    znodes.exists( // exists() sets a watch even if the znode is missing.
+        FeatureZnode.PATH,
+        true,
+        exists -> {
+          if (exists.isOk()) {
+            read();
+          }
+        });
+  }
+
+  private void read() {
+    znodes.read(
+        FeatureZnode.PATH,
+        false,
+        result -> {
+          if (!result.isOk()) {
+            return;
+          }
+          FeatureZnode found;
+          try {
+            found = FeatureZnode.decode(result.get().data());
+          } catch (ZnodeFormatException e) {
+            log.error(
+                "Cannot parse the feature znode, keeping the previous finalized features: {}",
+                e.getMessage());
+            return;
+          }
+          ClusterDelta delta = new ClusterDelta();
+          delta.setFeatures(
+              found.enabled()
+                  ? new FinalizedFeatures(result.get().stat().version(), found.maxLevels())
+                  : FinalizedFeatures.UNKNOWN);
+          publish.accept(delta);
+          if (found.enabled()) {
+            found.maxLevels().forEach(this::checkSupported);
+          }
+        });
+  }
+
+  private void checkSupported(String feature, int level) {
+    int maxSupported = ClusterFeatures.MAX_LEVELS.getOrDefault(feature, 0);
+    if (level > maxSupported) {
+      onUnsupported.accept(
+          String.format(
+              "%s: the cluster has finalized %s at level %d, but this release supports at most %d."
+                  + " Upgrade this broker",
+              FeatureZnode.PATH, feature, level, maxSupported));
+    }
+  }
+}

@@ -1,0 +1,93 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.zk.data.ConfigZnode;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks group configs and client metrics configs, which Apache Kafka supports only in KRaft mode.
+ * Owned by the controller lane.
+ *
+ * <p>They do not use the regular change notifications, because an unknown entity type there
+ * permanently blocks an Apache Kafka broker. Instead, a writer touches the type's parent znode,
+ * which is watched, and all of its children are read again.
+ */
+final class GroupAndMetricsConfigWatcher {
+  private static final Logger log = LoggerFactory.getLogger(GroupAndMetricsConfigWatcher.class);
+
+  private final RetryingZkClient znodes;
+  private final ZkClusterStateReader reader;
+  private final Consumer<ClusterDelta> publish;
+  private final Set<String> known = new HashSet<>();
+
+  GroupAndMetricsConfigWatcher(RetryingZkClient znodes, Consumer<ClusterDelta> publish) {
+    this.znodes = znodes;
+    this.reader = new ZkClusterStateReader(znodes);
+    this.publish = publish;
+  }
+
+  /** Sets the watches and loads the configs. Called again in each new session. */
+  void start() {
+    ConfigZnode.KRAFT_ONLY_TYPES.forEach(this::watch);
+  }
+
+  /** Handles a watch event and returns whether it was about these configs. */
+  boolean onEvent(String path) {
+    for (String type : ConfigZnode.KRAFT_ONLY_TYPES) {
+      if (path.equals(ConfigZnode.ROOT + "/" + type)) {
+        watch(type);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void watch(String type) {
+    String parent = ConfigZnode.ROOT + "/" + type;
+    znodes.exists( // exists() sets a watch even if the znode is missing.
+        parent,
+        true,
+        exists -> {
+          if (exists.isOk()) {
+            znodes.children(
+                parent,
+                false,
+                result -> {
+                  if (result.isOk()) {
+                    read(type, Set.copyOf(result.get().children()));
+                  }
+                });
+          }
+        });
+  }
+
+  private void read(String type, Set<String> names) {
+    ClusterDelta delta = new ClusterDelta();
+    known.removeIf(
+        path -> {
+          boolean matchesType = path.startsWith(type + "/");
+          if (matchesType) {
+            delta.putEntityConfig(path, Map.of());
+          }
+          return matchesType;
+        });
+    reader.configs(
+        ConfigZnode.ROOT + "/" + type,
+        names,
+        (name, config) -> {
+          known.add(type + "/" + name);
+          delta.putEntityConfig(type + "/" + name, config);
+        },
+        () -> {
+          log.info("Loaded {} configs for {}", type, names);
+          publish.accept(delta);
+        });
+  }
+}

@@ -1,0 +1,126 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.lane.Lane;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * This broker's view of the cluster, published as an immutable {@link ClusterImage}. Changes are
+ * collected on the controller lane and published together when its queue is drained. Public methods
+ * may be called from any thread, the others only on the controller lane.
+ */
+public final class MetadataCache {
+  private final Lane lane;
+  private final ClusterImageWaiters imageWaiters;
+  private final Consumer<ClusterImage> onPublished;
+  private volatile ClusterImage image = ClusterImage.empty("");
+  private volatile int brokerId = -1;
+  private ClusterDelta pendingDelta = new ClusterDelta();
+  private final List<BiConsumer<ClusterImage, ClusterImage>> imageListeners = new ArrayList<>();
+
+  /**
+   * Creates a cache that passes each new image to {@code onPublished} before any other listener.
+   */
+  MetadataCache(Lane lane, Consumer<ClusterImage> onPublished) {
+    this.lane = lane;
+    this.imageWaiters = new ClusterImageWaiters(lane);
+    this.onPublished = onPublished;
+  }
+
+  /** Returns the latest published cluster image. */
+  public ClusterImage image() {
+    return image;
+  }
+
+  /** Returns this broker's id, or -1 before {@link BrokerLifecycle#resolveIdentity} completes. */
+  public int brokerId() {
+    return brokerId;
+  }
+
+  /** Returns whether the image names this broker as the controller. */
+  public boolean isController() {
+    return brokerId >= 0 && image.controllerId() == brokerId;
+  }
+
+  /**
+   * Waits until the cluster image satisfies a condition.
+   *
+   * @param onSatisfied runs on the controller lane with the first image that satisfies it
+   * @param onTimeout runs on the controller lane instead if the timeout expires
+   */
+  public void awaitImage(
+      Predicate<ClusterImage> condition,
+      long timeoutMs,
+      Consumer<ClusterImage> onSatisfied,
+      Runnable onTimeout) {
+    lane.execute(() -> awaitOnLane(condition, timeoutMs, onSatisfied, onTimeout));
+  }
+
+  /**
+   * Adds a listener that receives the previous and the new image on the controller lane. Listeners
+   * run in the order in which they were added.
+   */
+  public void setImageListener(BiConsumer<ClusterImage, ClusterImage> listener) {
+    lane.execute(() -> imageListeners.add(listener));
+  }
+
+  /**
+   * Applies an UpdateMetadata request from the controller on another broker.
+   *
+   * @param update computes the delta from the current image
+   * @param onPublished runs on the controller lane once the image contains the change
+   */
+  public void applyMetadataUpdate(
+      Function<ClusterImage, ClusterDelta> update, Runnable onPublished) {
+    lane.execute(() -> publishNow(update.apply(currentImage()), onPublished));
+  }
+
+  void publishNow(ClusterDelta update, Runnable onPublished) {
+    publish(update);
+    publishPending();
+    onPublished.run();
+  }
+
+  void publish(ClusterDelta delta) {
+    pendingDelta.merge(delta);
+  }
+
+  void publishPending() {
+    if (!pendingDelta.isEmpty()) {
+      ClusterDelta delta = pendingDelta;
+      pendingDelta = new ClusterDelta();
+      ClusterImage before = image;
+      image = before.apply(delta);
+      onPublished.accept(image);
+      for (BiConsumer<ClusterImage, ClusterImage> listener : imageListeners) {
+        listener.accept(before, image);
+      }
+      imageWaiters.onImage(image);
+    }
+  }
+
+  /** Publishes pending changes and returns the image. Must be called on the lane. */
+  ClusterImage currentImage() {
+    publishPending();
+    return image;
+  }
+
+  void awaitOnLane(
+      Predicate<ClusterImage> condition,
+      long timeoutMs,
+      Consumer<ClusterImage> onSatisfied,
+      Runnable onTimeout) {
+    imageWaiters.await(currentImage(), condition, timeoutMs, onSatisfied, onTimeout);
+  }
+
+  void onIdentified(String clusterId, int id) {
+    brokerId = id;
+    image = ClusterImage.empty(clusterId);
+  }
+}

@@ -1,0 +1,147 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.AllocateProducerIds;
+import io.castellan.server.kafka.interbroker.BrokerApiVersions;
+import io.castellan.server.kafka.interbroker.InterBrokerCallback;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.txn.core.ProducerIdBlock;
+import io.castellan.server.kafka.txn.core.ProducerIdBlockSource;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.Timer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Obtains producer ID blocks from the controller with AllocateProducerIds, as Apache Kafka does
+ * since 3.0. Thread-safe.
+ *
+ * <p>If the controller is unavailable or does not support the request, the block is taken directly
+ * from ZooKeeper, so new producers are not delayed. The controller uses the same znode, so no block
+ * is issued twice. A late response only wastes one block of 1,000 IDs.
+ */
+final class RpcProducerIdAllocator implements ProducerIdBlockSource {
+  /** The inter-broker protocol version from which the controller allocates producer IDs. */
+  static final String MIN_PROTOCOL_VERSION = "3.0-IV0";
+
+  private static final Logger log = LoggerFactory.getLogger(RpcProducerIdAllocator.class);
+  private static final int TIMEOUT_MS = 1000;
+
+  private final Supplier<AllocateProducerIds.Request> requestFactory;
+  private final Supplier<@Nullable InterBrokerClient> controller;
+  private final ProducerIdBlockSource zkAllocator;
+  private final Lane lane;
+
+  /**
+   * Creates the allocator.
+   *
+   * @param requestFactory creates a request with this broker's ID and epoch
+   * @param controller supplies the controller client, or null if there is no controller or it is
+   *     this broker
+   * @param zkAllocator allocates blocks directly from ZooKeeper
+   * @param lane the lane on which both suppliers are called
+   */
+  RpcProducerIdAllocator(
+      Supplier<AllocateProducerIds.Request> requestFactory,
+      Supplier<@Nullable InterBrokerClient> controller,
+      ProducerIdBlockSource zkAllocator,
+      Lane lane) {
+    this.requestFactory = requestFactory;
+    this.controller = controller;
+    this.zkAllocator = zkAllocator;
+    this.lane = lane;
+  }
+
+  @Override
+  public void reserve(Consumer<@Nullable ProducerIdBlock> callback) {
+    lane.execute(
+        () -> {
+          InterBrokerClient client = controller.get();
+          if (client == null) {
+            zkAllocator.reserve(callback);
+          } else {
+            new Allocation(client, callback).begin();
+          }
+        });
+  }
+
+  /** One pending block allocation. Owned by the lane. */
+  private final class Allocation implements InterBrokerCallback<AllocateProducerIds.Response> {
+    private final InterBrokerClient client;
+    private final Consumer<@Nullable ProducerIdBlock> callback;
+    private final Timer timeout;
+    private boolean done;
+
+    Allocation(InterBrokerClient client, Consumer<@Nullable ProducerIdBlock> callback) {
+      this.client = client;
+      this.callback = callback;
+      this.timeout = lane.schedule(TIMEOUT_MS, () -> fallBackToZooKeeper("request timed out"));
+    }
+
+    void begin() {
+      BrokerApiVersions.fetch(
+          client,
+          known -> {
+            if (known.maxVersions().containsKey(ApiKey.ALLOCATE_PRODUCER_IDS)) {
+              lane.execute(this::sendRequest);
+            } else {
+              onFailure("the controller does not support AllocateProducerIds");
+            }
+          },
+          this::onFailure);
+    }
+
+    private void sendRequest() {
+      client.send(
+          ApiKey.ALLOCATE_PRODUCER_IDS,
+          0,
+          requestFactory.get(),
+          AllocateProducerIds.Response.class,
+          this);
+    }
+
+    @Override
+    public void onResponse(AllocateProducerIds.Response response) {
+      if (response.errorCode() != ErrorCode.NONE.code()
+          || response.producerIdStart() < 0
+          || response.producerIdLen() < 1) {
+        onFailure(ErrorCode.forCode(response.errorCode()).toString());
+        return;
+      }
+      long first = response.producerIdStart();
+      ProducerIdBlock block = new ProducerIdBlock(first, first + response.producerIdLen() - 1);
+      lane.execute(
+          () -> {
+            if (tryComplete()) {
+              callback.accept(block);
+            }
+          });
+    }
+
+    @Override
+    public void onFailure(String reason) {
+      lane.execute(() -> fallBackToZooKeeper(reason));
+    }
+
+    private void fallBackToZooKeeper(String reason) {
+      if (tryComplete()) {
+        log.debug(
+            "Failed to get producer IDs from the controller, allocating from ZooKeeper reason={}",
+            reason);
+        zkAllocator.reserve(callback);
+      }
+    }
+
+    /** Marks the allocation as complete and returns true if it was not already. */
+    private boolean tryComplete() {
+      boolean first = !done;
+      done = true;
+      timeout.cancel();
+      return first;
+    }
+  }
+}

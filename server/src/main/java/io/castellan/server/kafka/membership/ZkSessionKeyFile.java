@@ -1,0 +1,66 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.server.storage.CheckpointFile;
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zkclient.SessionCredentials;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the ZooKeeper session's key, so that after a kill the next process can close that session
+ * and register immediately. The file is derived state: without it, the next process waits for the
+ * session to expire. I/O errors are therefore only logged, and the broker keeps running on a failed
+ * or full disk.
+ */
+final class ZkSessionKeyFile {
+  private static final Logger log = LoggerFactory.getLogger(ZkSessionKeyFile.class);
+
+  private final @Nullable CheckpointFile file;
+
+  /**
+   * Creates the store.
+   *
+   * @param path the file, or null to store nothing
+   */
+  ZkSessionKeyFile(@Nullable Path path) {
+    this.file = path == null ? null : new CheckpointFile(path);
+  }
+
+  /** Returns the key of a session that was not closed, or null. */
+  @Nullable SessionCredentials read() {
+    try {
+      String line = file == null ? null : file.read();
+      return line == null ? null : SessionCredentials.fromLine(line);
+    } catch (StorageException unreadable) {
+      log.warn(
+          "Cannot read the previous ZooKeeper session's key; registration may wait for that session"
+              + " to expire reason={}",
+          unreadable.getMessage());
+      return null;
+    }
+  }
+
+  void write(SessionCredentials session) {
+    write(session.toLine());
+  }
+
+  /** Clears the key after the session has been closed. */
+  void clear() {
+    write("");
+  }
+
+  private void write(String text) {
+    try {
+      if (file != null) {
+        file.write(text);
+      }
+    } catch (StorageException failed) {
+      log.warn(
+          "Cannot store the ZooKeeper session key; a restart after a kill will wait for the session"
+              + " to expire reason={}",
+          failed.getMessage());
+    }
+  }
+}

@@ -1,0 +1,149 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.server.kafka.controller.ControllerDriver;
+import io.castellan.server.kafka.group.ZooKeeperOffsets;
+import io.castellan.server.kafka.partition.IsrChangeSubmitter;
+import io.castellan.server.kafka.txn.core.ProducerIdBlockSource;
+import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.ZkAclStore;
+import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
+import io.castellan.server.kafka.zk.store.ZkConsumerOffsetStore;
+import io.castellan.server.kafka.zk.store.ZkDelegationTokenStore;
+import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
+import io.castellan.server.kafka.zk.store.ZkIsrUpdater;
+import io.castellan.server.kafka.zk.store.ZkProducerIdAllocator;
+import io.castellan.server.lane.Lane;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cluster state that a broker reads from and writes to ZooKeeper directly, without the
+ * controller: topics, configs, features, ACLs, delegation tokens, producer id blocks and the
+ * offsets of old consumers. Public methods may be called from any thread; the stores run on the
+ * controller lane.
+ */
+public final class ZkStores {
+  private final RetryingZkClient znodes;
+  private final Lane lane;
+  private final MetadataCache metadataCache;
+  private final Supplier<@Nullable ControllerDriver> activeController;
+  private final ZkAclStore aclStore;
+  private final ZkDelegationTokenStore tokenStore;
+  private volatile ZnodeFormat format;
+
+  /**
+   * Creates the stores.
+   *
+   * @param format the configured znode format, which applies until the cluster's is known
+   * @param activeController returns the controller if it runs in this broker, otherwise null
+   */
+  ZkStores(
+      RetryingZkClient znodes,
+      ZnodeFormat format,
+      Lane lane,
+      MetadataCache metadataCache,
+      Supplier<@Nullable ControllerDriver> activeController) {
+    this.znodes = znodes;
+    this.format = format;
+    this.lane = lane;
+    this.metadataCache = metadataCache;
+    this.activeController = activeController;
+    this.aclStore = new ZkAclStore(znodes, lane, lane.clock()::wallClockMs);
+    this.tokenStore = new ZkDelegationTokenStore(znodes, lane, lane.clock()::wallClockMs);
+  }
+
+  /**
+   * Returns whether topics have ids. Valid once {@link BrokerLifecycle#resolveIdentity} has
+   * completed.
+   */
+  public boolean assignsTopicIds() {
+    return format.topicIds();
+  }
+
+  /** Returns a writer for topics, partitions and their configs. */
+  public ZkTopicAdmin topicAdmin() {
+    return new ZkTopicAdmin(metadataCache, activeController, znodes, lane, format);
+  }
+
+  /** Returns a writer for entity configs. */
+  public ZkEntityConfigAdmin entityAdmin() {
+    return new ZkEntityConfigAdmin(znodes, lane);
+  }
+
+  /** Returns a writer for the finalized features. */
+  public FinalizedFeatureAdmin featureAdmin() {
+    return new FinalizedFeatureAdmin(
+        znodes, lane, format, metadataCache::publish, metadataCache::publishPending);
+  }
+
+  /** Returns the ACL store, which loads and tracks ACLs only on request. */
+  public ZkAclStore aclStore() {
+    return aclStore;
+  }
+
+  /** Returns the delegation token store, which loads and tracks tokens only on request. */
+  public ZkDelegationTokenStore tokenStore() {
+    return tokenStore;
+  }
+
+  /** Returns a source of producer ID blocks on behalf of another broker. */
+  public ProducerIdBlockSource producerIdBlocks(int otherBrokerId) {
+    return new ZkProducerIdAllocator(znodes, lane, () -> otherBrokerId);
+  }
+
+  /** Returns the store for ZooKeeper-based offsets of Kafka 0.8 consumers. */
+  public ZooKeeperOffsets offsets() {
+    return new ZkConsumerOffsetStore(znodes, lane);
+  }
+
+  /**
+   * Loads the user configs into the image. Clients may authenticate before the broker has joined,
+   * and they do not retry if their user is unknown. After joining, these configs are kept current.
+   */
+  public CompletableFuture<Void> loadUserConfigs() {
+    CompletableFuture<Void> loaded = new CompletableFuture<>();
+    lane.execute(
+        () ->
+            new ZkClusterStateReader(znodes)
+                .users(users -> metadataCache.publishNow(users, () -> loaded.complete(null))));
+    return loaded;
+  }
+
+  /**
+   * Notifies the controller that a log directory has failed (KIP-112) or that failed logs have
+   * recovered. The controller then checks each replica.
+   */
+  public void reportLogDirEvent() {
+    lane.execute(() -> BrokerZkRegistration.reportLogDirEvent(znodes, metadataCache.brokerId()));
+  }
+
+  ProducerIdBlockSource ownProducerIdBlocks() {
+    return new ZkProducerIdAllocator(znodes, lane, metadataCache::brokerId);
+  }
+
+  /** Returns the ISR writer for inter-broker protocol versions that have no AlterPartition. */
+  IsrChangeSubmitter isrRequests() {
+    return new ZkIsrUpdater(znodes, format, lane);
+  }
+
+  ZnodeFormat format() {
+    return format;
+  }
+
+  void onFormat(ZnodeFormat clusterFormat) {
+    format = clusterFormat;
+  }
+
+  /** Reloads the watched stores, whose watches were lost with the session. */
+  void onExpired() {
+    aclStore.onExpired();
+    tokenStore.onExpired();
+  }
+
+  /** Passes a watch event to the stores, and returns whether one of them watches that path. */
+  boolean onEvent(String path) {
+    return aclStore.onEvent(path) || tokenStore.onEvent(path);
+  }
+}

@@ -1,0 +1,343 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.common.ClusterJoinException;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.ControllerDriver;
+import io.castellan.server.kafka.zk.data.ConfigZnode;
+import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
+import io.castellan.server.kafka.zk.data.TopicZnode;
+import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.UuidGenerator;
+import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
+import io.castellan.server.kafka.zk.store.ZkWriteErrors;
+import io.castellan.zk.protocol.CreateMode;
+import io.castellan.zk.protocol.KeeperError;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes topic admin requests to ZooKeeper, where the controller picks them up. Thread-safe;
+ * callbacks run on the controller lane.
+ *
+ * <p>These writes are not fenced, because any broker or tool may make them.
+ */
+public final class ZkTopicAdmin {
+  private static final Logger log = LoggerFactory.getLogger(ZkTopicAdmin.class);
+
+  private final MetadataCache metadataCache;
+  private final Supplier<@Nullable ControllerDriver> activeController;
+  private final RetryingZkClient znodes;
+  private final Executor lane;
+  private final ZnodeFormat format;
+
+  ZkTopicAdmin(
+      MetadataCache metadataCache,
+      Supplier<@Nullable ControllerDriver> activeController,
+      RetryingZkClient znodes,
+      Executor lane,
+      ZnodeFormat format) {
+    this.metadataCache = metadataCache;
+    this.activeController = activeController;
+    this.znodes = znodes;
+    this.lane = lane;
+    this.format = format;
+  }
+
+  /** Reads from ZooKeeper the partitions that have a replica on the broker. */
+  public CompletableFuture<Set<TopicPartition>> assignedTo(int brokerId) {
+    CompletableFuture<Set<TopicPartition>> found = new CompletableFuture<>();
+    listTopics(
+        topics -> assignedTo(brokerId, topics, found::complete), found::completeExceptionally);
+    return found;
+  }
+
+  /** Reads from ZooKeeper whether any topic exists. */
+  public CompletableFuture<Boolean> hasTopics() {
+    CompletableFuture<Boolean> found = new CompletableFuture<>();
+    listTopics(topics -> found.complete(!topics.isEmpty()), found::completeExceptionally);
+    return found;
+  }
+
+  private void listTopics(Consumer<List<String>> found, Consumer<ClusterJoinException> failed) {
+    lane.execute(
+        () ->
+            znodes.children(
+                TopicZnode.PARENT,
+                false,
+                topics -> {
+                  if (topics.isOk()) {
+                    found.accept(topics.get().children());
+                  } else {
+                    failed.accept(
+                        new ClusterJoinException(
+                            "Cannot list topics in ZooKeeper (" + topics.error() + ")"));
+                  }
+                }));
+  }
+
+  private void assignedTo(
+      int brokerId, List<String> topics, Consumer<Set<TopicPartition>> whenDone) {
+    ZkClusterStateReader reader = new ZkClusterStateReader(znodes);
+    Set<TopicPartition> assigned = new TreeSet<>();
+    znodes.forEach(
+        topics,
+        (name, next) ->
+            reader.topic(
+                name,
+                topic -> {
+                  if (topic != null) {
+                    topic
+                        .znode()
+                        .partitions()
+                        .forEach(
+                            (partitionIndex, assignment) -> {
+                              if (assignment.replicas().contains(brokerId)) {
+                                assigned.add(new TopicPartition(name, partitionIndex));
+                              }
+                            });
+                  }
+                  next.run();
+                }),
+        () -> whenDone.accept(assigned));
+  }
+
+  /**
+   * Creates a topic. Its config is written before its assignment, which is what makes the topic
+   * exist.
+   *
+   * @param replicas the replica assignment by partition
+   * @param done receives {@code NONE}, {@code TOPIC_ALREADY_EXISTS} or the error of a failed write
+   */
+  public void createTopic(
+      String topic,
+      SortedMap<Integer, List<Integer>> replicas,
+      Map<String, String> config,
+      Consumer<ErrorCode> done) {
+    SortedMap<Integer, TopicZnode.Assignment> partitions = new TreeMap<>();
+    replicas.forEach((n, ids) -> partitions.put(n, TopicZnode.Assignment.of(ids)));
+    TopicZnode znode = new TopicZnode(partitions, format.topicIds() ? UuidGenerator.next() : null);
+    lane.execute(
+        () -> {
+          if (isMarkedForDeletion(topic)) {
+            done.accept(ErrorCode.TOPIC_ALREADY_EXISTS);
+          } else {
+            createAtomically(topic, znode, config, done);
+          }
+        });
+  }
+
+  /** Creates the config and the topic in one multi, for the common case that neither exists. */
+  private void createAtomically(
+      String topic, TopicZnode znode, Map<String, String> config, Consumer<ErrorCode> done) {
+    byte[] configData = ConfigZnode.encode(config);
+    znodes.multi(
+        List.of(
+            znodes.createOp(ConfigZnode.topicPath(topic), configData, CreateMode.PERSISTENT),
+            znodes.createOp(TopicZnode.path(topic), znode.encode(), CreateMode.PERSISTENT)),
+        created -> {
+          if (created.error() == KeeperError.NODE_EXISTS) {
+            createIfTopicAbsent(topic, znode, configData, done);
+          } else {
+            done.accept(ZkWriteErrors.toErrorCode(created.error()));
+          }
+        });
+  }
+
+  /** Checks for the topic first, because an existing topic's config must not be overwritten. */
+  private void createIfTopicAbsent(
+      String topic, TopicZnode znode, byte[] configData, Consumer<ErrorCode> done) {
+    znodes.exists(
+        TopicZnode.path(topic),
+        false,
+        exists -> {
+          if (exists.isOk()) {
+            resolveConflict(topic, znode, done);
+          } else if (exists.error() == KeeperError.NO_NODE) {
+            createOverwritingConfig(topic, znode, configData, done);
+          } else {
+            done.accept(ZkWriteErrors.toErrorCode(exists.error()));
+          }
+        });
+  }
+
+  /** Creates a topic whose config znode was left by an earlier topic or prepared in advance. */
+  private void createOverwritingConfig(
+      String topic, TopicZnode znode, byte[] configData, Consumer<ErrorCode> done) {
+    znodes.put(
+        ConfigZnode.topicPath(topic),
+        configData,
+        written -> {
+          if (written != KeeperError.OK) {
+            done.accept(ZkWriteErrors.toErrorCode(written));
+            return;
+          }
+          znodes.create(
+              TopicZnode.path(topic),
+              znode.encode(),
+              CreateMode.PERSISTENT,
+              created -> {
+                if (created.error() == KeeperError.NODE_EXISTS) {
+                  resolveConflict(topic, znode, done);
+                } else {
+                  done.accept(ZkWriteErrors.toErrorCode(created.error()));
+                }
+              });
+        });
+  }
+
+  private static boolean hasSameTopicId(String topic, TopicZnode znode, byte @Nullable [] found) {
+    try {
+      return znode.topicId() != null
+          && znode.topicId().equals(TopicZnode.decode(topic, found).topicId());
+    } catch (ZnodeFormatException unparsable) {
+      return false;
+    }
+  }
+
+  /**
+   * Checks whether the existing topic was created by this same request, retried after its response
+   * was lost.
+   */
+  private void resolveConflict(String topic, TopicZnode znode, Consumer<ErrorCode> done) {
+    znodes.read(
+        TopicZnode.path(topic),
+        false,
+        read -> {
+          boolean createdByThisRequest =
+              read.isOk() && hasSameTopicId(topic, znode, read.get().data());
+          done.accept(createdByThisRequest ? ErrorCode.NONE : ErrorCode.TOPIC_ALREADY_EXISTS);
+        });
+  }
+
+  /**
+   * Returns whether the topic is being deleted, so that it may be hidden while its name is still
+   * taken. Must be called on the controller lane, for example in a condition of {@link
+   * BrokerLifecycle#await}.
+   */
+  public boolean isMarkedForDeletion(String topic) {
+    ControllerDriver elected = activeController.get();
+    return elected != null && elected.controller().isMarkedForDeletion(topic);
+  }
+
+  /**
+   * Returns whether the topic's deletion is waiting for an offline broker or log directory. Must be
+   * called on the controller lane.
+   */
+  public boolean isDeletionBlocked(String topic) {
+    ControllerDriver elected = activeController.get();
+    return elected != null && elected.controller().isDeletionBlocked(topic);
+  }
+
+  /**
+   * Marks a topic for deletion. Idempotent.
+   *
+   * @param done receives {@code NONE} or the error of a failed write
+   */
+  public void requestDeletion(String topic, Consumer<ErrorCode> done) {
+    lane.execute(
+        () ->
+            znodes.create(
+                DeleteTopicZnode.path(topic),
+                null,
+                CreateMode.PERSISTENT,
+                result ->
+                    done.accept(
+                        result.isOk() || result.error() == KeeperError.NODE_EXISTS
+                            ? ErrorCode.NONE
+                            : ZkWriteErrors.toErrorCode(result.error()))));
+  }
+
+  /**
+   * Loads the configs of these topics into the image.
+   *
+   * @param onLoaded runs on the controller lane afterwards
+   */
+  public void loadConfigs(Collection<String> topics, Runnable onLoaded) {
+    lane.execute(
+        () ->
+            new ZkClusterStateReader(znodes)
+                .topicConfigs(
+                    topics,
+                    configs -> metadataCache.applyMetadataUpdate(image -> configs, onLoaded)));
+  }
+
+  /**
+   * Adds partitions to a topic.
+   *
+   * @param added the replicas of each new partition
+   * @param done receives {@code NONE}, {@code UNKNOWN_TOPIC_OR_PARTITION}, {@code
+   *     REASSIGNMENT_IN_PROGRESS}, {@code INVALID_PARTITIONS} if one of the partitions already
+   *     exists, {@code REQUEST_TIMED_OUT}, or {@code UNKNOWN_SERVER_ERROR} if the topic's znode
+   *     cannot be parsed
+   */
+  public void addPartitions(
+      String topic, SortedMap<Integer, List<Integer>> added, Consumer<ErrorCode> done) {
+    lane.execute(() -> addPartitionsOnLane(topic, added, done));
+  }
+
+  private void addPartitionsOnLane(
+      String topic, SortedMap<Integer, List<Integer>> added, Consumer<ErrorCode> done) {
+    znodes.read(
+        TopicZnode.path(topic),
+        false,
+        read -> {
+          if (!read.isOk()) {
+            done.accept(
+                read.error() == KeeperError.NO_NODE
+                    ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+                    : ZkWriteErrors.toErrorCode(read.error()));
+            return;
+          }
+          TopicZnode before;
+          try {
+            before = TopicZnode.decode(topic, read.get().data());
+          } catch (ZnodeFormatException e) {
+            log.error(
+                "Cannot add partitions because the topic's znode cannot be parsed: {}",
+                e.getMessage());
+            done.accept(ErrorCode.UNKNOWN_SERVER_ERROR);
+            return;
+          }
+          SortedMap<Integer, TopicZnode.Assignment> partitions = new TreeMap<>(before.partitions());
+          for (var assignment : before.partitions().values()) {
+            if (assignment.isBeingReassigned()) {
+              done.accept(ErrorCode.REASSIGNMENT_IN_PROGRESS);
+              return;
+            }
+          }
+          for (var partition : added.entrySet()) {
+            var assignment = TopicZnode.Assignment.of(partition.getValue());
+            if (partitions.putIfAbsent(partition.getKey(), assignment) != null) {
+              done.accept(ErrorCode.INVALID_PARTITIONS);
+              return;
+            }
+          }
+          znodes.write(
+              TopicZnode.path(topic),
+              new TopicZnode(partitions, before.topicId()).encode(),
+              read.get().stat().version(),
+              written -> {
+                if (written.error() == KeeperError.BAD_VERSION) {
+                  addPartitionsOnLane(topic, added, done);
+                } else {
+                  done.accept(ZkWriteErrors.toErrorCode(written.error()));
+                }
+              });
+        });
+  }
+}

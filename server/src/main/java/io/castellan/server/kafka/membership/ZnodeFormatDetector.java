@@ -1,0 +1,79 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.server.kafka.controller.BrokerMembershipConfig;
+import io.castellan.server.kafka.zk.data.FeatureZnode;
+import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Chooses the znode format that this broker writes. It follows {@code
+ * inter.broker.protocol.version} if that is set, and otherwise uses a format that the existing
+ * brokers can read, so that joining an old cluster does not crash them.
+ */
+final class ZnodeFormatDetector {
+  private static final Logger log = LoggerFactory.getLogger(ZnodeFormatDetector.class);
+  private static final String IBP_KEY = "inter.broker.protocol.version";
+  private static final String OLD_CLUSTER_VERSION = "2.7";
+  private static final String PRE_FEATURES_VERSION = "2.6";
+
+  /** Brokers before this version cannot read the feature znode that later ones write. */
+  private static final String FEATURE_ZNODE_V2_VERSION = "3.3";
+
+  private ZnodeFormatDetector() {}
+
+  static void detect(
+      RetryingZkClient znodes, BrokerMembershipConfig settings, Consumer<ZnodeFormat> callback) {
+    znodes.read(
+        FeatureZnode.PATH,
+        false,
+        result -> {
+          String old = result.isOk() ? detectOldVersion(result.get().data()) : null;
+          if (settings.config().settings().isSet(IBP_KEY)) {
+            String configured = settings.config().controller().interBrokerVersion();
+            if (old != null && settings.format().featureVersion() > 1) {
+              log.warn(
+                  "{} is {}, but the cluster's znodes have the format of {}. Brokers older than {}"
+                      + " cannot read what this broker writes as controller; upgrade them first or"
+                      + " lower the setting",
+                  IBP_KEY,
+                  configured,
+                  old,
+                  FEATURE_ZNODE_V2_VERSION);
+            }
+            callback.accept(settings.format());
+            return;
+          }
+          if (old != null) {
+            log.info(
+                "The cluster was written by brokers older than {}, using the znode format of {}",
+                FEATURE_ZNODE_V2_VERSION,
+                old);
+          }
+          callback.accept(old == null ? settings.format() : ZnodeFormat.of(old));
+        });
+  }
+
+  /**
+   * Returns the old protocol version that the feature znode indicates, or null for a current
+   * cluster.
+   */
+  private static @Nullable String detectOldVersion(byte @Nullable [] data) {
+    try {
+      return !FeatureZnode.isVersion1(data)
+          ? null
+          : FeatureZnode.decode(data).enabled() ? OLD_CLUSTER_VERSION : PRE_FEATURES_VERSION;
+    } catch (ZnodeFormatException e) {
+      log.error(
+          "Cannot parse the feature znode ({}), assuming a cluster of old brokers. Set {} to"
+              + " override",
+          e.getMessage(),
+          IBP_KEY);
+      return OLD_CLUSTER_VERSION; // Every broker can read this format.
+    }
+  }
+}

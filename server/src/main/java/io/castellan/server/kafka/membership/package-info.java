@@ -1,0 +1,14 @@
+/**
+ * What every broker does as a member of its cluster, on the controller lane: it keeps a ZooKeeper
+ * session, registers, watches dynamic configs, takes part in controller elections and sends
+ * requests to the controller.
+ *
+ * <p>{@link io.castellan.server.kafka.membership.BrokerLifecycle} is the entry point. It creates
+ * the {@link io.castellan.server.kafka.membership.MetadataCache}, {@link
+ * io.castellan.server.kafka.membership.ZkStores} and {@link
+ * io.castellan.server.kafka.membership.ControllerClient} that request handlers use.
+ */
+@NullMarked
+package io.castellan.server.kafka.membership;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,41 @@
+package io.castellan.server.kafka.metadata;
+
+import io.castellan.server.kafka.zk.data.BrokerZnode;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The cluster-wide features that an operator can finalize once all brokers support them (KIP-584).
+ * Apache Kafka has these features only in KRaft mode, so its brokers cannot join a cluster that
+ * uses one.
+ */
+public final class ClusterFeatures {
+  /**
+   * The transaction protocol version (KIP-890). Level 1 stores additional fields in the transaction
+   * log. Level 2 bumps the producer epoch at the end of every transaction.
+   */
+  public static final String TRANSACTION_VERSION = "transaction.version";
+
+  /** The highest level that this broker supports, by feature. */
+  public static final Map<String, Integer> MAX_LEVELS = Map.of(TRANSACTION_VERSION, 2);
+
+  /**
+   * Apache Kafka 4.x features that are always enabled here, with their levels. They are reported to
+   * clients but not stored in ZooKeeper, because Apache Kafka brokers could then not join the
+   * cluster.
+   */
+  public static final Map<String, Integer> FIXED_LEVELS =
+      Map.of("group.version", 1, "share.version", 2, "streams.version", 1);
+
+  private ClusterFeatures() {}
+
+  /**
+   * Returns the supported levels for this broker's registration. As in Apache Kafka, levels start
+   * at 1.
+   */
+  public static Map<String, BrokerZnode.FeatureRange> supportedLevels() {
+    Map<String, BrokerZnode.FeatureRange> levels = new TreeMap<>();
+    MAX_LEVELS.forEach((feature, max) -> levels.put(feature, new BrokerZnode.FeatureRange(1, max)));
+    return levels;
+  }
+}

@@ -1,0 +1,42 @@
+package io.castellan.server.kafka.metadata;
+
+import java.util.List;
+
+/**
+ * The metadata of a partition as reported to clients.
+ *
+ * @param leader the leader's broker ID, or -1 for none
+ * @param leaderEpoch increases with every leader change
+ * @param replicas the assigned replicas, preferred leader first
+ * @param partitionEpoch the version of the state znode
+ * @param failedReplicas the replicas that are offline because their log directory failed, although
+ *     their broker may be live
+ */
+public record PartitionImage(
+    int partition,
+    int leader,
+    int leaderEpoch,
+    List<Integer> replicas,
+    List<Integer> isr,
+    int partitionEpoch,
+    List<Integer> failedReplicas) {
+  /** The leader ID of a partition without a leader. */
+  public static final int NO_LEADER = -1;
+
+  public PartitionImage {
+    replicas = List.copyOf(replicas);
+    isr = List.copyOf(isr);
+    failedReplicas = List.copyOf(failedReplicas);
+  }
+
+  /** Creates the image of a partition without failed replicas. */
+  public PartitionImage(
+      int partition,
+      int leader,
+      int leaderEpoch,
+      List<Integer> replicas,
+      List<Integer> isr,
+      int partitionEpoch) {
+    this(partition, leader, leaderEpoch, replicas, isr, partitionEpoch, List.of());
+  }
+}

@@ -1,0 +1,157 @@
+package io.castellan.server.kafka.metrics.jmx;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.jmx.MBeanRegistry;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import javax.management.MalformedObjectNameException;
+import javax.management.ObjectName;
+
+/**
+ * Registers the broker's MBeans once an MBean server exists, ticks their meters, and adds and
+ * removes MBeans as partitions come and go. Owned by the lane passed to it.
+ */
+public final class BrokerMBeanManager implements AutoCloseable {
+  /**
+   * How often to check for an MBean server. An attaching client takes longer than this to send its
+   * first query.
+   */
+  private static final long SERVER_POLL_MS = 200;
+
+  /**
+   * How often to pick up changes that are not signalled, such as the first request of an API
+   * version.
+   */
+  private static final long UPDATE_INTERVAL_MS = 1000;
+
+  /** Delay that lets several signalled changes share one update. */
+  private static final long UPDATE_DELAY_MS = 20;
+
+  /** Adds and removes MBeans to match the current state. */
+  interface Source {
+    void update(BrokerMBeanManager beans);
+  }
+
+  private final Lane lane;
+  private final Source source;
+  private final MBeanRegistry registry = new MBeanRegistry();
+  private final Map<String, ObjectName> names = new HashMap<>();
+  private final Map<String, EwmaMeter> meters = new HashMap<>();
+  private final AtomicBoolean updateScheduled = new AtomicBoolean();
+  private long lastTickMs;
+  private boolean closed;
+
+  BrokerMBeanManager(Lane lane, Source source) {
+    this.lane = lane;
+    this.source = source;
+  }
+
+  /** Starts polling for an MBean server. May be called from any thread. */
+  public void start() {
+    lane.execute(this::poll);
+  }
+
+  private void poll() {
+    if (closed) {
+      return;
+    }
+    if (!MBeanRegistry.isJmxActive()) {
+      lane.schedule(SERVER_POLL_MS, this::poll);
+      return;
+    }
+    source.update(this);
+    long nowMs = lane.clock().monotonicMs();
+    if (nowMs - lastTickMs >= EwmaMeter.TICK_MS) {
+      lastTickMs = nowMs;
+      long nowNanos = lane.clock().nanoTime();
+      meters.values().forEach(meter -> meter.tick(nowNanos));
+    }
+    lane.schedule(UPDATE_INTERVAL_MS, this::poll);
+  }
+
+  /**
+   * Schedules a prompt update, because a client may query a topic's MBeans right after creating it.
+   * May be called from any thread.
+   */
+  void requestUpdate() {
+    if (updateScheduled.compareAndSet(false, true)) {
+      lane.execute(() -> lane.schedule(UPDATE_DELAY_MS, this::runRequestedUpdate));
+    }
+  }
+
+  private void runRequestedUpdate() {
+    updateScheduled.set(false);
+    if (!closed && MBeanRegistry.isJmxActive()) {
+      source.update(this);
+    }
+  }
+
+  /** Unregisters an MBean and drops its meter. */
+  void remove(String name) {
+    ObjectName known = names.remove(name);
+    if (known != null) {
+      registry.unregister(known);
+    }
+    meters.remove(name);
+  }
+
+  /**
+   * Registers a gauge unless it exists.
+   *
+   * @param name the object name, with its properties in Apache Kafka's order
+   */
+  void gauge(String name, Supplier<Object> value) {
+    add(name, () -> KafkaMetricMBean.gauge(value));
+  }
+
+  /**
+   * Registers a meter unless it exists.
+   *
+   * @param eventType the unit that is counted
+   * @param count supplies the total so far; must be thread-safe
+   */
+  void meter(String name, String eventType, LongSupplier count) {
+    add(name, () -> KafkaMetricMBean.meter(newMeter(name, count), eventType));
+  }
+
+  /**
+   * Creates a meter that is ticked until the MBean with this name is removed.
+   *
+   * @param count supplies the total so far; must be thread-safe
+   */
+  EwmaMeter newMeter(String name, LongSupplier count) {
+    EwmaMeter meter = new EwmaMeter(count, lane.clock().nanoTime());
+    meters.put(name, meter);
+    return meter;
+  }
+
+  /** Registers an MBean unless one with this name exists. */
+  void add(String name, Supplier<KafkaMetricMBean> bean) {
+    if (!names.containsKey(name)) {
+      ObjectName objectName = objectName(name);
+      names.put(name, objectName);
+      registry.register(objectName, bean.get());
+    }
+  }
+
+  private static ObjectName objectName(String name) {
+    try {
+      return new ObjectName(name);
+    } catch (MalformedObjectNameException e) {
+      throw new IllegalArgumentException(name, e);
+    }
+  }
+
+  /** Unregisters all MBeans. Must be called while the lane is still running. */
+  @Override
+  public void close() {
+    lane.execute(
+        () -> {
+          closed = true;
+          registry.clear();
+        });
+  }
+}

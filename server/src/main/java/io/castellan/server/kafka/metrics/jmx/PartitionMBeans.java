@@ -1,0 +1,101 @@
+package io.castellan.server.kafka.metrics.jmx;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.PartitionTable;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * The per-partition MBeans, and the per-topic MBeans that are derived from the logs. Owned by the
+ * MBean lane.
+ */
+final class PartitionMBeans {
+  private static final String TOPIC = "kafka.server:type=BrokerTopicMetrics,name=";
+  private static final List<String> TOPIC_METERS = List.of("MessagesInPerSec", "BytesInPerSec");
+  private static final Map<String, Function<PartitionProxy, Object>> GAUGES = gauges();
+
+  private final Map<TopicPartition, PartitionProxy> registered = new HashMap<>();
+  private final TopicTrafficSampler traffic = new TopicTrafficSampler();
+
+  private static Map<String, Function<PartitionProxy, Object>> gauges() {
+    String log = "kafka.log:type=Log,name=";
+    String partition = "kafka.cluster:type=Partition,name=";
+    Map<String, Function<PartitionProxy, Object>> gauges = new LinkedHashMap<>();
+    gauges.put(log + "Size", proxy -> proxy.view().sizeInBytes());
+    gauges.put(log + "NumLogSegments", proxy -> proxy.view().segmentCount());
+    gauges.put(log + "LogStartOffset", proxy -> proxy.view().logStartOffset());
+    gauges.put(log + "LogEndOffset", proxy -> proxy.view().logEndOffset());
+    gauges.put(
+        partition + "UnderReplicated",
+        proxy -> flag(proxy, ReplicationHealthChecks.isUnderReplicated(proxy)));
+    gauges.put(
+        partition + "UnderMinIsr",
+        proxy -> flag(proxy, ReplicationHealthChecks.isUnderMinIsr(proxy)));
+    gauges.put(
+        partition + "InSyncReplicasCount",
+        proxy -> proxy.role().isLeader() ? proxy.role().isr().size() : 0);
+    gauges.put(
+        partition + "ReplicasCount",
+        proxy -> proxy.role().isLeader() ? proxy.role().replicas().size() : 0);
+    gauges.put(
+        partition + "LastStableOffsetLag",
+        proxy -> proxy.view().highWatermark() - proxy.view().lastStableOffset());
+    return gauges;
+  }
+
+  private static int flag(PartitionProxy partition, boolean condition) {
+    return partition.role().isLeader() && condition ? 1 : 0;
+  }
+
+  /** Adds and removes MBeans to match the partitions on this broker. */
+  void update(BrokerMBeanManager beans, PartitionTable partitions) {
+    Map<TopicPartition, PartitionProxy> current =
+        partitions
+            .all()
+            .collect(Collectors.toMap(PartitionProxy::topicPartition, Function.identity()));
+    for (var before : List.copyOf(registered.entrySet())) {
+      if (current.get(before.getKey()) != before.getValue()) {
+        registered.remove(before.getKey());
+        GAUGES.keySet().forEach(name -> beans.remove(name + tags(before.getKey())));
+      }
+    }
+    current.forEach(
+        (topicPartition, partition) -> {
+          if (registered.putIfAbsent(topicPartition, partition) == null) {
+            GAUGES.forEach(
+                (name, value) ->
+                    beans.gauge(name + tags(topicPartition), () -> value.apply(partition)));
+          }
+        });
+    updateTopics(beans, partitions);
+  }
+
+  private static String tags(TopicPartition topicPartition) {
+    return ",topic=" + topicPartition.topic() + ",partition=" + topicPartition.partition();
+  }
+
+  private void updateTopics(BrokerMBeanManager beans, PartitionTable partitions) {
+    Set<String> removedTopics = new HashSet<>(traffic.topics().keySet());
+    traffic.sample(partitions);
+    registered.keySet().forEach(topicPartition -> removedTopics.remove(topicPartition.topic()));
+    for (String topic : removedTopics) {
+      traffic.remove(topic);
+      TOPIC_METERS.forEach(name -> beans.remove(TOPIC + name + ",topic=" + topic));
+    }
+    traffic
+        .topics()
+        .forEach(
+            (topic, counts) -> {
+              String tag = ",topic=" + topic;
+              beans.meter(TOPIC + "MessagesInPerSec" + tag, "messages", counts.messages()::get);
+              beans.meter(TOPIC + "BytesInPerSec" + tag, "bytes", counts.bytes()::get);
+            });
+  }
+}

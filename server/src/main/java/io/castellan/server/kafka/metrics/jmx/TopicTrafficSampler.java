@@ -1,0 +1,55 @@
+package io.castellan.server.kafka.metrics.jmx;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.PartitionTable;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Derives each topic's incoming traffic from the growth of the leader logs between samples. Data
+ * that a log had before this broker became its leader is not counted. Owned by the MBean lane; the
+ * counts are readable from any thread.
+ */
+final class TopicTrafficSampler {
+  /** The incoming messages and bytes of one topic. */
+  record Counts(AtomicLong messages, AtomicLong bytes) {}
+
+  private record LogPosition(long endOffset, long bytes) {}
+
+  private final Map<String, Counts> topics = new HashMap<>();
+  private Map<TopicPartition, LogPosition> lastPositions = new HashMap<>();
+
+  /** Samples the leader logs and adds their growth to the counts. */
+  void sample(PartitionTable partitions) {
+    Map<TopicPartition, LogPosition> positions = new HashMap<>();
+    partitions
+        .all()
+        .filter(partition -> partition.role().isLeader())
+        .forEach(partition -> sample(partition, positions));
+    lastPositions = positions;
+  }
+
+  private void sample(PartitionProxy partition, Map<TopicPartition, LogPosition> positions) {
+    TopicPartition topicPartition = partition.topicPartition();
+    LogPosition current =
+        new LogPosition(partition.view().logEndOffset(), partition.readableBytes());
+    LogPosition before = lastPositions.getOrDefault(topicPartition, current);
+    Counts counts =
+        topics.computeIfAbsent(
+            topicPartition.topic(), topic -> new Counts(new AtomicLong(), new AtomicLong()));
+    counts.messages.addAndGet(Math.max(0, current.endOffset - before.endOffset));
+    counts.bytes.addAndGet(Math.max(0, current.bytes - before.bytes));
+    positions.put(topicPartition, current);
+  }
+
+  /** Returns the counts of the topics that this broker leads or has led. */
+  Map<String, Counts> topics() {
+    return topics;
+  }
+
+  void remove(String topic) {
+    topics.remove(topic);
+  }
+}

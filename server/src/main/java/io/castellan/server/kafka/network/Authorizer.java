@@ -1,0 +1,69 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.ResourceType;
+
+/**
+ * Decides whether a principal may perform an operation on a resource. Thread-safe and non-blocking.
+ */
+public interface Authorizer {
+  /** Allows everything. Used when no authorizer is configured. */
+  Authorizer ALLOW_ALL =
+      new Authorizer() {
+        @Override
+        public boolean isConfigured() {
+          return false;
+        }
+
+        @Override
+        public boolean authorize(
+            ConnectionIdentity identity,
+            ApiKey api,
+            KafkaAclOperation operation,
+            ResourceType type,
+            String name) {
+          return true;
+        }
+
+        @Override
+        public boolean authorizeWithoutLogging(
+            ConnectionIdentity identity,
+            KafkaAclOperation operation,
+            ResourceType type,
+            String name) {
+          return true;
+        }
+
+        @Override
+        public boolean authorizeByResourceType(
+            ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type) {
+          return true;
+        }
+      };
+
+  /** Returns whether ACLs are enforced. */
+  boolean isConfigured();
+
+  /**
+   * Returns whether the client may perform the operation. A denial is logged with the request's
+   * API.
+   */
+  boolean authorize(
+      ConnectionIdentity identity,
+      ApiKey api,
+      KafkaAclOperation operation,
+      ResourceType type,
+      String name);
+
+  /**
+   * Returns whether the client may perform the operation, without logging a denial. Used to filter
+   * listings.
+   */
+  boolean authorizeWithoutLogging(
+      ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type, String name);
+
+  /** Returns whether the client may perform the operation on at least one resource of the type. */
+  boolean authorizeByResourceType(
+      ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type);
+}

@@ -1,0 +1,78 @@
+package io.castellan.server.kafka.network;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Hooks that release resources when a connection closes, and hooks that complete delayed requests
+ * when the client half-closes it. Owned by the connection's event loop.
+ */
+public final class ConnectionCloseHooks {
+  private final Set<Runnable> hooks = Collections.newSetFromMap(new IdentityHashMap<>(4));
+  private final Set<Runnable> inputClosedHooks =
+      Collections.newSetFromMap(new IdentityHashMap<>(4));
+  private boolean closed;
+  private boolean inputClosed;
+
+  /**
+   * Returns whether the client has stopped sending. It may be gone, so requests should not wait for
+   * data.
+   */
+  public boolean isInputClosed() {
+    return inputClosed;
+  }
+
+  /**
+   * Registers a hook that completes a delayed request when the client stops sending. Runs it
+   * immediately if the client already has.
+   */
+  public void addInputClosedHook(Runnable hook) {
+    if (inputClosed) {
+      hook.run();
+    } else {
+      inputClosedHooks.add(hook);
+    }
+  }
+
+  /** Unregisters the hook of a delayed request that has completed. */
+  public void removeInputClosedHook(Runnable hook) {
+    inputClosedHooks.remove(hook);
+  }
+
+  /**
+   * Registers a hook to run when the connection closes. Runs it immediately if the connection is
+   * already closed.
+   */
+  public void add(Runnable hook) {
+    if (closed) {
+      hook.run();
+    } else {
+      hooks.add(hook);
+    }
+  }
+
+  /** Unregisters a close hook. */
+  public void remove(Runnable hook) {
+    hooks.remove(hook);
+  }
+
+  void onInputClosed() {
+    inputClosed = true;
+    runAll(inputClosedHooks);
+  }
+
+  void onClosed() {
+    closed = true;
+    inputClosedHooks.clear();
+    runAll(hooks);
+  }
+
+  private static void runAll(Set<Runnable> pending) {
+    List<Runnable> all = new ArrayList<>(pending);
+    pending.clear();
+    all.forEach(Runnable::run);
+  }
+}

@@ -1,0 +1,60 @@
+package io.castellan.server.kafka.network;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.handler.timeout.IdleStateEvent;
+import io.netty.handler.timeout.IdleStateHandler;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Notifies {@link KafkaConnection} when nothing has been received or sent for {@code
+ * connections.max.idle.ms}.
+ *
+ * <p>Netty's all-idle timer adds a listener to every write, which is a large part of the cost of a
+ * small response. This class uses the read-idle timer instead and counts a flush as a read. Owned
+ * by the connection's event loop.
+ */
+final class IdleConnectionTimer extends IdleStateHandler {
+  private boolean inReadComplete;
+
+  /** The progress of the pending writes at the last idle check. */
+  private long lastWriteProgress;
+
+  IdleConnectionTimer(long maxIdleMs) {
+    super(maxIdleMs, 0, 0, TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Skips the extra timer reset for responses that are flushed at the end of a read, which most
+   * are.
+   */
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
+    inReadComplete = true;
+    super.channelReadComplete(ctx);
+    inReadComplete = false;
+  }
+
+  /** Treats a client that slowly reads a large response as active, as long as it makes progress. */
+  @Override
+  protected void channelIdle(ChannelHandlerContext ctx, IdleStateEvent event) throws Exception {
+    ChannelOutboundBuffer unsent = ctx.channel().unsafe().outboundBuffer();
+    boolean clientIsReading = false;
+    if (unsent != null && !unsent.isEmpty()) {
+      long writeProgress = unsent.currentProgress() - unsent.totalPendingWriteBytes();
+      clientIsReading = writeProgress != lastWriteProgress;
+      lastWriteProgress = writeProgress;
+    }
+    if (!clientIsReading) {
+      super.channelIdle(ctx, event);
+    }
+  }
+
+  @Override
+  public void flush(ChannelHandlerContext ctx) {
+    if (!inReadComplete) {
+      resetReadTimeout();
+    }
+    ctx.flush();
+  }
+}

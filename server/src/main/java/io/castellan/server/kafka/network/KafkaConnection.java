@@ -1,0 +1,486 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.DecodeException;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.RequestHeader;
+import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.castellan.server.kafka.quota.ClientQuotaType;
+import io.castellan.server.net.InputShutdownEvent;
+import io.castellan.server.net.RequestGate;
+import io.castellan.server.net.ResponseQueue;
+import io.castellan.server.net.ResponseSlot;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.timeout.IdleStateEvent;
+import io.netty.util.concurrent.ScheduledFuture;
+import io.netty.util.concurrent.SingleThreadEventExecutor;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import javax.security.sasl.SaslException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One Kafka client connection: decodes frames, dispatches them to handlers and sends the responses
+ * in order. Owned by its event loop.
+ *
+ * <p>Requests are dispatched in order without waiting for earlier responses. Requests that must not
+ * be reordered, such as two Produce requests for one partition, run on the same lane, which keeps
+ * their order.
+ */
+final class KafkaConnection extends ChannelInboundHandlerAdapter {
+  /**
+   * Number of outstanding requests at which reading pauses, so that a flood cannot fill the memory.
+   * By default, clients keep at most five in flight.
+   */
+  static final int MAX_OUTSTANDING = 16;
+
+  /**
+   * The higher limit for Produce requests. Their responses are small, and a lane needs fewer writes
+   * when it can batch more of them.
+   */
+  private static final int MAX_OUTSTANDING_PRODUCE = 256;
+
+  /** The weight of a non-Produce request, where a Produce request weighs 1. */
+  private static final int NON_PRODUCE_WEIGHT = MAX_OUTSTANDING_PRODUCE / MAX_OUTSTANDING;
+
+  /**
+   * Total size of outstanding requests at which reading pauses. A single request may be as large as
+   * {@code socket.request.max.bytes}.
+   */
+  static final long MAX_OUTSTANDING_BYTES = 16 << 20;
+
+  /**
+   * Up to this many fetches that an append woke on the same event loop are completed before the
+   * Produce response, because consumers wait for the records and the producer only for an
+   * acknowledgement. Each one slightly delays the Produce response, so with more pending tasks that
+   * response is sent first.
+   */
+  private static final int MAX_TASKS_BEFORE_RESPONSE = 2;
+
+  private static final Logger log = LoggerFactory.getLogger(KafkaConnection.class);
+
+  private final ApiHandlerRegistry handlers;
+  private final Codecs codecs;
+  private final ConnectionAuthenticator authenticator;
+  private final ResponseQueue replies;
+  private final ListenerContext listenerContext;
+  private final ProduceRequestBudget budget;
+  private final ConnectionCloseHooks closeHooks = new ConnectionCloseHooks();
+  private final LaneTaskBatcher taskBatcher = new LaneTaskBatcher();
+  private final StartupGate startupGate;
+  private final HalfClosedRebalanceTimeouts rebalanceTimeouts;
+  private boolean inputDrained;
+
+  /** Null once the broker serves clients. */
+  private @Nullable StartupRequestQueue startupQueue;
+
+  private @Nullable String lastClientId;
+  private boolean closing;
+  private final RequestTimeMeter requestTimeMeter;
+  private final ReadPauseCounter pauses;
+  private boolean waitingForBudget;
+  private boolean sentOtherRequest;
+  private ClientConnectionCounts.@Nullable CountKey countKey;
+
+  KafkaConnection(
+      ApiHandlerRegistry handlers,
+      Codecs codecs,
+      ConnectionAuthenticator authenticator,
+      RequestGate gate,
+      Executor eventLoop,
+      ListenerContext listenerContext) {
+    this.handlers = handlers;
+    this.codecs = codecs;
+    this.authenticator = authenticator;
+    this.replies =
+        new ResponseQueue(
+            gate,
+            MAX_OUTSTANDING_PRODUCE,
+            MAX_OUTSTANDING_BYTES,
+            KafkaConnection::memoryBytes,
+            frame -> ((OutboundFrame) frame).release(),
+            eventLoop);
+    this.rebalanceTimeouts = new HalfClosedRebalanceTimeouts(codecs);
+    this.listenerContext = listenerContext;
+    this.budget = listenerContext.budget();
+    this.startupGate = listenerContext.startupGate();
+    this.requestTimeMeter = new RequestTimeMeter(listenerContext.quotas());
+    this.pauses = new ReadPauseCounter(replies);
+    this.startupQueue = startupGate.isOpen() ? null : new StartupRequestQueue();
+  }
+
+  /**
+   * Returns the memory that a response holds. Records stay in their files until they are sent and
+   * do not count.
+   */
+  private static int memoryBytes(Object response) {
+    ByteBuf whole = ((OutboundFrame) response).whole();
+    return whole == null ? 0 : whole.readableBytes();
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    ByteBuf frame = (ByteBuf) message;
+    if (closing) {
+      frame.release(); // Ignore frames after a request that closed the connection.
+      return;
+    }
+    if (authenticator.expectsRawTokens()) {
+      onRawToken(ctx, frame);
+      return;
+    }
+    StartupRequestQueue queue = startupQueue;
+    if (queue != null && !queue.canBypass(frame)) {
+      if (queue.enqueue(frame)) {
+        pauses.pause();
+        startupGate.whenOpen(() -> ctx.executor().execute(() -> processStartupQueue(ctx, queue)));
+      }
+      return;
+    }
+    taskBatcher.begin();
+    requestTimeMeter.begin();
+    RequestHeader header;
+    int frameStart = frame.readerIndex();
+    try {
+      header = RequestHeader.read(frame, lastClientId);
+    } catch (DecodeException malformed) {
+      if (authenticator.allowsRawGssapiStart()) {
+        authenticator.selectMechanism("GSSAPI", true);
+        onRawToken(ctx, frame.readerIndex(frameStart));
+        return;
+      }
+      frame.release();
+      closeWithReason(String.valueOf(malformed.getMessage()));
+      return;
+    }
+    lastClientId = header.clientId();
+    String rejectionReason = authenticator.rejectionReason(header.apiKey());
+    if (rejectionReason == null) {
+      rejectionReason =
+          InterBrokerApiAuthorization.denialReason(
+              listenerContext.authorizer(), identity(), header.apiKey());
+    }
+    if (rejectionReason != null) {
+      frame.release();
+      closeWithReason(rejectionReason);
+      return;
+    }
+    ApiHandlerRegistry.ServedApi served = handlers.find(header.apiKey());
+    if (served != null && served.serves(header.apiVersion())) {
+      served.counts().increment(header.apiVersion());
+      dispatch(ctx, served.route(), served.latencies(), header, frame);
+      return;
+    }
+    frame.release();
+    if (served != null && header.apiKey() == ApiKey.API_VERSIONS) {
+      sendUnsupportedApiVersions(ctx, header, served);
+    } else if (served != null) {
+      closeWithReason(
+          "unsupported %s version %d (supported: %d-%d) client=%s"
+              .formatted(
+                  header.apiKey(),
+                  header.apiVersion(),
+                  served.minVersion(),
+                  served.maxVersion(),
+                  header.clientId()));
+    } else {
+      closeWithReason("unsupported API %s".formatted(header.apiKey()));
+    }
+  }
+
+  private void processStartupQueue(ChannelHandlerContext ctx, StartupRequestQueue queue) {
+    startupQueue = null;
+    pauses.resume();
+    ByteBuf frame;
+    while ((frame = queue.poll()) != null) {
+      channelRead(ctx, frame);
+    }
+    channelReadComplete(ctx);
+    if (inputDrained) {
+      replies.onInputDrained();
+    }
+  }
+
+  private <Q extends Record, R extends Record> void dispatch(
+      ChannelHandlerContext ctx,
+      ApiRoute<Q, R> route,
+      RequestLatencies latencies,
+      RequestHeader header,
+      ByteBuf frame) {
+    int requestBytes = frame.readableBytes();
+    boolean isProduce = header.apiKey() == ApiKey.PRODUCE;
+    RequestContext context =
+        new RequestContext(
+            header,
+            authenticator,
+            listenerContext,
+            ctx.channel().eventLoop(),
+            closeHooks,
+            taskBatcher,
+            frame,
+            isProduce ? budget : null);
+    requestTimeMeter.onRequest(context);
+    if (isProduce && budget.acquire(requestBytes)) {
+      pauseUntilBudgetAvailable(ctx);
+    }
+    Q request;
+    try {
+      request = context.decode(codecs.of(route.requestType(), header.apiVersion()));
+    } catch (RequestRejectedException e) {
+      context.releaseFrame();
+      closing |=
+          RequestRejector.reject(
+              context,
+              e,
+              codecs.of(route.responseType(), header.apiVersion()),
+              ctx.alloc(),
+              replies.next());
+      return;
+    } catch (DecodeException malformed) {
+      context.releaseFrame();
+      closeWithReason(
+          "%s v%d: %s".formatted(header.apiKey(), header.apiVersion(), malformed.getMessage()));
+      return;
+    }
+    trackClient(ctx, header, request);
+    if (countKey != null) {
+      context.setSoftware(countKey.software());
+    }
+    Codec<R> codec = codecs.of(route.responseType(), header.apiVersion());
+    ResponseSlot reply = replies.next(context.weightBytes(), isProduce ? 1 : NON_PRODUCE_WEIGHT);
+    rebalanceTimeouts.onRequest(ctx.channel(), header, request, reply);
+    ConnectionResponder<R> responder =
+        new ConnectionResponder<>(
+            context,
+            codec,
+            ctx.alloc(),
+            reply,
+            latencies.summaryFor(request),
+            ms -> throttleChannel(ctx, context.throttledBy(), ms));
+    try {
+      route.handler().handle(context, request, responder);
+    } catch (RuntimeException failure) {
+      log.error("Unexpected error while handling request=[{}]", context, failure);
+      responder.close("unexpected error in the request handler");
+    }
+  }
+
+  /**
+   * Handles a SASL token without a request header. The challenge is sent without a header too, and
+   * a failure gets no response.
+   */
+  private void onRawToken(ChannelHandlerContext ctx, ByteBuf frame) {
+    byte[] token = ByteBufUtil.getBytes(frame);
+    frame.release();
+    try {
+      byte @Nullable [] challenge = authenticator.evaluateToken(token);
+      if (challenge != null) {
+        replies.next().send(OutboundFrame.of(ctx.alloc(), challenge));
+      }
+    } catch (SaslException e) {
+      closeWithReason("authentication failed: " + e.getMessage());
+    }
+  }
+
+  /**
+   * Identifies the client software from the first request and from ApiVersions requests, and feeds
+   * the advertised listener check.
+   */
+  private void trackClient(ChannelHandlerContext ctx, RequestHeader header, Record request) {
+    ApiKey api = header.apiKey();
+    if (countKey == null || api == ApiKey.API_VERSIONS) {
+      ClientSoftware software = ClientSoftware.of(header, request);
+      if (countKey == null || !countKey.software().equals(software)) {
+        untrackClient();
+        countKey = listenerContext.clients().increment(identity().listenerName(), software);
+      }
+    }
+    if (sentOtherRequest || api == ApiKey.API_VERSIONS) {
+      return;
+    }
+    if (api != ApiKey.METADATA) {
+      sentOtherRequest = true;
+      listenerContext.advertisedChecker().onOtherRequest(identity().remoteAddress());
+    } else if (ctx.channel().localAddress() instanceof InetSocketAddress local) {
+      listenerContext
+          .advertisedChecker()
+          .onMetadata(identity().listenerName(), identity().remoteAddress(), local);
+    }
+  }
+
+  private ConnectionIdentity identity() {
+    return authenticator.identity();
+  }
+
+  private void untrackClient() {
+    if (countKey != null) {
+      listenerContext.clients().decrement(countKey);
+      countKey = null;
+    }
+  }
+
+  /**
+   * Pauses reading until enough queued Produce requests, from any connection, have been written.
+   */
+  private void pauseUntilBudgetAvailable(ChannelHandlerContext ctx) {
+    if (!waitingForBudget) {
+      waitingForBudget = true;
+      pauses.pause();
+      budget.whenAvailable(
+          () ->
+              ctx.executor()
+                  .execute(
+                      () -> {
+                        waitingForBudget = false;
+                        pauses.resume();
+                      }));
+    }
+  }
+
+  /** Throttles the client by pausing reads from its connection. May be called from any thread. */
+  private void throttleChannel(ChannelHandlerContext ctx, ClientQuotaType quotaKey, int ms) {
+    try {
+      if (ctx.executor().inEventLoop()) {
+        pauses.pause();
+        listenerContext.quotas().updateThrottledCount(quotaKey, 1);
+        ScheduledFuture<?> unused =
+            ctx.executor()
+                .schedule(
+                    () -> {
+                      listenerContext.quotas().updateThrottledCount(quotaKey, -1);
+                      pauses.resume();
+                    },
+                    ms,
+                    TimeUnit.MILLISECONDS);
+      } else {
+        ctx.executor().execute(() -> throttleChannel(ctx, quotaKey, ms));
+      }
+    } catch (RejectedExecutionException eventLoopStopped) {
+      log.debug(
+          "Not throttling the connection because the broker is shutting down peer={}",
+          identity().peer());
+    }
+  }
+
+  /**
+   * Responds to an ApiVersions request of an unsupported version with the supported range, so that
+   * the client can retry (KIP-511).
+   */
+  private void sendUnsupportedApiVersions(
+      ChannelHandlerContext ctx, RequestHeader header, ApiHandlerRegistry.ServedApi served) {
+    ApiVersions.Response response =
+        new ApiVersions.Response(
+            ErrorCode.UNSUPPORTED_VERSION.code(),
+            List.of(
+                new ApiVersions.Response.ApiVersion(
+                    served.api().id(), served.minVersion(), served.maxVersion())),
+            0,
+            List.of(),
+            -1,
+            List.of(),
+            false);
+    ResponseSlot reply = replies.next();
+    reply.send(
+        OutboundFrame.response(
+            ctx.alloc(),
+            ApiKey.API_VERSIONS,
+            (short) 0,
+            header.correlationId(),
+            codecs.of(ApiVersions.Response.class, 0),
+            response));
+  }
+
+  private void closeWithReason(String reason) {
+    closing = true;
+    log.warn(
+        "Closing connection listener={} peer={} reason={}",
+        identity().listenerName(),
+        identity().peer(),
+        reason);
+    replies.next().close();
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    int tasksBefore = pendingTasks(ctx);
+    taskBatcher.end(); // May append records and wake delayed fetches.
+    requestTimeMeter.end();
+    int tasks = pendingTasks(ctx);
+    if (tasks > tasksBefore && tasks <= MAX_TASKS_BEFORE_RESPONSE) {
+      replies.onReadCompleteAfterTasks();
+    } else {
+      replies.onReadComplete();
+    }
+  }
+
+  private static int pendingTasks(ChannelHandlerContext ctx) {
+    return ctx.executor() instanceof SingleThreadEventExecutor loop ? loop.pendingTasks() : 0;
+  }
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+    replies.onWritabilityChanged();
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext ctx) {
+    closing = true;
+    if (startupQueue != null) {
+      startupQueue.release();
+    }
+    untrackClient();
+    replies.onInactive();
+    authenticator.close();
+    closeHooks.onClosed();
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (event == InputShutdownEvent.CLOSED) {
+      closeHooks.onInputClosed();
+      rebalanceTimeouts.onInputClosed(ctx.channel());
+    } else if (event == InputShutdownEvent.DRAINED) {
+      inputDrained = true;
+      if (startupQueue == null || startupQueue.isEmpty()) {
+        replies.onInputDrained();
+      }
+    } else if (event instanceof IdleStateEvent
+        && (replies.outstanding() == 0 || !ctx.channel().isWritable())) {
+      // A connection with a delayed fetch is not idle, but one whose client stopped reading is.
+      log.debug("Closing idle connection peer={}", identity().peer());
+      ctx.close();
+    }
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+    if (cause instanceof IOException) {
+      log.debug(
+          "Lost connection to client peer={} reason={}", identity().peer(), cause.getMessage());
+      ctx.close();
+      return;
+    }
+    Throwable frameError = cause instanceof DecoderException ? cause.getCause() : cause;
+    if (frameError instanceof DecodeException malformed) {
+      if (!closing) {
+        closeWithReason(String.valueOf(malformed.getMessage()));
+      }
+      return;
+    }
+    log.error("Closing connection after an unexpected error peer={}", identity().peer(), cause);
+    ctx.close();
+  }
+}

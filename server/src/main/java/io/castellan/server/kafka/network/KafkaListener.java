@@ -1,0 +1,195 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
+import io.castellan.kafka.protocol.net.KafkaFrameEncoder;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.auth.Principal;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.net.AcceptGate;
+import io.castellan.server.net.Listener;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.RequestFraming;
+import io.castellan.server.net.RequestGate;
+import io.castellan.server.net.TcpCorkHandler;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A broker listener. Builds the channel pipeline for each connection that it accepts. */
+public final class KafkaListener implements AutoCloseable {
+
+  /**
+   * The config of one listener.
+   *
+   * @param name the name in {@code listeners}, such as {@code PLAINTEXT}
+   * @param address the bind address; port 0 picks a free port
+   * @param socket the socket options
+   * @param maxRequestBytes {@code socket.request.max.bytes}
+   * @param maxIdleMs {@code connections.max.idle.ms}; 0 or less disables the idle timeout
+   * @param authConfig supplies the current TLS and SASL config for each new connection
+   */
+  public record Config(
+      String name,
+      InetSocketAddress address,
+      Listener.SocketOptions socket,
+      int maxRequestBytes,
+      long maxIdleMs,
+      Supplier<ListenerAuthConfig> authConfig) {}
+
+  private static final Logger log = LoggerFactory.getLogger(KafkaListener.class);
+
+  private final Config config;
+  private final Listener listener;
+  private final ConnectionQuotas limits;
+  private final AcceptGate acceptGate;
+  private final AtomicBoolean accepting = new AtomicBoolean();
+
+  private KafkaListener(
+      Config config, Listener listener, ConnectionQuotas limits, AcceptGate acceptGate) {
+    this.config = config;
+    this.listener = listener;
+    this.limits = limits;
+    this.acceptGate = acceptGate;
+  }
+
+  /**
+   * Binds the port. Connections wait in the backlog until {@link #accept} is called.
+   *
+   * @throws IOException if the port cannot be bound; the message names the address
+   */
+  public static KafkaListener bind(
+      Config config,
+      NetworkTransport transport,
+      ApiHandlerRegistry handlers,
+      Codecs codecs,
+      ListenerContext listenerContext)
+      throws IOException {
+    AtomicReference<@Nullable Listener> bound = new AtomicReference<>();
+    ConnectionQuotas limits = listenerContext.limits();
+    AcceptGate acceptGate =
+        limits.newListenerGate(config.name(), () -> resumeAccepting(bound.get()));
+    try {
+      Listener listener =
+          Listener.bindPaused(
+              transport,
+              config.address(),
+              config.socket(),
+              acceptGate,
+              new ChannelInitializer<>() {
+                @Override
+                protected void initChannel(Channel channel) {
+                  initConnection(channel, config, handlers, codecs, listenerContext);
+                }
+              });
+      bound.set(listener);
+      return new KafkaListener(config, listener, limits, acceptGate);
+    } catch (IOException e) {
+      limits.remove(acceptGate);
+      throw e;
+    }
+  }
+
+  private static void resumeAccepting(@Nullable Listener listener) {
+    if (listener != null) {
+      listener.accept();
+    }
+  }
+
+  private static void initConnection(
+      Channel channel,
+      Config config,
+      ApiHandlerRegistry handlers,
+      Codecs codecs,
+      ListenerContext listenerContext) {
+    ConnectionQuotas limits = listenerContext.limits();
+    if (!(channel.remoteAddress() instanceof InetSocketAddress remote)) {
+      channel.close(); // The connection was reset before it was accepted.
+      return;
+    }
+    String rejectionReason = limits.tryAcquire(remote.getAddress());
+    if (rejectionReason != null) {
+      log.warn(
+          "Rejected connection listener={} peer={} reason={}",
+          config.name(),
+          remote.getAddress().getHostAddress(),
+          rejectionReason);
+      channel.close();
+      return;
+    }
+    channel.closeFuture().addListener(closed -> limits.release(remote.getAddress()));
+    long throttleMs = listenerContext.quotas().recordConnection(remote.getAddress());
+    if (throttleMs > 0) {
+      // Delay the close, or the client would only reconnect sooner (KIP-612).
+      channel.config().setAutoRead(false);
+      channel.eventLoop().schedule(() -> channel.close(), throttleMs, TimeUnit.MILLISECONDS);
+      return;
+    }
+    if (config.maxIdleMs() > 0) {
+      channel.pipeline().addLast(new IdleConnectionTimer(config.maxIdleMs()));
+    }
+    ConnectionIdentity identity =
+        new ConnectionIdentity(config.name(), remote, Principal.ANONYMOUS);
+    ListenerAuthConfig authConfig = config.authConfig().get();
+    ConnectionAuthenticator authenticator =
+        new ConnectionAuthenticator(identity, authConfig.sasl(), Clock.SYSTEM);
+    if (authConfig.tls() != null) {
+      authConfig.tls().prepare(channel, authConfig.handshakeListener(authenticator));
+    } else {
+      TcpCorkHandler.install(channel);
+    }
+    RequestGate gate = new RequestGate(channel, RequestFraming.lengthPrefixed(1));
+    gate.install(authConfig.tls() != null);
+    channel
+        .pipeline()
+        .addLast(
+            new KafkaFrameDecoder(
+                () -> authenticator.maxFrameBytes(config.maxRequestBytes()),
+                listenerContext.partialFrames()),
+            new KafkaFrameEncoder(authConfig.tls() != null),
+            new KafkaConnection(
+                handlers, codecs, authenticator, gate, channel.eventLoop(), listenerContext));
+  }
+
+  /** Starts accepting connections, including those in the backlog. Later calls have no effect. */
+  public void accept() {
+    if (accepting.compareAndSet(false, true)) {
+      listener.accept();
+      log.info("Listener is accepting connections name={} address={}", name(), address());
+    }
+  }
+
+  public String name() {
+    return config.name();
+  }
+
+  /** Returns the bound address with the actual port. */
+  public InetSocketAddress address() {
+    return listener.address();
+  }
+
+  /** Returns whether this listener has no open connections. */
+  public boolean hasNoConnections() {
+    return listener.connections().isEmpty();
+  }
+
+  /** Stops accepting connections but keeps serving the existing ones. */
+  public void stopListening() {
+    limits.remove(acceptGate);
+    listener.stopListening();
+  }
+
+  /** Stops accepting connections and closes the existing ones. */
+  @Override
+  public void close() {
+    limits.remove(acceptGate);
+    listener.close();
+  }
+}

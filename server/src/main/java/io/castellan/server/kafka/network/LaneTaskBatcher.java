@@ -1,0 +1,73 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.server.lane.Lane;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Batches the lane tasks created by the requests of one socket read. The lanes are woken at the end
+ * of the read, so each can handle all of its tasks with one write. Owned by the connection's event
+ * loop.
+ *
+ * <p>If a lane is idle, the event loop runs the tasks itself, which avoids a thread switch. It does
+ * not when there are many tasks, which two threads finish sooner, or when the caller says that a
+ * task may be slow.
+ */
+public final class LaneTaskBatcher {
+  /**
+   * Number of tasks after which the lanes are woken before the read ends. They then have a large
+   * enough batch, and the event loop can keep reading.
+   */
+  private static final int MAX_PENDING_TASKS = 16;
+
+  private final List<Lane> lanes = new ArrayList<>(1);
+  private boolean reading;
+  private boolean runInline;
+  private int pendingTasks;
+
+  /** Marks the start of a read. {@link #end} must follow. */
+  void begin() {
+    reading = true;
+  }
+
+  /** Marks the end of the read and runs or wakes the lanes that have tasks. */
+  void end() {
+    reading = false;
+    for (int i = 0; i < lanes.size(); i++) {
+      if (runInline) {
+        lanes.get(i).runInline();
+      } else {
+        lanes.get(i).wake();
+      }
+    }
+    lanes.clear();
+    pendingTasks = 0;
+  }
+
+  /**
+   * Submits a task to a lane. Must be called on the event loop.
+   *
+   * @param mayRunInline whether any event loop may run the task itself
+   */
+  public void execute(Lane lane, Runnable task, boolean mayRunInline) {
+    if (mayRunInline) {
+      lane.enqueue(task);
+    } else {
+      lane.enqueueForLaneThread(task);
+    }
+    if (!reading) {
+      lane.wake();
+      return;
+    }
+    runInline = mayRunInline && (runInline || pendingTasks == 0);
+    if (!lanes.contains(lane)) {
+      lanes.add(lane);
+    }
+    if (++pendingTasks >= MAX_PENDING_TASKS) {
+      lanes.forEach(Lane::wake);
+      lanes.clear();
+      pendingTasks = 1; // The rest of this read is not run inline.
+      runInline = false;
+    }
+  }
+}

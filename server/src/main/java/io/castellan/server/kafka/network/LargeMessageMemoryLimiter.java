@@ -1,0 +1,73 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.kafka.protocol.schema.LimitExceededException;
+import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
+
+/**
+ * Bounds the total memory of large requests and responses across all connections of the process.
+ * Small messages, which are nearly all, touch no shared counter. Thread-safe.
+ */
+final class LargeMessageMemoryLimiter {
+  /** A request or response is large if it holds more memory than this. */
+  static final int THRESHOLD_BYTES = 1 << 20;
+
+  static final LargeMessageMemoryLimiter INSTANCE = new LargeMessageMemoryLimiter();
+
+  private final AtomicLong requestBytes = new AtomicLong();
+
+  /**
+   * This allocator's metric is the total size of the large responses not yet written to their
+   * sockets.
+   */
+  private final UnpooledByteBufAllocator responseBuffers = new UnpooledByteBufAllocator(true);
+
+  /**
+   * Counts a decoded request until {@link #releaseRequest}. A request is always admitted if no
+   * other is counted.
+   *
+   * @throws RequestRejectedException if other requests already hold too much memory
+   */
+  void reserveRequest(long bytes, RequestLimits limits) throws RequestRejectedException {
+    long before = requestBytes.getAndAdd(bytes);
+    if (before > 0 && before + bytes > limits.maxHeldBytes()) {
+      releaseRequest(bytes);
+      throw new RequestRejectedException(limits.memoryExhaustedMessage("requests in flight"), true);
+    }
+  }
+
+  void releaseRequest(long bytes) {
+    requestBytes.addAndGet(-bytes);
+  }
+
+  /**
+   * Encodes a large response, which counts until its buffer is released.
+   *
+   * @param encoder applies the given size limit, or the lower one for repeated results
+   * @throws RequestRejectedException if the response is too large, or other responses already hold
+   *     too much memory
+   */
+  OutboundFrame encode(
+      BiFunction<ByteBufAllocator, Integer, OutboundFrame> encoder, RequestLimits limits)
+      throws RequestRejectedException {
+    long held = responseBuffers.metric().usedDirectMemory();
+    int maxBytes =
+        held == 0
+            ? limits.maxResponseBytes()
+            : (int) Math.max(0, Math.min(limits.maxResponseBytes(), limits.maxHeldBytes() - held));
+    try {
+      return encoder.apply(responseBuffers, maxBytes);
+    } catch (LimitExceededException e) {
+      if (e.max() < maxBytes) {
+        throw new RequestRejectedException(RequestLimits.tooManyRepeatsMessage(e.max()), false);
+      }
+      throw maxBytes == limits.maxResponseBytes()
+          ? new RequestRejectedException(limits.responseTooLargeMessage(), false)
+          : new RequestRejectedException(
+              limits.memoryExhaustedMessage("responses that clients have not read"), true);
+    }
+  }
+}

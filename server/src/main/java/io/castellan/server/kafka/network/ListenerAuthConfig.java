@@ -1,0 +1,56 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.server.auth.Principal;
+import io.castellan.server.auth.SslPrincipalMapper;
+import io.castellan.server.tls.TlsHandshakeListener;
+import io.castellan.server.tls.TlsPort;
+import java.security.cert.X509Certificate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The TLS and SASL config of a listener. Thread-safe.
+ *
+ * @param tls null for plaintext connections
+ * @param principalMapper maps certificate subjects to principal names
+ * @param sasl null if the listener does not use SASL
+ */
+public record ListenerAuthConfig(
+    @Nullable TlsPort tls, SslPrincipalMapper principalMapper, @Nullable ListenerSaslConfig sasl) {
+  private static final Logger log = LoggerFactory.getLogger(ListenerAuthConfig.class);
+
+  /** Plaintext without authentication. */
+  public static final ListenerAuthConfig NONE =
+      new ListenerAuthConfig(null, SslPrincipalMapper.parse("DEFAULT"), null);
+
+  /** Returns a copy with a different TLS config. */
+  public ListenerAuthConfig withTls(TlsPort other) {
+    return new ListenerAuthConfig(other, principalMapper, sasl);
+  }
+
+  /** Returns a TLS handshake callback that sets the principal from the client's certificate. */
+  TlsHandshakeListener handshakeListener(ConnectionAuthenticator authenticator) {
+    return new TlsHandshakeListener() {
+      @Override
+      public void onSuccess(@Nullable X509Certificate certificate) {
+        if (certificate != null) {
+          String subject = certificate.getSubjectX500Principal().getName();
+          String name = principalMapper.principalName(subject);
+          if (name != null) {
+            authenticator.onCertificate(new Principal(Principal.USER, name));
+          } else if (sasl == null) {
+            log.warn(
+                "Authentication failed: no rule in ssl.principal.mapping.rules matches the client"
+                    + " certificate subject={}",
+                subject);
+            authenticator.onUnmappedCertificate();
+          }
+        }
+      }
+
+      @Override
+      public void onFailure() {}
+    };
+  }
+}

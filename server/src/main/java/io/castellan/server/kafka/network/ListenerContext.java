@@ -1,0 +1,44 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.kafka.protocol.net.UnfinishedFrames;
+import io.castellan.server.kafka.quota.ClientQuotaManager;
+
+/**
+ * State shared by the connections of all listeners.
+ *
+ * @param limits limits the number of connections
+ * @param budget limits queued Produce requests
+ * @param partialFrames limits the memory of partially received requests
+ * @param clients counts connections by client software
+ * @param advertisedChecker detects unreachable advertised listeners
+ * @param startupGate holds back clients until the broker is ready
+ */
+public record ListenerContext(
+    ConnectionQuotas limits,
+    ProduceRequestBudget budget,
+    UnfinishedFrames partialFrames,
+    ClientConnectionCounts clients,
+    AdvertisedListenerChecker advertisedChecker,
+    StartupGate startupGate,
+    Authorizer authorizer,
+    ClientQuotaManager quotas) {
+  /** Returns a context without limits. */
+  public static ListenerContext unlimited() {
+    return of(
+        ConnectionQuotas.none(), ProduceRequestBudget.unbounded(), UnfinishedFrames.unbounded());
+  }
+
+  /** Returns a context with these limits and no ACLs or client quotas. */
+  public static ListenerContext of(
+      ConnectionQuotas limits, ProduceRequestBudget budget, UnfinishedFrames partialFrames) {
+    return new ListenerContext(
+        limits,
+        budget,
+        partialFrames,
+        new ClientConnectionCounts(),
+        new AdvertisedListenerChecker(),
+        StartupGate.alreadyOpen(),
+        Authorizer.ALLOW_ALL,
+        ClientQuotaManager.none());
+  }
+}

@@ -1,0 +1,46 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.server.auth.SaslMechanism;
+import io.castellan.server.auth.SaslServerExchange;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The SASL mechanisms and limits of one listener. Immutable.
+ *
+ * @param mechanisms the enabled mechanisms, in the order in which they are listed to clients
+ * @param maxSessionMs the maximum session lifetime per mechanism; if 0 or absent, the session lasts
+ *     as long as the credential
+ * @param failureDelayMs how long the response to a failed authentication is delayed
+ * @param maxTokenBytes the maximum size of a SASL message
+ */
+public record ListenerSaslConfig(
+    List<SaslMechanism> mechanisms,
+    Map<String, Long> maxSessionMs,
+    int failureDelayMs,
+    int maxTokenBytes) {
+
+  public List<String> mechanismNames() {
+    return mechanisms.stream().map(SaslMechanism::name).toList();
+  }
+
+  /**
+   * Returns the session lifetime for a completed exchange, or {@code Long.MAX_VALUE} if it does not
+   * expire.
+   */
+  long sessionLifetimeMs(SaslMechanism mechanism, SaslServerExchange exchange) {
+    long maxMs = maxSessionMs.getOrDefault(mechanism.name(), 0L);
+    return maxMs > 0 ? Math.min(maxMs, exchange.lifetimeMs()) : exchange.lifetimeMs();
+  }
+
+  /** Returns the mechanism with this name, or null. */
+  @Nullable SaslMechanism find(String name) {
+    for (SaslMechanism mechanism : mechanisms) {
+      if (mechanism.name().equals(name)) {
+        return mechanism;
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,346 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.RequestHeader;
+import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.LimitExceededException;
+import io.castellan.kafka.protocol.schema.WireReader;
+import io.castellan.server.auth.Principal;
+import io.castellan.server.kafka.quota.ClientQuotaManager;
+import io.castellan.server.kafka.quota.ClientQuotaType;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.lane.Clock;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
+import java.net.InetSocketAddress;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The header, principal and connection of one request, and the owner of the frame that it was
+ * decoded from. The frame is released exactly once.
+ */
+public final class RequestContext {
+  private final RequestHeader header;
+  private final ConnectionIdentity connection;
+  private final ConnectionAuthenticator authenticator;
+  private final Authorizer authorizer;
+  private final ClientQuotaManager quotas;
+  private final EventLoop eventLoop;
+  private final ConnectionCloseHooks closeHooks;
+  private final LaneTaskBatcher taskBatcher;
+  private final ByteBuf frame;
+  private final int frameBytes;
+  private final @Nullable ProduceRequestBudget budget;
+  private final AtomicBoolean frameReleased = new AtomicBoolean();
+  private volatile int throttleMs;
+
+  /** Estimated heap size of the decoded request. Set before a handler sees the request. */
+  private long decodedBytes;
+
+  private boolean reservedAsLarge;
+  private volatile boolean repeatsResults;
+
+  /** The quota that throttles the client. Meaningless while the throttle time is 0. */
+  private volatile ClientQuotaType throttledBy = ClientQuotaType.REQUEST_PERCENTAGE;
+
+  private volatile boolean exempt;
+  private ClientSoftware software = ClientSoftware.UNKNOWN;
+
+  /**
+   * Creates the context of a request that was read from a connection.
+   *
+   * @param frame the request bytes; this context takes ownership of them
+   * @param budget the budget that the frame counts against until it is released, or null
+   */
+  public RequestContext(
+      RequestHeader header,
+      ConnectionAuthenticator authenticator,
+      ListenerContext listenerContext,
+      EventLoop eventLoop,
+      ConnectionCloseHooks closeHooks,
+      LaneTaskBatcher taskBatcher,
+      ByteBuf frame,
+      @Nullable ProduceRequestBudget budget) {
+    this.header = header;
+    this.connection = authenticator.identity();
+    this.authenticator = authenticator;
+    this.authorizer = listenerContext.authorizer();
+    this.quotas = listenerContext.quotas();
+    this.eventLoop = eventLoop;
+    this.closeHooks = closeHooks;
+    this.taskBatcher = taskBatcher;
+    this.frame = frame;
+    this.frameBytes = frame.readableBytes();
+    this.budget = budget;
+  }
+
+  /** Creates a context for a request that did not arrive in a frame. */
+  public static RequestContext withoutFrame(
+      RequestHeader header, ConnectionIdentity connection, EventLoop eventLoop) {
+    return new RequestContext(
+        header,
+        new ConnectionAuthenticator(connection, null, Clock.SYSTEM),
+        ListenerContext.unlimited(),
+        eventLoop,
+        new ConnectionCloseHooks(),
+        new LaneTaskBatcher(),
+        Unpooled.EMPTY_BUFFER,
+        null);
+  }
+
+  /**
+   * Decodes the frame within the {@link RequestLimits}. Called once, on the event loop.
+   *
+   * @throws RequestRejectedException if the request exceeds a limit
+   */
+  <Q extends Record> Q decode(Codec<Q> codec) throws RequestRejectedException {
+    RequestLimits limits = RequestLimits.get();
+    WireReader reader = new WireReader(frame, limits.forApi(api()));
+    Q request;
+    try {
+      request = codec.read(reader);
+    } catch (LimitExceededException e) {
+      throw new RequestRejectedException(RequestLimits.describe(e), false);
+    }
+    long fieldBytes =
+        reader.copiedBytes() + GroupIdMemoryEstimator.extraBytes(request, reader.entries());
+    if (fieldBytes > limits.forApi(api()).maxCopiedBytes()) {
+      throw new RequestRejectedException(limits.repeatedGroupIdMessage(), false);
+    }
+    decodedBytes = (long) reader.entries() * RequestLimits.BYTES_PER_ENTRY + fieldBytes;
+    if (decodedBytes > LargeMessageMemoryLimiter.THRESHOLD_BYTES
+        && isRetainedUntilResponse(api())) {
+      LargeMessageMemoryLimiter.INSTANCE.reserveRequest(decodedBytes, limits);
+      reservedAsLarge = true;
+    }
+    return request;
+  }
+
+  /**
+   * Returns whether the decoded request counts as held until its response. A delayed fetch keeps
+   * only its distinct, existing partitions.
+   */
+  private static boolean isRetainedUntilResponse(ApiKey api) {
+    return api != ApiKey.FETCH && !RequestLimits.isControlPlane(api);
+  }
+
+  /**
+   * Notes that the response repeats results for duplicate request entries. Its size is then limited
+   * in proportion to the request, because encoding it occupies a coordinator or log thread.
+   */
+  public void onRepeatedResults() {
+    repeatsResults = true;
+  }
+
+  /** Returns the response size limit that {@link #onRepeatedResults} imposes. */
+  int maxBytesWithRepeats() {
+    return repeatsResults
+        ? (int)
+            Math.min(LargeMessageMemoryLimiter.THRESHOLD_BYTES + decodedBytes, Integer.MAX_VALUE)
+        : Integer.MAX_VALUE;
+  }
+
+  /** Returns the memory that the decoded request counts for in its connection's backlog. */
+  int weightBytes() {
+    return (int) Math.min(Math.max(frameBytes, decodedBytes), Integer.MAX_VALUE);
+  }
+
+  public ApiKey api() {
+    return header.apiKey();
+  }
+
+  /** Returns the API version of the request and its response. */
+  public short version() {
+    return header.apiVersion();
+  }
+
+  public RequestHeader header() {
+    return header;
+  }
+
+  /** Returns the client ID, or an empty string if the header has none. */
+  public String clientId() {
+    String clientId = header.clientId();
+    return clientId == null ? "" : clientId;
+  }
+
+  public ConnectionIdentity connection() {
+    return connection;
+  }
+
+  public Principal principal() {
+    return connection.principal();
+  }
+
+  /** Returns whether the caller may perform the operation on the resource. A denial is logged. */
+  public boolean authorize(KafkaAclOperation operation, ResourceType type, String name) {
+    return authorizer.authorize(connection, api(), operation, type, name);
+  }
+
+  /** Returns whether the caller may perform the operation on the topic. */
+  public boolean authorizeTopic(KafkaAclOperation operation, String topic) {
+    return authorizer.authorize(connection, api(), operation, ResourceType.TOPIC, topic);
+  }
+
+  /** Returns whether the caller may perform the operation on the group. */
+  public boolean authorizeGroup(KafkaAclOperation operation, String group) {
+    return authorizer.authorize(connection, api(), operation, ResourceType.GROUP, group);
+  }
+
+  /** Returns whether the caller may perform the operation on the transactional ID. */
+  public boolean authorizeTransactionalId(KafkaAclOperation operation, String transactionalId) {
+    return authorizer.authorize(
+        connection, api(), operation, ResourceType.TRANSACTIONAL_ID, transactionalId);
+  }
+
+  /** Returns whether the caller may perform the operation on the cluster. */
+  public boolean authorizeCluster(KafkaAclOperation operation) {
+    return authorizer.authorize(
+        connection, api(), operation, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
+  }
+
+  /**
+   * Returns whether the caller has DESCRIBE on a resource, without logging a denial. Used to filter
+   * listings.
+   */
+  public boolean canDescribe(ResourceType type, String name) {
+    return authorizer.authorizeWithoutLogging(connection, KafkaAclOperation.DESCRIBE, type, name);
+  }
+
+  /**
+   * Checks a permission without logging a denial. For checks whose failure does not reject the
+   * request: filters, optional response fields, and the first of two alternative permissions.
+   */
+  public boolean authorizeWithoutLogging(
+      KafkaAclOperation operation, ResourceType type, String name) {
+    return authorizer.authorizeWithoutLogging(connection, operation, type, name);
+  }
+
+  /** Checks a cluster permission without logging a denial; see {@link #authorizeWithoutLogging}. */
+  public boolean authorizeClusterWithoutLogging(KafkaAclOperation operation) {
+    return authorizeWithoutLogging(operation, ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
+  }
+
+  public Authorizer authorizer() {
+    return authorizer;
+  }
+
+  /**
+   * Records usage against a quota. If the quota is exceeded, the client is throttled after the
+   * response. Thread-safe.
+   *
+   * @return the throttle time in milliseconds
+   */
+  public int recordQuotaUsage(ClientQuotaType key, double amount) {
+    int waitMs = quotas.recordAndGetThrottleMs(key, principal().name(), clientId(), amount);
+    if (waitMs > throttleMs) {
+      // Write only if higher: another thread may record usage for a different quota.
+      throttledBy = key;
+      throttleMs = waitMs;
+    }
+    return waitMs;
+  }
+
+  /** Returns the client software, if known. Must be called on the event loop. */
+  public ClientSoftware software() {
+    return software;
+  }
+
+  void setSoftware(ClientSoftware clientSoftware) {
+    software = clientSoftware;
+  }
+
+  public ClientQuotaManager quotas() {
+    return quotas;
+  }
+
+  /** Exempts this request from throttling because it comes from another broker. */
+  public void exemptFromQuotas() {
+    exempt = true;
+  }
+
+  boolean isExempt() {
+    return exempt;
+  }
+
+  /** Returns how long the client is throttled after the response. */
+  int throttleMs() {
+    return exempt ? 0 : throttleMs;
+  }
+
+  /** Returns the quota that caused the throttling. */
+  ClientQuotaType throttledBy() {
+    return throttledBy;
+  }
+
+  /** Returns the size of the request frame. */
+  public int requestBytes() {
+    return frameBytes;
+  }
+
+  public InetSocketAddress remoteAddress() {
+    return connection.remoteAddress();
+  }
+
+  public String listenerName() {
+    return connection.listenerName();
+  }
+
+  /** Returns the event loop that calls handlers for this connection. */
+  public EventLoop eventLoop() {
+    return eventLoop;
+  }
+
+  /** Returns the connection's current authentication state. Use it only on the event loop. */
+  public ConnectionAuthenticator authenticator() {
+    return authenticator;
+  }
+
+  /** Returns the connection's close hooks. Use them only on the event loop. */
+  public ConnectionCloseHooks closeHooks() {
+    return closeHooks;
+  }
+
+  /**
+   * Returns the batcher for lane tasks of the current socket read. Use it only on the event loop.
+   */
+  public LaneTaskBatcher taskBatcher() {
+    return taskBatcher;
+  }
+
+  /**
+   * Releases the request's frame before the response, for a delayed request that no longer needs
+   * its bytes. Thread-safe and idempotent.
+   */
+  public void releaseFrame() {
+    if (frameReleased.compareAndSet(false, true)) {
+      frame.release();
+      if (budget != null) {
+        budget.release(frameBytes);
+      }
+      if (reservedAsLarge) {
+        LargeMessageMemoryLimiter.INSTANCE.releaseRequest(decodedBytes);
+      }
+    }
+  }
+
+  /**
+   * Formats the request for logs: {@code Fetch v12 client=app-1 peer=10.1.2.3:51234
+   * listener=PLAINTEXT}.
+   */
+  @Override
+  public String toString() {
+    return api().displayName()
+        + " v"
+        + version()
+        + " client="
+        + clientId()
+        + " peer="
+        + connection.peer()
+        + " listener="
+        + listenerName();
+  }
+}

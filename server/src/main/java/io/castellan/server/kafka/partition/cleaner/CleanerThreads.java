@@ -1,0 +1,144 @@
+package io.castellan.server.kafka.partition.cleaner;
+
+import io.castellan.server.kafka.log.cleaner.CleanerWorkspace;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.partition.LogManager;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneGroup;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * The lanes that compact logs under one cleaner config. The first lane also owns the {@link
+ * LogCleanerManager} and this object's mutable state.
+ */
+final class CleanerThreads implements AutoCloseable {
+  private final LogCleaner.Config config;
+  private final LogManager logManager;
+  private final LaneGroup lanes;
+  private final Consumer<LogDirectory> onCleaned;
+  private final LogCleanerStats stats;
+  private final Lane managerLane;
+  private final LogCleanerManager manager;
+  private final List<Throttler> throttlers = new ArrayList<>();
+  private int activeCompactions;
+  private Runnable onIdle = () -> {};
+
+  /**
+   * Creates the cleaner threads.
+   *
+   * @param lanes unstarted lanes, one per thread
+   * @param onCleaned called, on a cleaner lane, with the directory of each compacted log
+   */
+  CleanerThreads(
+      LogCleaner.Config config,
+      LogManager logManager,
+      PartitionTable table,
+      LaneGroup lanes,
+      Consumer<LogDirectory> onCleaned,
+      LogCleanerStats stats) {
+    this.config = config;
+    this.logManager = logManager;
+    this.lanes = lanes;
+    this.onCleaned = onCleaned;
+    this.stats = stats;
+    this.managerLane = lanes.forHash(0);
+    this.manager = new LogCleanerManager(managerLane, table);
+  }
+
+  void start() {
+    double rate = config.bytesPerSecond() / lanes.all().size();
+    for (Lane lane : lanes.all()) {
+      Throttler throttler = new Throttler(rate, lane.clock()::nanoTime);
+      throttlers.add(throttler);
+      CleanerWorkspace workspace =
+          new CleanerWorkspace(
+              config.limits(), count -> onBytes(throttler, count), throttler::isStopped);
+      managerLane.execute(() -> findWork(lane, workspace, throttler));
+    }
+    lanes.start();
+  }
+
+  /**
+   * Assigns the dirtiest log to a cleaner lane, or retries after the backoff. Runs on the manager's
+   * lane.
+   */
+  private void findWork(Lane lane, CleanerWorkspace workspace, Throttler throttler) {
+    if (throttler.isStopped()) {
+      return;
+    }
+    stats.lastRunMs = lane.clock().monotonicMs();
+    LogCleanerManager.LogToClean logToClean = manager.grabDirtiestLog(lane.clock().wallClockMs());
+    if (logToClean == null) {
+      managerLane.schedule(config.backoffMs(), () -> findWork(lane, workspace, throttler));
+      return;
+    }
+    activeCompactions++;
+    CompactionTask task =
+        new CompactionTask(
+            lane,
+            logToClean,
+            workspace,
+            logManager,
+            outcome -> onCompactionFinished(logToClean, outcome, lane, workspace, throttler));
+    lane.execute(task::start);
+  }
+
+  private void onCompactionFinished(
+      LogCleanerManager.LogToClean logToClean,
+      CompactionTask.Outcome outcome,
+      Lane lane,
+      CleanerWorkspace workspace,
+      Throttler throttler) {
+    managerLane.execute(
+        () -> {
+          activeCompactions--;
+          manager.release(logToClean.partition());
+          LogDirectory directory = outcome.directory();
+          if (outcome.failure() != null) {
+            manager.markUncleanable(logToClean.partition(), outcome.failure());
+            stats.uncleanable = manager.uncleanableCount();
+          } else if (directory != null) {
+            stats.runs.increment();
+            onCleaned.accept(directory);
+          } else {
+            manager.backOff(logToClean.partition(), config.backoffMs());
+          }
+          if (throttler.isStopped() && activeCompactions == 0) {
+            onIdle.run();
+          }
+          findWork(lane, workspace, throttler);
+        });
+  }
+
+  private void onBytes(Throttler throttler, int count) {
+    stats.ioBytes.add(count);
+    throttler.maybeThrottle(count);
+  }
+
+  /**
+   * Aborts running compactions and starts no new ones. Thread-safe.
+   *
+   * @param idle called on a cleaner lane once all are idle and can be closed
+   */
+  void stopAsync(Runnable idle) {
+    throttlers.forEach(Throttler::stop);
+    managerLane.execute(
+        () -> {
+          if (activeCompactions == 0) {
+            idle.run();
+          } else {
+            onIdle = idle;
+          }
+        });
+  }
+
+  /** Aborts running compactions and stops the lanes. */
+  @Override
+  public void close() {
+    throttlers.forEach(Throttler::stop);
+    lanes.close();
+  }
+}

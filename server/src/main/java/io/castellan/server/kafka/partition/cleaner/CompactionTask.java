@@ -1,0 +1,279 @@
+package io.castellan.server.kafka.partition.cleaner;
+
+import io.castellan.server.kafka.log.CleanedGroup;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.SegmentFlushTask;
+import io.castellan.server.kafka.log.cleaner.CleanerWorkspace;
+import io.castellan.server.kafka.log.cleaner.LogCleaningAbortedException;
+import io.castellan.server.kafka.log.cleaner.LogCompaction;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.producer.ProducerLastRecord;
+import io.castellan.server.kafka.partition.LogMaintenance;
+import io.castellan.server.kafka.partition.LogManager;
+import io.castellan.server.kafka.partition.Partition;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Drives the compaction of one log across two lanes: a cleaner lane compacts a group of segments,
+ * the log's lane swaps the result in, and this repeats until no group is left. Owned by the cleaner
+ * lane.
+ */
+public final class CompactionTask {
+  private static final Logger log = LoggerFactory.getLogger(CompactionTask.class);
+
+  /**
+   * The result of a compaction task.
+   *
+   * @param directory the log's directory if the compaction completed, otherwise null
+   * @param failure the error that makes the log uncleanable, or null
+   */
+  public record Outcome(@Nullable LogDirectory directory, @Nullable RuntimeException failure) {
+    public static final Outcome ABORTED = new Outcome(null, null);
+  }
+
+  private final Lane lane;
+  private final LogCleanerManager.LogToClean logToClean;
+  private final Partition partition;
+
+  /**
+   * The log being compacted. The partition gets a different log if it moves to another log
+   * directory.
+   */
+  private final PartitionLog source;
+
+  private final CleanerWorkspace workspace;
+  private final LogManager logManager;
+  private final Consumer<Outcome> onFinished;
+  private @Nullable LogCompaction compaction;
+
+  /** Written on the log's lane while the cleaner lane waits for the swap. */
+  private SwapState swapState = SwapState.NOT_STARTED;
+
+  private long bytesBefore;
+  private long bytesAfter;
+  private long startedMs;
+
+  /**
+   * Creates a task.
+   *
+   * @param onFinished called with the result, on any lane
+   */
+  public CompactionTask(
+      Lane lane,
+      LogCleanerManager.LogToClean logToClean,
+      CleanerWorkspace workspace,
+      LogManager logManager,
+      Consumer<Outcome> onFinished) {
+    this.lane = lane;
+    this.logToClean = logToClean;
+    this.partition = logToClean.partition();
+    this.source = partition.log();
+    this.workspace = workspace;
+    this.logManager = logManager;
+    this.onFinished = onFinished;
+  }
+
+  public void start() {
+    lane.assertOwner();
+    startedMs = lane.clock().monotonicMs();
+    runOnLogLane(PartitionLog::pendingFlush, this::flush);
+  }
+
+  /**
+   * Flushes the closed segments. The range to compact must lie below the checkpointed recovery
+   * point, because recovery treats offset gaps above it as data lost in a power failure.
+   */
+  private void flush(@Nullable SegmentFlushTask task) {
+    if (task != null) {
+      LogMaintenance.flush(partition, source, task);
+    }
+    runOnLogLane(PartitionLog::recoveryPoint, this::checkpoint);
+  }
+
+  private void checkpoint(@Nullable Long recoveryPoint) {
+    LogDirectory directory = logManager.directoryOf(partition);
+    if (directory == null
+        || recoveryPoint == null
+        || recoveryPoint < logToClean.range().firstUncleanableOffset()) {
+      finish(Outcome.ABORTED);
+    } else {
+      logManager.refreshCheckpoints(
+          directory,
+          () -> lane.execute(this::compact),
+          () -> lane.execute(() -> finish(Outcome.ABORTED)));
+    }
+  }
+
+  private void compact() {
+    runStep(
+        () -> {
+          LogCompaction started =
+              LogCompaction.begin(
+                  source,
+                  partition.config(),
+                  logToClean.range(),
+                  workspace,
+                  lane.clock().wallClockMs());
+          compaction = started;
+          runOnLogLane(PartitionLog::lastRecords, producers -> cleanNext(started, producers));
+        });
+  }
+
+  private void cleanNext(LogCompaction running, @Nullable Map<Long, ProducerLastRecord> producers) {
+    if (producers == null) {
+      finish(Outcome.ABORTED);
+      return;
+    }
+    runStep(
+        () -> {
+          if (!running.hasNext()) {
+            runOnLogLane(
+                partitionLog -> partitionLog.onCleaned(running),
+                clean -> onCleanerOffsetUpdated(Boolean.TRUE.equals(clean)));
+            return;
+          }
+          CleanedGroup cleaned = running.cleanNext(producers);
+          swapState = SwapState.NOT_STARTED;
+          runOnLogLane(
+              partitionLog -> replace(partitionLog, cleaned),
+              next -> onReplaced(running, cleaned, next));
+        });
+  }
+
+  /**
+   * Swaps a compacted group in, on the log's lane. Returns the producers' last records, or null if
+   * the log has changed or is being moved.
+   */
+  private @Nullable Map<Long, ProducerLastRecord> replace(
+      PartitionLog partitionLog, CleanedGroup cleaned) {
+    swapState = SwapState.STARTED;
+    if (partition.isMoving()
+        || !partitionLog.replaceSegments(cleaned, partition.lane().clock().wallClockMs())) {
+      swapState = SwapState.REJECTED;
+      return null;
+    }
+    return partitionLog.lastRecords();
+  }
+
+  private void onReplaced(
+      LogCompaction running,
+      CleanedGroup cleaned,
+      @Nullable Map<Long, ProducerLastRecord> producers) {
+    runStep(
+        () -> {
+          if (producers == null && swapState == SwapState.STARTED) {
+            // The swap failed midway, so the compacted segment may be the only copy. Keep it; the
+            // next startup completes the swap.
+            throw new LogCleaningAbortedException();
+          } else if (producers == null) {
+            cleaned.discard();
+          } else {
+            bytesBefore += cleaned.sourceBytes();
+            bytesAfter += cleaned.bytes();
+            // Fsync on the cleaner lane, so that appends do not wait for it.
+            DurableFileOps.fsyncDirectory(source.directory());
+          }
+          cleanNext(running, producers);
+        });
+  }
+
+  private void onCleanerOffsetUpdated(boolean clean) {
+    if (!clean) {
+      finish(Outcome.ABORTED);
+      return;
+    }
+    log.info(
+        "Compacted log partition={} firstDirtyOffset={} bytesBefore={} bytesAfter={} ms={}",
+        partition.topicPartition(),
+        logToClean.range().firstDirtyOffset(),
+        bytesBefore,
+        bytesAfter,
+        lane.clock().monotonicMs() - startedMs);
+    finish(new Outcome(logManager.directoryOf(partition), null));
+  }
+
+  /**
+   * Runs work on the log's lane and continues on the cleaner lane with its result, which is null if
+   * the work failed or was skipped.
+   */
+  private <T> void runOnLogLane(
+      Function<PartitionLog, @Nullable T> work, Consumer<@Nullable T> callback) {
+    partition
+        .lane()
+        .execute(
+            () -> {
+              Holder<T> result = new Holder<>();
+              partition.runMaintenance(partitionLog -> result.value = work.apply(partitionLog));
+              lane.execute(() -> callback.accept(result.value));
+            });
+  }
+
+  /** The progress of the latest segment swap. */
+  private enum SwapState {
+    NOT_STARTED,
+    REJECTED,
+    STARTED
+  }
+
+  private static final class Holder<T> {
+    @Nullable T value;
+  }
+
+  private void runStep(Runnable step) {
+    try {
+      step.run();
+    } catch (LogCleaningAbortedException e) {
+      finish(Outcome.ABORTED);
+    } catch (RuntimeException e) {
+      if (partition.log() != source) {
+        // The old log's files were removed by the move, so the failure says nothing about the new
+        // log.
+        log.debug(
+            "Aborted compaction because the log moved to another directory partition={}",
+            partition.topicPartition(),
+            e);
+        finish(Outcome.ABORTED);
+        return;
+      }
+      LogDirectory directory = logManager.directoryOf(partition);
+      if (e instanceof StorageException storageError
+          && e.getCause() instanceof IOException
+          && directory != null
+          && !partition.log().isClosed()) {
+        // a closed log was deleted, and perhaps recreated, meanwhile
+        if (storageError.isFull()) {
+          log.warn(
+              "Compaction postponed for lack of disk space or file descriptors partition={}"
+                  + " reason={}",
+              partition.topicPartition(),
+              storageError);
+        } else {
+          logManager.onDiskFailure(directory, storageError);
+        }
+        finish(Outcome.ABORTED);
+      } else {
+        // The log is unchanged, because the partial output was never swapped in.
+        log.debug("Compaction failed partition={}", partition.topicPartition(), e);
+        finish(new Outcome(null, e));
+      }
+    }
+  }
+
+  private void finish(Outcome outcome) {
+    LogCompaction running = compaction;
+    compaction = null;
+    if (running != null) {
+      running.close();
+    }
+    onFinished.accept(outcome);
+  }
+}

@@ -1,0 +1,135 @@
+package io.castellan.server.kafka.partition.cleaner;
+
+import io.castellan.server.kafka.log.cleaner.CleanerWorkspace;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.partition.LogManager;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneGroup;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The log cleaner, which compacts logs with {@code cleanup.policy=compact} in order of dirty ratio,
+ * on its own lanes. A log's storage lane only swaps the compacted segments in.
+ *
+ * <p>A config change stops the current {@link CleanerThreads} and then starts a new one (KIP-226).
+ * Owned by a lane that may block while the cleaner threads exit.
+ */
+public final class LogCleaner implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(LogCleaner.class);
+
+  /**
+   * The log cleaner config.
+   *
+   * @param threads {@code log.cleaner.threads}
+   * @param backoffMs {@code log.cleaner.backoff.ms}: the delay when no log needs cleaning
+   * @param limits the memory limits of each thread
+   * @param bytesPerSecond {@code log.cleaner.io.max.bytes.per.second}, shared by all threads
+   */
+  public record Config(
+      int threads, long backoffMs, CleanerWorkspace.Limits limits, double bytesPerSecond) {}
+
+  private final LogManager logManager;
+  private final PartitionTable table;
+  private final Lane lane;
+  private final IntFunction<LaneGroup> laneFactory;
+  private final Consumer<LogDirectory> onCleaned;
+  private final LogCleanerStats stats = new LogCleanerStats();
+  private @Nullable Config config;
+  private @Nullable CleanerThreads cleanerThreads;
+  private boolean reconfiguring;
+
+  /**
+   * Creates a cleaner that is not running yet.
+   *
+   * @param lane the owning lane, which must be stopped before this is closed
+   * @param laneFactory creates the given number of unstarted lanes
+   * @param onCleaned called, on a cleaner lane, with the directory of each compacted log
+   */
+  public LogCleaner(
+      LogManager logManager,
+      PartitionTable table,
+      Lane lane,
+      IntFunction<LaneGroup> laneFactory,
+      Consumer<LogDirectory> onCleaned) {
+    this.logManager = logManager;
+    this.table = table;
+    this.lane = lane;
+    this.laneFactory = laneFactory;
+    this.onCleaned = onCleaned;
+  }
+
+  /** Starts or reconfigures the cleaner. Thread-safe. */
+  public void update(Config newConfig) {
+    lane.execute(() -> reconfigure(newConfig));
+  }
+
+  private void reconfigure(Config newConfig) {
+    if (newConfig.equals(config)) {
+      return;
+    }
+    config = newConfig;
+    CleanerThreads previous = cleanerThreads;
+    if (previous == null) {
+      startThreads(newConfig);
+    } else if (!reconfiguring) {
+      reconfiguring = true;
+      previous.stopAsync(() -> lane.execute(() -> onThreadsStopped(previous)));
+    }
+  }
+
+  /**
+   * Starts new threads once the old ones are idle, using the latest config, which may have changed
+   * again.
+   */
+  private void onThreadsStopped(CleanerThreads previous) {
+    reconfiguring = false;
+    previous.close();
+    Config newest = config;
+    if (newest != null) {
+      startThreads(newest);
+      log.info("Log cleaner was reconfigured threads={}", newest.threads());
+    }
+  }
+
+  private void startThreads(Config newConfig) {
+    CleanerThreads next =
+        new CleanerThreads(
+            newConfig, logManager, table, laneFactory.apply(newConfig.threads()), onCleaned, stats);
+    cleanerThreads = next;
+    next.start();
+  }
+
+  /** Returns the number of compactions completed since startup. Thread-safe. */
+  public long runCount() {
+    return stats.runs.sum();
+  }
+
+  /** Returns the total bytes read and written by compaction. Thread-safe. */
+  public long ioBytes() {
+    return stats.ioBytes.sum();
+  }
+
+  /** Returns the last known number of uncleanable logs. Thread-safe. */
+  public int uncleanableCount() {
+    return stats.uncleanable;
+  }
+
+  /** Returns the time since a cleaner thread last looked for work. Thread-safe. */
+  public long sinceLastRunMs() {
+    return lane.clock().monotonicMs() - stats.lastRunMs;
+  }
+
+  /** Aborts running compactions and stops the cleaner lanes. */
+  @Override
+  public void close() {
+    CleanerThreads last = cleanerThreads;
+    if (last != null) {
+      last.close();
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package io.castellan.server.kafka.partition.cleaner;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.cleaner.CleanableRange;
+import io.castellan.server.kafka.partition.Partition;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.storage.StorageException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.WeakHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Selects the next log to compact, and tracks which logs are in progress or uncleanable. Owned by
+ * the first cleaner lane.
+ */
+public final class LogCleanerManager {
+  private static final Logger log = LoggerFactory.getLogger(LogCleanerManager.class);
+
+  /** A log selected for compaction and its cleanable range. */
+  public record LogToClean(Partition partition, CleanableRange range) {}
+
+  private final Lane lane;
+  private final PartitionTable table;
+  private final Set<TopicPartition> inProgress = new HashSet<>();
+
+  /** The time until which each log with an aborted compaction is skipped. */
+  private final Map<TopicPartition, Long> backoffUntilMs = new HashMap<>();
+
+  /**
+   * The uncleanable logs. Keyed by instance, so that a recreated partition with the same name is
+   * cleaned again.
+   */
+  private final Map<Partition, String> uncleanable = new WeakHashMap<>();
+
+  LogCleanerManager(Lane lane, PartitionTable table) {
+    this.lane = lane;
+    this.table = table;
+  }
+
+  /**
+   * Marks the log with the highest dirty ratio as in progress and returns it, or returns null if no
+   * log needs cleaning.
+   */
+  @Nullable LogToClean grabDirtiestLog(long nowMs) {
+    lane.assertOwner();
+    backoffUntilMs.values().removeIf(until -> until <= lane.clock().monotonicMs());
+    LogToClean dirtiest = null;
+    for (PartitionProxy proxy : (Iterable<PartitionProxy>) table.all()::iterator) {
+      LogToClean candidate = toCandidate(proxy.partition(), nowMs);
+      if (candidate != null
+          && (dirtiest == null || candidate.range.dirtyRatio() > dirtiest.range.dirtyRatio())) {
+        dirtiest = candidate;
+      }
+    }
+    if (dirtiest != null) {
+      inProgress.add(dirtiest.partition.topicPartition());
+    }
+    return dirtiest;
+  }
+
+  private @Nullable LogToClean toCandidate(Partition partition, long nowMs) {
+    if (!partition.config().cleanupCompact()
+        || inProgress.contains(partition.topicPartition())
+        || backoffUntilMs.containsKey(partition.topicPartition())
+        || uncleanable.containsKey(partition)
+        || partition.isMoving()
+        || partition.isOffline()) {
+      return null;
+    }
+    try {
+      CleanableRange range = CleanableRange.of(partition.view(), partition.config(), nowMs);
+      return range.needsCleaning(partition.config()) ? new LogToClean(partition, range) : null;
+    } catch (StorageException e) {
+      if (e.isMissing()) {
+        partition.onReadFailure();
+      } else if (!e.isFull()) {
+        markUncleanable(partition, e);
+      }
+      return null;
+    }
+  }
+
+  /** Marks a log as no longer in progress. */
+  void release(Partition partition) {
+    lane.assertOwner();
+    inProgress.remove(partition.topicPartition());
+  }
+
+  /**
+   * Skips a log for a while, for example because its disk is full, so that other logs are cleaned
+   * first.
+   */
+  void backOff(Partition partition, long delayMs) {
+    lane.assertOwner();
+    backoffUntilMs.put(partition.topicPartition(), lane.clock().monotonicMs() + delayMs);
+  }
+
+  /** Marks a log as uncleanable until it is reopened, and logs the error once. */
+  void markUncleanable(Partition partition, Exception cause) {
+    lane.assertOwner();
+    if (uncleanable.putIfAbsent(partition, String.valueOf(cause.getMessage())) == null) {
+      log.error(
+          "Log is uncleanable and will grow without compaction until the broker restarts"
+              + " partition={} reason={}",
+          partition.topicPartition(),
+          cause.getMessage());
+    }
+  }
+
+  /** Returns the number of uncleanable logs. */
+  int uncleanableCount() {
+    lane.assertOwner();
+    return uncleanable.size();
+  }
+}

@@ -1,0 +1,143 @@
+package io.castellan.server.kafka.partition.move;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.log.AppendResult;
+import io.castellan.server.kafka.log.FetchIsolation;
+import io.castellan.server.kafka.log.LeaderEpochFileCache;
+import io.castellan.server.kafka.log.LogReadResult;
+import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.partition.LogDirMove;
+import io.castellan.server.storage.StorageException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.PooledByteBufAllocator;
+import java.io.IOException;
+
+/**
+ * Copies a log into its future log, one chunk at a time. Runs on the lane that currently owns the
+ * future log, and only reads the source.
+ */
+public final class FutureLogCopier {
+  /** Returned when the future log has caught up with the source. */
+  public static final int CAUGHT_UP = -1;
+
+  private static final int CHUNK_BYTES = 1 << 20;
+
+  /** The maximum number of chunks to copy while the partition's lane is blocked for the swap. */
+  private static final int MAX_FINAL_CHUNKS = 4;
+
+  /**
+   * Truncates the future log to where it diverges from the source (KIP-101). They can diverge if
+   * the future log is from an earlier process or the source was truncated during the move.
+   */
+  public void truncateToSource(LogDirMove move) {
+    PartitionLog future = future(move);
+    LogView source = move.partition().view();
+    move.setSourceTruncationCount(source.truncationCount());
+    long end = future.logEndOffset();
+    if (end == future.logStartOffset()) {
+      return;
+    }
+    long commonEndOffset = findCommonEndOffset(source, future.view());
+    if (commonEndOffset <= future.logStartOffset()) {
+      future.truncateFullyAndStartAt(source.logStartOffset(), 0);
+    } else if (commonEndOffset < end) {
+      future.truncateTo(commonEndOffset, 0);
+    }
+    move.deletions().deleteDue(Long.MAX_VALUE);
+  }
+
+  /** Returns the end offset of the last leader epoch that both logs have in common (KIP-279). */
+  private static long findCommonEndOffset(LogView one, LogView other) {
+    int epoch = Math.min(one.latestLeaderEpoch(), other.latestLeaderEpoch());
+    while (true) {
+      LeaderEpochFileCache.Entry end = one.endOffsetForEpoch(epoch);
+      LeaderEpochFileCache.Entry otherEnd = other.endOffsetForEpoch(end.epoch());
+      if (end.epoch() == otherEnd.epoch()) {
+        return Math.min(end.startOffset(), otherEnd.startOffset());
+      }
+      epoch = otherEnd.epoch();
+    }
+  }
+
+  /**
+   * Copies the next chunk.
+   *
+   * @return the number of bytes copied, or {@link #CAUGHT_UP}
+   */
+  public int copyChunk(LogDirMove move, long nowMs) {
+    PartitionLog future = future(move);
+    LogView source = move.partition().view();
+    if (source.truncationCount() != move.sourceTruncationCount()) {
+      truncateToSource(move);
+      return 0; // the next call takes a fresh view
+    }
+    long offset = future.logEndOffset();
+    if (offset < source.logStartOffset()) {
+      // The source's log start offset has passed the future log's end, so restart from there.
+      future.truncateFullyAndStartAt(source.logStartOffset(), nowMs);
+      move.deletions().deleteDue(Long.MAX_VALUE);
+      offset = future.logEndOffset();
+    }
+    LogReadResult read = source.read(offset, CHUNK_BYTES, FetchIsolation.LOG_END, true);
+    LogSlice slice = read.slice();
+    if (read.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER && !move.partition().log().isClosed()) {
+      throw StorageException.invalidState(
+          move.partition().log().directory(),
+          "a file was deleted during the move; start the move again");
+    }
+    if (slice == null) {
+      // If the offset was deleted after the view was taken, retry with the next view.
+      return read.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? 0 : CAUGHT_UP;
+    }
+    ByteBuf bytes = PooledByteBufAllocator.DEFAULT.directBuffer(slice.sizeInBytes());
+    try {
+      read(slice, bytes);
+      AppendResult result = future.append(bytes, -1, nowMs, AppendOrigin.REPLICATION);
+      if (result.error() != ErrorCode.NONE) {
+        throw StorageException.corrupt(
+            slice.path(),
+            slice.position(),
+            "cannot copy the batch to the future log: " + result.message());
+      }
+      return slice.sizeInBytes();
+    } finally {
+      bytes.release();
+      slice.release();
+    }
+  }
+
+  /**
+   * Copies the last few chunks while appends to the source are blocked.
+   *
+   * @return false if too much remains, so that the future log must keep catching up
+   */
+  boolean copyRemainder(LogDirMove move, long nowMs) {
+    for (int i = 0; i < MAX_FINAL_CHUNKS; i++) {
+      if (copyChunk(move, nowMs) == CAUGHT_UP) {
+        future(move).skipTo(move.partition().view().logEndOffset(), nowMs);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static PartitionLog future(LogDirMove move) {
+    PartitionLog future = move.future();
+    if (future == null) {
+      throw new IllegalStateException(
+          "The future log of " + move.topicPartition() + " is not open");
+    }
+    return future;
+  }
+
+  private static void read(LogSlice slice, ByteBuf into) {
+    try {
+      slice.readInto(into, 0, slice.sizeInBytes());
+    } catch (IOException e) {
+      throw StorageException.failed("read at position " + slice.position(), slice.path(), e);
+    }
+  }
+}

@@ -1,0 +1,356 @@
+package io.castellan.server.kafka.partition.move;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import io.castellan.server.kafka.partition.LogDirMove;
+import io.castellan.server.kafka.partition.LogDirectories;
+import io.castellan.server.kafka.partition.LogManager;
+import io.castellan.server.kafka.partition.Partition;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.ReplicaManager;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves logs between {@code log.dirs} while they are being written and read (KIP-113). A future log
+ * in {@code <partition>.<unique>-future} copies the source on a lane that may block on disk, and
+ * concurrent moves take turns. Once it has caught up, the partition's lane copies the last few
+ * records and swaps the logs.
+ *
+ * <p>After a crash, the move resumes from the existing future log when the partition is served
+ * again. A crash between the two renames of the swap leaves two identical logs, of which {@link
+ * LogDirectories} keeps one at startup.
+ *
+ * <p>Owned by its lane, except for methods marked thread-safe.
+ */
+public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ReplicaAlterLogDirsManager.class);
+  private static final long RETRY_MS = 1000;
+
+  /** The longest that a throttled move sleeps before it checks the rate again. */
+  private static final long THROTTLE_RECHECK_MS = 1000;
+
+  private final LogManager logManager;
+  private final PartitionTable table;
+  private final Lane lane;
+  private final FutureLogCopier copier = new FutureLogCopier();
+  private final LogMoveThrottler throttler;
+  private final ConcurrentHashMap<TopicPartition, LogDirMove> moves = new ConcurrentHashMap<>();
+  private boolean stopped;
+
+  /**
+   * Creates a manager.
+   *
+   * @param lane the owning lane, already started, which may block on disk
+   * @param bytesPerSecond a thread-safe supplier of the rate limit for all moves, {@link
+   *     Long#MAX_VALUE} for none
+   */
+  public ReplicaAlterLogDirsManager(
+      LogManager logManager, PartitionTable table, Lane lane, LongSupplier bytesPerSecond) {
+    this.logManager = logManager;
+    this.table = table;
+    this.lane = lane;
+    this.throttler = new LogMoveThrottler(bytesPerSecond);
+  }
+
+  /** Returns the moves in progress. Thread-safe. */
+  public Collection<LogDirMove> moves() {
+    return List.copyOf(moves.values());
+  }
+
+  /**
+   * Starts moving a partition's log to a directory. Thread-safe.
+   *
+   * @param directory the path from the client request
+   * @return {@code NONE} if the log is there or being moved there; {@code LOG_DIR_NOT_FOUND} if the
+   *     path is not in {@code log.dirs}; {@code INVALID_TOPIC_EXCEPTION} if the topic name is too
+   *     long for a future log; {@code KAFKA_STORAGE_ERROR} if either directory is offline; {@code
+   *     REPLICA_NOT_AVAILABLE} if the partition is not hosted here, in which case it will be
+   *     created in that directory if it is assigned later
+   */
+  public ErrorCode move(TopicPartition topicPartition, String directory) {
+    LogDirectories directories = logManager.directories();
+    Path path = directories.findConfiguredPath(directory);
+    if (path == null) {
+      return ErrorCode.LOG_DIR_NOT_FOUND;
+    }
+    LogDirectory target = directories.online(path);
+    if (target == null) {
+      return ErrorCode.KAFKA_STORAGE_ERROR;
+    }
+    PartitionProxy proxy = table.find(topicPartition);
+    if (proxy == null) {
+      directories.setPreferredDirectory(topicPartition, target);
+      return ErrorCode.REPLICA_NOT_AVAILABLE;
+    }
+    Partition partition = proxy.partition();
+    if (partition.isOffline()) {
+      return ErrorCode.KAFKA_STORAGE_ERROR;
+    }
+    LogDirMove existing = moves.get(topicPartition);
+    if (existing != null && existing.target() == target) {
+      return ErrorCode.NONE;
+    }
+    cancel(topicPartition);
+    if (!partition.logDirectory().equals(target.path())) {
+      if (!LogDirectory.canMove(topicPartition)) {
+        log.warn(
+            "Cannot move the log to another directory because the topic name is too long"
+                + " partition={}",
+            topicPartition);
+        return ErrorCode.INVALID_TOPIC_EXCEPTION;
+      }
+      startMove(new LogDirMove(partition, target, null, lane));
+    }
+    return ErrorCode.NONE;
+  }
+
+  /** Resumes a move that a previous process started, once the partition is served. */
+  @Override
+  public void onRoleChanged(Partition partition) {
+    TopicPartition topicPartition = partition.topicPartition();
+    LogDirectories.FutureLogLocation futureLog =
+        logManager.directories().takeFutureLog(topicPartition);
+    if (futureLog != null) {
+      startMove(new LogDirMove(partition, futureLog.directory(), futureLog.path(), lane));
+    }
+  }
+
+  private void startMove(LogDirMove move) {
+    if (moves.putIfAbsent(move.topicPartition(), move) == null) {
+      log.info(
+          "Moving log to another directory partition={} from={} to={}",
+          move.topicPartition(),
+          move.partition().logDirectory(),
+          move.targetDirectory());
+      Partition partition = move.partition();
+      partition
+          .lane()
+          .execute(
+              () -> {
+                partition.onMoveStarted(move);
+                lane.execute(() -> runStep(move, () -> open(move)));
+              });
+    }
+  }
+
+  /** Cancels a partition's move, if there is one. Thread-safe. */
+  public void cancel(TopicPartition topicPartition) {
+    LogDirMove move = moves.remove(topicPartition);
+    if (move != null) {
+      move.cancel();
+      resumeCompaction(move);
+      log.info("Cancelled the move to another log directory partition={}", topicPartition);
+    }
+  }
+
+  @Override
+  public void onDeleted(TopicPartition topicPartition) {
+    cancel(topicPartition);
+  }
+
+  private static void resumeCompaction(LogDirMove move) {
+    Partition partition = move.partition();
+    partition.lane().execute(() -> partition.onMoveEnded(move));
+  }
+
+  private void open(LogDirMove move) {
+    Path existingDirectory = move.existingDirectory();
+    if (existingDirectory != null
+        && move.partition().logDirectory().equals(move.targetDirectory())) {
+      // The log is already in the target directory, so this future log is obsolete.
+      move.cancel();
+    }
+    move.setFutureLog(
+        move.target()
+            .openFuture(
+                move.topicPartition(),
+                existingDirectory,
+                move.partition().config(),
+                move.deletions(),
+                move::assertOwner,
+                lane.clock().wallClockMs()));
+    copier.truncateToSource(move);
+    copyNextChunk(move);
+  }
+
+  private void copyNextChunk(LogDirMove move) {
+    if (move.isCancelled()) {
+      discard(move);
+      return;
+    }
+    long throttleMs = throttler.throttleTimeMs(lane.clock().nanoTime());
+    if (throttleMs > 0) {
+      lane.schedule(
+          Math.min(throttleMs, THROTTLE_RECHECK_MS),
+          () -> runStep(move, () -> copyNextChunk(move)));
+      return;
+    }
+    int copied = copier.copyChunk(move, lane.clock().wallClockMs());
+    if (copied != FutureLogCopier.CAUGHT_UP) {
+      throttler.record(copied, lane.clock().nanoTime());
+      lane.execute(() -> runStep(move, () -> copyNextChunk(move)));
+      return;
+    }
+    PartitionLog future = future(move);
+    future.flush();
+    Uuid topicId = move.partition().topicId();
+    if (topicId != null) {
+      PartitionMetadataFile.write(future.directory(), topicId);
+    }
+    Lane partitionLane = move.partition().lane();
+    move.transferTo(partitionLane);
+    partitionLane.execute(() -> runStep(move, () -> swap(move)));
+  }
+
+  /**
+   * Copies the remaining records and swaps the logs. Runs on the partition's lane, so no append can
+   * interleave.
+   */
+  private void swap(LogDirMove move) {
+    Partition partition = move.partition();
+    boolean unavailable = partition.isOffline() || partition.log().isClosed();
+    if (unavailable) {
+      move.cancel();
+    }
+    partition.commitAppends();
+    if (move.isCancelled() || !copier.copyRemainder(move, partition.lane().clock().wallClockMs())) {
+      move.transferTo(lane);
+      lane.execute(() -> runStep(move, () -> copyNextChunk(move)));
+      return;
+    }
+    logManager.replaceLog(partition, future(move), move.target());
+    partition.onMoveEnded(move);
+    moves.remove(move.topicPartition(), move);
+    log.info(
+        "Moved log to another directory partition={} to={} logEndOffset={}",
+        move.topicPartition(),
+        move.targetDirectory(),
+        partition.view().logEndOffset());
+  }
+
+  private static PartitionLog future(LogDirMove move) {
+    PartitionLog future = move.future();
+    if (future == null) {
+      throw new IllegalStateException(
+          "The future log of " + move.topicPartition() + " is not open");
+    }
+    return future;
+  }
+
+  /** Deletes the future log of a cancelled move. The source log has all its records. */
+  private void discard(LogDirMove move) {
+    // repeated, because the move may have been cancelled before the partition registered it
+    resumeCompaction(move);
+    PartitionLog future = move.future();
+    if (future != null) {
+      move.target().deleteNow(future);
+    }
+  }
+
+  /**
+   * Runs a step on the lane that owns the move. A disk failure ends the move, and a full disk
+   * postpones it.
+   */
+  private void runStep(LogDirMove move, Runnable work) {
+    if (move.isOwnedBy(lane) && stopped) {
+      closeFutureLog(move);
+      return;
+    }
+    try {
+      work.run();
+    } catch (StorageException e) {
+      onFailure(move, e);
+    }
+  }
+
+  private void onFailure(LogDirMove move, StorageException e) {
+    if (e.isFull()) {
+      log.warn(
+          "Move to another log directory is waiting for disk space or file descriptors partition={}"
+              + " reason={}",
+          move.topicPartition(),
+          e.getMessage());
+      move.transferTo(lane);
+      lane.execute(() -> lane.schedule(RETRY_MS, () -> runStep(move, () -> retry(move))));
+      return;
+    }
+    moves.remove(move.topicPartition(), move);
+    resumeCompaction(move);
+    log.error("Move to another log directory failed partition={}", move.topicPartition(), e);
+    PartitionLog future = move.future();
+    if (future != null && !future.isClosed()) {
+      move.transferTo(lane);
+      lane.execute(future::closeWithoutFlush);
+    }
+    Path path = e.path();
+    if (e.getCause() != null && path != null) {
+      boolean inTarget = path.startsWith(move.targetDirectory());
+      LogDirectory failedDirectory =
+          inTarget ? move.target() : logManager.directoryOf(move.partition());
+      if (failedDirectory != null) {
+        logManager.onDiskFailure(failedDirectory, e);
+      }
+    }
+  }
+
+  private void retry(LogDirMove move) {
+    if (move.future() == null) {
+      open(move);
+    } else {
+      copyNextChunk(move);
+    }
+  }
+
+  /**
+   * Stops all moves and keeps their future logs for the next startup. Call before the logs are
+   * closed.
+   */
+  @Override
+  public void close() {
+    CountDownLatch done = new CountDownLatch(1);
+    lane.execute(
+        () -> {
+          stopped = true;
+          for (LogDirMove move : moves.values()) {
+            closeFutureLog(move);
+          }
+          done.countDown();
+        });
+    try {
+      if (!done.await(30, TimeUnit.SECONDS)) {
+        log.warn(
+            "Log directory moves did not stop within 30 s; the next startup will recover their"
+                + " future logs");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void closeFutureLog(LogDirMove move) {
+    @Nullable PartitionLog future = move.future();
+    try {
+      if (future != null && move.isOwnedBy(lane) && !future.isClosed()) {
+        future.close();
+      }
+    } catch (StorageException e) {
+      log.warn("Failed to close the future log partition={}", move.topicPartition(), e);
+    }
+  }
+}

@@ -1,0 +1,186 @@
+package io.castellan.server.kafka.replication.fetcher;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.server.kafka.common.TopicPartition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * The follower's side of an incremental fetch session (KIP-227). It tracks what the leader has
+ * cached, so that each request lists only the partitions that changed. It has no clock and does no
+ * I/O.
+ *
+ * <p>The cost of building a request is proportional to the number of changed partitions, because
+ * few of the thousands fetched from one leader are written at a time.
+ */
+final class FollowerFetchSession {
+  private static final int NO_SESSION = 0;
+  private static final int INITIAL_EPOCH = 0;
+
+  /**
+   * The fetch parameters of one partition.
+   *
+   * @param topicId the topic id, or zero if the topic has none
+   */
+  record Entry(TopicPartition topicPartition, Uuid topicId, Fetch.Request.Partition partition) {}
+
+  /**
+   * The session fields and partition lists of one Fetch request.
+   *
+   * @param usesTopicIds whether topics are identified by id
+   */
+  record RequestData(
+      int sessionId,
+      int sessionEpoch,
+      boolean usesTopicIds,
+      List<Fetch.Request.Topic> topics,
+      List<Fetch.Request.ForgottenTopic> forgotten) {}
+
+  private final Map<TopicPartition, Entry> current = new LinkedHashMap<>();
+  private final Map<TopicPartition, Entry> sent = new HashMap<>();
+
+  /** The partitions for which {@code current} and {@code sent} may differ. */
+  private final Set<TopicPartition> changed = new LinkedHashSet<>();
+
+  /** The number of partitions in {@code current} that have no topic id. */
+  private int missingTopicIdCount;
+
+  private boolean sentWithTopicIds;
+  private int id = NO_SESSION;
+  private int epoch = INITIAL_EPOCH;
+
+  /** Adds or updates a partition, starting with the next request. */
+  void put(Entry entry) {
+    remove(entry.topicPartition());
+    current.put(entry.topicPartition(), entry);
+    changed.add(entry.topicPartition());
+    missingTopicIdCount += entry.topicId().isZero() ? 1 : 0;
+  }
+
+  /** Removes a partition, starting with the next request. */
+  void remove(TopicPartition partition) {
+    Entry previous = current.remove(partition);
+    if (previous != null) {
+      changed.add(partition);
+      missingTopicIdCount -= previous.topicId().isZero() ? 1 : 0;
+    }
+  }
+
+  /** Returns true if there are no partitions to fetch. */
+  boolean isEmpty() {
+    return current.isEmpty();
+  }
+
+  /**
+   * Builds the session data for the next request.
+   *
+   * @param topicIdsSupported whether the Fetch version supports topic ids; they are used only if
+   *     every topic has one
+   */
+  RequestData next(boolean topicIdsSupported) {
+    boolean usesTopicIds = topicIdsSupported && missingTopicIdCount == 0;
+    if (usesTopicIds != sentWithTopicIds) {
+      epoch = INITIAL_EPOCH; // a session cannot switch between topic names and topic ids
+    }
+    List<Entry> toSend = new ArrayList<>();
+    List<Entry> toForget = new ArrayList<>();
+    if (epoch == INITIAL_EPOCH) {
+      toSend.addAll(current.values());
+      sent.clear();
+      sent.putAll(current);
+    } else {
+      for (TopicPartition partition : changed) {
+        Entry latest = current.get(partition);
+        Entry previous = latest == null ? sent.remove(partition) : sent.put(partition, latest);
+        if (latest != null && !latest.equals(previous)) {
+          toSend.add(latest);
+        }
+        // Without topic ids, forgetting a deleted topic would also remove its recreated successor
+        // (KIP-516).
+        if (previous != null
+            && (latest == null || (usesTopicIds && !latest.topicId().equals(previous.topicId())))) {
+          toForget.add(previous);
+        }
+      }
+    }
+    changed.clear();
+    sentWithTopicIds = usesTopicIds;
+    return new RequestData(
+        id,
+        epoch,
+        usesTopicIds,
+        byTopic(toSend, usesTopicIds, Fetch.Request.Topic::new, Entry::partition),
+        byTopic(
+            toForget,
+            usesTopicIds,
+            Fetch.Request.ForgottenTopic::new,
+            partition -> partition.topicPartition().partition()));
+  }
+
+  /** Identifies a topic in a request, by either name or id. */
+  private record Topic(String name, Uuid id) {}
+
+  /** Creates a request's topic entry from a name, an id and partitions. */
+  private interface TopicFactory<T, P> {
+    T of(String name, Uuid id, List<P> partitions);
+  }
+
+  private static <T, P> List<T> byTopic(
+      List<Entry> partitions,
+      boolean usesTopicIds,
+      TopicFactory<T, P> topicOf,
+      Function<Entry, P> partitionOf) {
+    Map<Topic, List<P>> topics = new LinkedHashMap<>();
+    for (Entry entry : partitions) {
+      topics
+          .computeIfAbsent(
+              usesTopicIds
+                  ? new Topic("", entry.topicId())
+                  : new Topic(entry.topicPartition().topic(), Uuid.ZERO),
+              topic -> new ArrayList<>())
+          .add(partitionOf.apply(entry));
+    }
+    List<T> result = new ArrayList<>(topics.size());
+    topics.forEach(
+        (topic, topicPartitions) ->
+            result.add(topicOf.of(topic.name(), topic.id(), topicPartitions)));
+    return result;
+  }
+
+  /**
+   * Updates the session from a Fetch response.
+   *
+   * @return false on a session error, in which case the next request is a full fetch
+   */
+  boolean handleResponse(ErrorCode error, int sessionId) {
+    if (error != ErrorCode.NONE) {
+      reset(error == ErrorCode.FETCH_SESSION_ID_NOT_FOUND ? NO_SESSION : id);
+      return false;
+    }
+    if (sessionId == NO_SESSION) {
+      reset(NO_SESSION);
+    } else {
+      id = sessionId;
+      epoch = epoch == Integer.MAX_VALUE ? 1 : epoch + 1;
+    }
+    return true;
+  }
+
+  /** Handles a failed request: the next request closes this session and asks for a new one. */
+  void onFailure() {
+    reset(id);
+  }
+
+  private void reset(int sessionIdToClose) {
+    id = sessionIdToClose;
+    epoch = INITIAL_EPOCH;
+  }
+}

@@ -1,0 +1,110 @@
+package io.castellan.server.kafka.replication.fetcher;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.partition.FollowerAction;
+import io.castellan.server.kafka.partition.FollowerPartitionProxy;
+import io.castellan.server.kafka.replication.core.FollowerSyncState;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A replica fetcher's state for one partition, including the next request to send for it. Owned by
+ * the fetcher's event loop.
+ */
+final class PartitionFetchState {
+  private static final long UNKNOWN = -1;
+
+  private final FollowerPartitionProxy partition;
+  private FollowerAction.@Nullable SendRequest pendingRequest;
+  private int firstFetchNumber;
+  private boolean outOfRange;
+  private long leaderEndOffset = UNKNOWN;
+  private ErrorCode lastError = ErrorCode.NONE;
+
+  PartitionFetchState(FollowerPartitionProxy partition) {
+    this.partition = partition;
+  }
+
+  FollowerPartitionProxy partition() {
+    return partition;
+  }
+
+  /**
+   * Returns the request to send to the leader, or null while the partition is processing a response
+   * or backing off.
+   */
+  FollowerAction.@Nullable SendRequest pendingRequest() {
+    return pendingRequest;
+  }
+
+  /**
+   * Sets the next request to send for this partition.
+   *
+   * @param fetch the sequence number of the first Fetch that can include it
+   */
+  void setPendingRequest(FollowerAction.SendRequest next, int fetch) {
+    clearPendingRequest();
+    pendingRequest = next;
+    firstFetchNumber = fetch;
+  }
+
+  /** Clears the request while the partition processes a response or backs off. */
+  void clearPendingRequest() {
+    pendingRequest = null;
+    outOfRange = false;
+    leaderEndOffset = UNKNOWN;
+  }
+
+  /**
+   * Returns true if the Fetch with this sequence number carried the partition's current request.
+   */
+  boolean isIncludedIn(int fetch) {
+    return pendingFetch() != null && firstFetchNumber <= fetch;
+  }
+
+  /** Records the leader's error code. Returns true if it differs from the previous one. */
+  boolean onError(ErrorCode error) {
+    boolean changed = error != lastError;
+    lastError = error;
+    return changed;
+  }
+
+  /**
+   * Handles OFFSET_OUT_OF_RANGE: the leader's log end and start offsets must be listed before
+   * fetching resumes.
+   */
+  void onOutOfRange() {
+    outOfRange = true;
+  }
+
+  boolean isOutOfRange() {
+    return outOfRange && pendingRequest != null;
+  }
+
+  /**
+   * Returns the leader's log end offset, listed after OFFSET_OUT_OF_RANGE, or -1 until it is known.
+   */
+  long leaderEndOffset() {
+    return leaderEndOffset;
+  }
+
+  void setLeaderEndOffset(long offset) {
+    leaderEndOffset = offset;
+  }
+
+  /** Returns the pending fetch, or null if the partition needs another kind of request first. */
+  FollowerSyncState.@Nullable Fetch pendingFetch() {
+    return !outOfRange
+            && pendingRequest != null
+            && pendingRequest.step() instanceof FollowerSyncState.Fetch fetch
+        ? fetch
+        : null;
+  }
+
+  /** Returns the pending OffsetForLeaderEpoch lookup, or null if there is none. */
+  FollowerSyncState.@Nullable FetchEpochEndOffset pendingEpochLookup() {
+    return pendingRequest != null
+            && pendingRequest.step() instanceof FollowerSyncState.FetchEpochEndOffset end
+        ? end
+        : null;
+  }
+}

@@ -1,0 +1,514 @@
+package io.castellan.server.kafka.replication.fetcher;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.message.ListOffsets;
+import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.interbroker.BrokerApiVersions;
+import io.castellan.server.kafka.interbroker.InterBrokerCallback;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.interbroker.ReplicaFetcherVersions;
+import io.castellan.server.kafka.partition.FollowerAction;
+import io.castellan.server.kafka.partition.FollowerPartitionProxy;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.Future;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches from one leader for a set of follower partitions, with one request in flight at a time.
+ * Owned by its event loop.
+ *
+ * <p>Each partition processes its part of a response on its own lane. The next request waits for
+ * all of them, because a fetch offset tells the leader that every earlier record is in the
+ * follower's log.
+ */
+final class ReplicaFetcher {
+  private static final Logger log = LoggerFactory.getLogger(ReplicaFetcher.class);
+
+  private final int leader;
+  private final EventLoop loop;
+  private final ReplicaFetcherConfig config;
+  private final Supplier<@Nullable InterBrokerClient> linkFactory;
+  private final LeaderRequestBuilder requests;
+  private final LeaderResponseHandler responseHandler = new LeaderResponseHandler(this);
+  private final Map<TopicPartition, PartitionFetchState> partitions = new HashMap<>();
+
+  /**
+   * The partitions that need a ListOffsets or OffsetForLeaderEpoch request before they can fetch.
+   */
+  private final Set<PartitionFetchState> needOffsetLookup = new LinkedHashSet<>();
+
+  private final Map<Uuid, String> topicNames = new HashMap<>();
+  private final FollowerFetchSession session = new FollowerFetchSession();
+
+  /** Set when some partitions may no longer follow this leader in the same epoch. */
+  private volatile boolean hasStalePartitions;
+
+  /** The number of Fetch requests sent, used as their sequence number. */
+  private int fetchCount;
+
+  /** Whether the replication throttle excluded partitions from the last fetch. */
+  private boolean throttled;
+
+  private @Nullable InterBrokerClient link;
+
+  /** The request versions negotiated on this link; null until the ApiVersions response arrives. */
+  private @Nullable ReplicaFetcherVersions versions;
+
+  /**
+   * The number of partitions still processing a response. No request is sent until it is zero and
+   * no request is in flight.
+   */
+  private int partitionsInProgress;
+
+  private boolean requestInFlight;
+  private boolean backingOff;
+  private boolean closed;
+  private String lastFailure = "";
+
+  /**
+   * Creates a fetcher with no partitions.
+   *
+   * @param linkFactory creates a link to the leader on this event loop, or returns null if the
+   *     leader's address is unknown
+   */
+  ReplicaFetcher(
+      int leader,
+      EventLoop loop,
+      ReplicaFetcherConfig config,
+      Supplier<Long> brokerEpoch,
+      Supplier<@Nullable InterBrokerClient> linkFactory) {
+    this.leader = leader;
+    this.loop = loop;
+    this.config = config;
+    this.linkFactory = linkFactory;
+    this.requests = new LeaderRequestBuilder(config, brokerEpoch);
+  }
+
+  /**
+   * Adds a partition, replacing any earlier state for it. Thread-safe. A stale proxy is ignored,
+   * because a transferred partition may arrive after its successor from a newer epoch.
+   */
+  void add(FollowerPartitionProxy partition) {
+    loop.execute(
+        () -> {
+          if (closed || !partition.isCurrent()) {
+            return;
+          }
+          PartitionFetchState fetchState = new PartitionFetchState(partition);
+          PartitionFetchState previous = partitions.put(partition.topicPartition(), fetchState);
+          if (previous != null) {
+            needOffsetLookup.remove(previous);
+          }
+          runOnPartition(fetchState, partition::resume);
+        });
+  }
+
+  /**
+   * Notes that a partition has changed its leader or leader epoch and must be dropped before the
+   * next request. Thread-safe.
+   */
+  void markStalePartitions() {
+    if (!hasStalePartitions) {
+      hasStalePartitions = true;
+    }
+  }
+
+  /**
+   * Removes the matching partitions so that other fetchers can take them. Thread-safe.
+   *
+   * @param consumer receives each removed partition and resumes it from its log end offset
+   */
+  void transferPartitions(
+      Predicate<TopicPartition> filter, Consumer<FollowerPartitionProxy> consumer) {
+    loop.execute(
+        () -> {
+          List<PartitionFetchState> moved =
+              partitions.values().stream()
+                  .filter(fetchState -> filter.test(fetchState.partition().topicPartition()))
+                  .toList();
+          for (PartitionFetchState fetchState : moved) {
+            partitions.remove(fetchState.partition().topicPartition());
+            session.remove(fetchState.partition().topicPartition());
+            needOffsetLookup.remove(fetchState);
+            consumer.accept(fetchState.partition());
+          }
+          maybeSendRequest();
+        });
+  }
+
+  /**
+   * Shuts down the fetcher. Thread-safe.
+   *
+   * @return a future that completes once no more responses will be passed to partitions
+   */
+  Future<?> close() {
+    return loop.submit(
+        () -> {
+          closed = true;
+          partitions.clear();
+          disconnect();
+        });
+  }
+
+  private void disconnect() {
+    if (link != null) {
+      link.close();
+      link = null;
+    }
+    versions = null;
+  }
+
+  /**
+   * Runs a step on the partition's lane, and holds back the next request until the step reports the
+   * partition's next action.
+   */
+  void runOnPartition(PartitionFetchState fetchState, Consumer<Consumer<FollowerAction>> step) {
+    fetchState.clearPendingRequest();
+    needOffsetLookup.remove(fetchState);
+    partitionsInProgress++;
+    step.accept(
+        next -> {
+          if (loop.inEventLoop()) {
+            onPartitionReady(fetchState, next);
+          } else {
+            loop.execute(() -> onPartitionReady(fetchState, next));
+          }
+        });
+  }
+
+  private void onPartitionReady(PartitionFetchState fetchState, FollowerAction next) {
+    partitionsInProgress--;
+    if (partitions.get(fetchState.partition().topicPartition()) == fetchState) {
+      // otherwise it was replaced or removed
+      applyNextAction(fetchState, next);
+    }
+    maybeSendRequest();
+  }
+
+  private void applyNextAction(PartitionFetchState fetchState, FollowerAction next) {
+    if (next instanceof FollowerAction.SendRequest request) {
+      fetchState.setPendingRequest(request, fetchCount + 1);
+      if (fetchState.pendingFetch() != null) {
+        addToSession(fetchState);
+      } else {
+        queueOffsetLookup(fetchState);
+      }
+    } else if (next instanceof FollowerAction.BackOff) {
+      backOffPartition(fetchState);
+    } else {
+      partitions.remove(fetchState.partition().topicPartition());
+      session.remove(fetchState.partition().topicPartition());
+    }
+  }
+
+  private void addToSession(PartitionFetchState fetchState) {
+    FollowerFetchSession.Entry entry = requests.sessionEntry(fetchState);
+    session.put(entry);
+    String topic = entry.topicPartition().topic();
+    if (!topic.equals(topicNames.put(entry.topicId(), topic))
+        && topicNames.size() > 2 * partitions.size()) {
+      topicNames.clear(); // most of the cached topics are no longer fetched
+      for (PartitionFetchState state : partitions.values()) {
+        topicNames.put(state.partition().topicId(), state.partition().topicPartition().topic());
+      }
+    }
+  }
+
+  /**
+   * Takes the partition out of the fetch session until its ListOffsets or OffsetForLeaderEpoch
+   * request completes.
+   */
+  private void queueOffsetLookup(PartitionFetchState fetchState) {
+    session.remove(fetchState.partition().topicPartition());
+    needOffsetLookup.add(fetchState);
+  }
+
+  /** Handles OFFSET_OUT_OF_RANGE for a partition's fetch offset. */
+  void onOutOfRange(PartitionFetchState fetchState) {
+    fetchState.onOutOfRange();
+    queueOffsetLookup(fetchState);
+  }
+
+  /**
+   * Returns the partition that a Fetch response entry belongs to, or null if its request has
+   * changed since that Fetch was sent.
+   *
+   * @param topic the topic name, or null to look it up by topic id
+   */
+  @Nullable PartitionFetchState findRequested(
+      int fetchNumber, @Nullable String topic, Uuid topicId, int partition) {
+    String name = topic == null ? topicNames.get(topicId) : topic;
+    PartitionFetchState fetchState =
+        name == null ? null : partitions.get(new TopicPartition(name, partition));
+    return fetchState != null
+            && fetchState.isIncludedIn(fetchNumber)
+            && (topic != null || fetchState.partition().topicId().equals(topicId))
+        ? fetchState
+        : null;
+  }
+
+  /** Excludes a partition from requests for {@code replica.fetch.backoff.ms}. */
+  void backOffPartition(PartitionFetchState fetchState) {
+    fetchState.clearPendingRequest();
+    needOffsetLookup.remove(fetchState);
+    session.remove(fetchState.partition().topicPartition());
+    loop.schedule(
+        () -> {
+          if (!closed && partitions.get(fetchState.partition().topicPartition()) == fetchState) {
+            runOnPartition(fetchState, fetchState.partition()::resume);
+          }
+        },
+        config.backoffMs(),
+        TimeUnit.MILLISECONDS);
+  }
+
+  /** Sends the next request to the leader unless the fetcher is busy, backing off or closed. */
+  private void maybeSendRequest() {
+    if (requestInFlight || partitionsInProgress > 0 || backingOff || closed) {
+      return;
+    }
+    if (hasStalePartitions) {
+      // cleared before the scan, so that a concurrent change triggers another scan
+      hasStalePartitions = false;
+      partitions.values().removeIf(this::removeIfStale);
+    }
+    if (partitions.isEmpty()) {
+      session.onFailure();
+      disconnect();
+      return;
+    }
+    ReplicaFetcherVersions supported = versions;
+    if (supported == null) {
+      negotiateVersions();
+      return;
+    }
+    if (needOffsetLookup.isEmpty()) {
+      applyThrottle();
+      if (!session.isEmpty()) {
+        fetch(supported);
+      } else if (throttled) {
+        backOff();
+      }
+      return;
+    }
+    List<PartitionFetchState> needEndOffset =
+        select(fetchState -> fetchState.isOutOfRange() && fetchState.leaderEndOffset() < 0);
+    List<PartitionFetchState> needStartOffset =
+        select(fetchState -> fetchState.isOutOfRange() && fetchState.leaderEndOffset() >= 0);
+    List<PartitionFetchState> needEpochEnd =
+        select(fetchState -> fetchState.pendingEpochLookup() != null);
+    if (!needEndOffset.isEmpty()) {
+      listOffsets(supported, needEndOffset, true);
+    } else if (!needStartOffset.isEmpty()) {
+      listOffsets(supported, needStartOffset, false);
+    } else if (!needEpochEnd.isEmpty()) {
+      send(
+          ApiKey.OFFSET_FOR_LEADER_EPOCH,
+          supported.offsetForLeaderEpoch(),
+          requests.offsetForLeaderEpoch(needEpochEnd),
+          OffsetForLeaderEpoch.Response.class,
+          response -> responseHandler.handle(response, needEpochEnd));
+    }
+  }
+
+  private boolean removeIfStale(PartitionFetchState fetchState) {
+    if (fetchState.partition().isCurrent()) {
+      return false;
+    }
+    session.remove(fetchState.partition().topicPartition());
+    needOffsetLookup.remove(fetchState);
+    return true;
+  }
+
+  /**
+   * Removes throttled partitions from the next fetch and adds back those that are no longer
+   * throttled.
+   */
+  private void applyThrottle() {
+    boolean throttleEnabled = config.throttle().isEnabled();
+    if (!throttleEnabled && !throttled) {
+      return;
+    }
+    throttled = false;
+    for (PartitionFetchState fetchState : partitions.values()) {
+      TopicPartition partition = fetchState.partition().topicPartition();
+      if (fetchState.pendingFetch() == null) {
+        continue;
+      }
+      if (throttleEnabled
+          && fetchState.partition().isLagging()
+          && config.throttle().shouldThrottle(partition)) {
+        throttled = true;
+        session.remove(partition);
+      } else {
+        addToSession(fetchState);
+      }
+    }
+  }
+
+  /** Counts fetched bytes against the follower replication quota. */
+  void recordFetchedBytes(PartitionFetchState fetchState, int bytes) {
+    config.throttle().record(fetchState.partition().topicPartition(), bytes);
+  }
+
+  /**
+   * Sends ApiVersions so that a leader on an older release gets request versions that it supports.
+   */
+  private void negotiateVersions() {
+    InterBrokerClient connection = getOrCreateLink();
+    if (connection == null) {
+      return;
+    }
+    requestInFlight = true;
+    BrokerApiVersions.fetch(
+        connection,
+        supported -> {
+          requestInFlight = false;
+          versions = config.versions().limitedTo(supported);
+          if (versions == null) {
+            onFailure(
+                "the leader runs a Kafka release older than 2.7; set inter.broker.protocol.version"
+                    + " to that release");
+          } else {
+            maybeSendRequest();
+          }
+        },
+        reason -> {
+          requestInFlight = false;
+          onFailure(reason);
+        });
+  }
+
+  private List<PartitionFetchState> select(Predicate<PartitionFetchState> entry) {
+    return needOffsetLookup.stream().filter(entry).toList();
+  }
+
+  private void listOffsets(
+      ReplicaFetcherVersions supported, List<PartitionFetchState> outOfRange, boolean latest) {
+    send(
+        ApiKey.LIST_OFFSETS,
+        supported.listOffsets(),
+        requests.listOffsets(outOfRange, latest),
+        ListOffsets.Response.class,
+        response -> responseHandler.handle(response, outOfRange, latest));
+  }
+
+  private void fetch(ReplicaFetcherVersions supported) {
+    int number = ++fetchCount;
+    FollowerFetchSession.RequestData sessionRequest = session.next(supported.fetchesById());
+    send(
+        ApiKey.FETCH,
+        sessionRequest.usesTopicIds() ? supported.fetch() : supported.fetchByName(),
+        requests.fetch(sessionRequest, supported),
+        Fetch.Response.class,
+        response -> onFetched(response, number, sessionRequest.usesTopicIds()));
+  }
+
+  private void onFetched(Fetch.Response response, int fetchNumber, boolean usesTopicIds) {
+    ErrorCode error = ErrorCode.forCode(response.errorCode());
+    if (session.handleResponse(error, response.sessionId())) {
+      responseHandler.handle(response, fetchNumber, usesTopicIds);
+    } else if (error != ErrorCode.FETCH_SESSION_ID_NOT_FOUND) {
+      log.info(
+          "Leader returned a fetch session error, retrying with a full fetch leader={} error={}",
+          leader,
+          error);
+      backOff();
+    }
+  }
+
+  private @Nullable InterBrokerClient getOrCreateLink() {
+    if (link == null) {
+      link = linkFactory.get();
+    }
+    if (link == null) {
+      onFailure("the address of broker " + leader + " is unknown");
+    }
+    return link;
+  }
+
+  private <Q extends Record, R extends Record> void send(
+      ApiKey api, int version, Q request, Class<R> responseType, Consumer<R> consumer) {
+    InterBrokerClient connection = getOrCreateLink();
+    if (connection == null) {
+      return;
+    }
+    requestInFlight = true;
+    connection.send(
+        api,
+        version,
+        request,
+        responseType,
+        new InterBrokerCallback<R>() {
+          @Override
+          public void onResponse(R response) {
+            requestInFlight = false;
+            lastFailure = "";
+            partitionsInProgress++; // blocks the next request until the whole response is
+            // dispatched
+            if (!closed) {
+              consumer.accept(response);
+            }
+            partitionsInProgress--;
+            maybeSendRequest();
+          }
+
+          @Override
+          public void onFailure(String reason) {
+            requestInFlight = false;
+            ReplicaFetcher.this.onFailure(reason);
+          }
+        });
+  }
+
+  private void onFailure(String reason) {
+    if (closed) {
+      return;
+    }
+    if (!reason.equals(lastFailure)) {
+      lastFailure = reason;
+      log.warn(
+          "Replica fetcher cannot fetch from the leader and will retry leader={} partitions={}"
+              + " reason={}",
+          leader,
+          partitions.size(),
+          reason);
+    }
+    session.onFailure();
+    disconnect(); // the leader's address may have changed
+    backOff();
+  }
+
+  /** Suspends all requests to the leader for {@code replica.fetch.backoff.ms}. */
+  void backOff() {
+    if (!backingOff) {
+      backingOff = true;
+      loop.schedule(
+          () -> {
+            backingOff = false;
+            maybeSendRequest();
+          },
+          config.backoffMs(),
+          TimeUnit.MILLISECONDS);
+    }
+  }
+
+  int leader() {
+    return leader;
+  }
+}

@@ -1,0 +1,31 @@
+package io.castellan.server.kafka.replication.fetcher;
+
+import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
+import io.castellan.server.kafka.interbroker.ReplicaFetcherVersions;
+
+/**
+ * The config of the replica fetchers.
+ *
+ * @param brokerId this broker's id
+ * @param fetchersPerLeader {@code num.replica.fetchers}
+ * @param maxWaitMs {@code replica.fetch.wait.max.ms}
+ * @param minBytes {@code replica.fetch.min.bytes}
+ * @param maxPartitionBytes {@code replica.fetch.max.bytes}
+ * @param maxResponseBytes {@code replica.fetch.response.max.bytes}
+ * @param backoffMs {@code replica.fetch.backoff.ms}: the delay before retrying a partition or
+ *     leader after an error
+ * @param versions the request versions to use
+ * @param link the config of each connection to a leader
+ * @param throttle the follower replication throttle
+ */
+public record ReplicaFetcherConfig(
+    int brokerId,
+    int fetchersPerLeader,
+    int maxWaitMs,
+    int minBytes,
+    int maxPartitionBytes,
+    int maxResponseBytes,
+    int backoffMs,
+    ReplicaFetcherVersions versions,
+    InterBrokerClientConfig link,
+    ReplicationThrottle throttle) {}

@@ -1,0 +1,130 @@
+package io.castellan.server.kafka.replication.fetcher;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.partition.FollowerPartitionProxy;
+import io.castellan.server.kafka.partition.ReplicaFetcherService;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assigns follower partitions to replica fetchers, with {@code num.replica.fetchers} connections to
+ * each leader. Thread-safe.
+ */
+public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoCloseable {
+  /** Creates connections to leaders. Thread-safe. */
+  public interface LinkFactory {
+    /**
+     * Creates an unconnected link to a broker.
+     *
+     * @param loop the event loop that will own the link
+     * @return the link, or null if the broker's address is unknown
+     */
+    @Nullable InterBrokerClient createLink(int brokerId, EventLoop loop);
+  }
+
+  private record Key(int leader, int index) {}
+
+  /**
+   * Bounds the wait for each fetcher, so that a stuck event loop cannot prevent the logs from being
+   * closed.
+   */
+  private static final int CLOSE_WAIT_MS = 1_000;
+
+  private final ReplicaFetcherConfig config;
+  private final EventLoopGroup loops;
+  private final LinkFactory linkFactory;
+  private final Supplier<Long> brokerEpoch;
+  private final ConcurrentHashMap<Key, ReplicaFetcher> fetchers = new ConcurrentHashMap<>();
+  private volatile int perLeader;
+  private volatile boolean shuttingDown;
+
+  /**
+   * Creates a manager with no fetchers.
+   *
+   * @param loops the event loops that run the fetchers
+   * @param brokerEpoch supplies this broker's epoch, or -1 before it has registered
+   */
+  public ReplicaFetcherManager(
+      ReplicaFetcherConfig config,
+      EventLoopGroup loops,
+      LinkFactory linkFactory,
+      Supplier<Long> brokerEpoch) {
+    this.config = config;
+    this.perLeader = config.fetchersPerLeader();
+    this.loops = loops;
+    this.linkFactory = linkFactory;
+    this.brokerEpoch = brokerEpoch;
+  }
+
+  @Override
+  public boolean truncateOnFetch() {
+    return config.versions().truncateOnFetch();
+  }
+
+  @Override
+  public void addPartition(FollowerPartitionProxy follower) {
+    if (shuttingDown && !follower.isInIsr(config.brokerId())) {
+      return;
+    }
+    fetchers
+        .computeIfAbsent(key(follower.topicPartition(), follower.leader()), this::createFetcher)
+        .add(follower);
+  }
+
+  /**
+   * Notifies every fetcher of this leader, because the partition may be moving between two of them.
+   */
+  @Override
+  public void onPartitionRemoved(TopicPartition partition, int leader) {
+    fetchers.forEach(
+        (key, fetcher) -> {
+          if (key.leader == leader) {
+            fetcher.markStalePartitions();
+          }
+        });
+  }
+
+  /** Changes the number of fetchers per leader and redistributes the partitions. */
+  public void resize(int fetchersPerLeader) {
+    if (perLeader != fetchersPerLeader) {
+      perLeader = fetchersPerLeader;
+      fetchers.forEach(
+          (key, fetcher) ->
+              fetcher.transferPartitions(
+                  partition -> !key(partition, key.leader).equals(key), this::addPartition));
+    }
+  }
+
+  private Key key(TopicPartition partition, int leader) {
+    return new Key(leader, Math.floorMod(partition.hashCode(), Math.max(1, perLeader)));
+  }
+
+  private ReplicaFetcher createFetcher(Key key) {
+    EventLoop loop = loops.next();
+    return new ReplicaFetcher(
+        key.leader, loop, config, brokerEpoch, () -> linkFactory.createLink(key.leader, loop));
+  }
+
+  /**
+   * Keeps fetching the current partitions, but follows a new leader or leader epoch only if this
+   * broker is in the partition's ISR.
+   */
+  public void beginShutdown() {
+    shuttingDown = true;
+  }
+
+  /**
+   * Stops all fetchers and waits for them, because records passed to a stopped lane would never be
+   * released. Must be called before the logs are closed, and not on an event loop.
+   */
+  @Override
+  public void close() {
+    for (ReplicaFetcher fetcher : fetchers.values()) {
+      fetcher.close().awaitUninterruptibly(CLOSE_WAIT_MS);
+    }
+  }
+}

@@ -1,0 +1,267 @@
+package io.castellan.server.kafka.security.runtime;
+
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.auth.DelegationTokenLookup;
+import io.castellan.server.auth.GssapiSaslMechanism;
+import io.castellan.server.auth.JaasSection;
+import io.castellan.server.auth.KerberosName;
+import io.castellan.server.auth.KerberosShortNamer;
+import io.castellan.server.auth.PlainSaslMechanism;
+import io.castellan.server.auth.SaslLogin;
+import io.castellan.server.auth.SaslMechanism;
+import io.castellan.server.auth.ScramHash;
+import io.castellan.server.auth.ScramSaslMechanism;
+import io.castellan.server.auth.SslPrincipalMapper;
+import io.castellan.server.auth.UnsecuredOAuthBearerMechanism;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ListenerSecurity;
+import io.castellan.server.config.ListenerSettings;
+import io.castellan.server.kafka.interbroker.InterBrokerChannelSecurity;
+import io.castellan.server.kafka.interbroker.InterBrokerLoginFactory;
+import io.castellan.server.kafka.network.ListenerAuthConfig;
+import io.castellan.server.kafka.network.ListenerSaslConfig;
+import io.castellan.server.net.ChannelSecurity;
+import io.castellan.server.tls.TlsContext;
+import io.castellan.server.tls.TlsPort;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Properties;
+import java.util.function.UnaryOperator;
+import javax.security.auth.kerberos.KerberosPrincipal;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Builds the TLS and SASL setup of listeners and inter-broker connections from their config. */
+public final class ListenerSecurityFactory {
+  private static final Logger log = LoggerFactory.getLogger(ListenerSecurityFactory.class);
+  private static final String JAAS_FILE_PROPERTY = "java.security.auth.login.config";
+  private static final String JAAS_SECTION = "KafkaServer";
+  private static final String GSSAPI = "GSSAPI";
+  private static final String ALLOWED_MODULES = "org.apache.kafka.allowed.login.modules";
+  private static final String DISALLOWED_MODULES = "org.apache.kafka.disallowed.login.modules";
+  private static final String UNSAFE_MODULES =
+      "com.sun.security.auth.module.JndiLoginModule,com.sun.security.auth.module.LdapLoginModule";
+
+  private final ScramCredentialLookup credentials;
+  private final DelegationTokenLookup tokens;
+
+  /**
+   * Creates a factory.
+   *
+   * @param credentials the SCRAM credentials of users
+   * @param tokens delegation tokens, which also authenticate over SCRAM
+   */
+  public ListenerSecurityFactory(ScramCredentialLookup credentials, DelegationTokenLookup tokens) {
+    this.credentials = credentials;
+    this.tokens = tokens;
+  }
+
+  /**
+   * Builds the TLS and SASL setup of one listener.
+   *
+   * @throws ConfigException if the config is invalid; the message names the key
+   * @throws IOException if a file cannot be read or a login fails
+   */
+  ListenerAuthConfig forListener(String name, ListenerSecurity security) throws IOException {
+    SslPrincipalMapper subjects;
+    try {
+      subjects = SslPrincipalMapper.parse(security.subjectNames());
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException("Invalid ssl.principal.mapping.rules: " + e.getMessage());
+    }
+    ListenerSecurity.Sasl sasl = security.sasl();
+    return new ListenerAuthConfig(
+        security.tls() == null ? null : new TlsPort(TlsContext.open(security.tls()), false),
+        subjects,
+        sasl == null ? null : createSaslMechanisms(name, sasl));
+  }
+
+  /**
+   * Builds the security for connections to another broker's listener, from the config of the local
+   * listener with the same name.
+   *
+   * @throws ConfigException if the config is invalid; the message names the key
+   */
+  static ChannelSecurity forInterBrokerLink(
+      ListenerSettings listeners, String listener, Codecs codecs) throws IOException {
+    ListenerSecurity security = listeners.security(listener);
+    TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
+    ListenerSecurity.Sasl sasl = security.sasl();
+    return sasl == null
+        ? new InterBrokerChannelSecurity(tls, null, 0, codecs)
+        : new InterBrokerChannelSecurity(
+            tls,
+            login(listener, sasl),
+            sasl.maxSessionMs().getOrDefault(sasl.ofBrokers(), 0L),
+            codecs);
+  }
+
+  private static @Nullable SaslLogin login(String listener, ListenerSecurity.Sasl sasl)
+      throws IOException {
+    String mechanism = sasl.ofBrokers();
+    if (!sasl.mechanisms().contains(mechanism)) {
+      throw new ConfigException(
+          "sasl.mechanism.inter.broker.protocol is "
+              + mechanism
+              + ", but must be one of sasl.enabled.mechanisms "
+              + sasl.mechanisms());
+    }
+    SaslLogin login =
+        InterBrokerLoginFactory.create(
+            mechanism, loadJaasSection(listener, mechanism, sasl), sasl.kerberosService());
+    if (login == null) {
+      log.warn(
+          "Cannot authenticate to other brokers: the JAAS config of listener {} has no username and"
+              + " password for mechanism {}",
+          listener,
+          mechanism);
+    }
+    return login;
+  }
+
+  private ListenerSaslConfig createSaslMechanisms(String listener, ListenerSecurity.Sasl sasl)
+      throws IOException {
+    List<SaslMechanism> mechanisms = new ArrayList<>();
+    for (String mechanism : sasl.mechanisms()) {
+      mechanisms.add(createMechanism(listener, mechanism, sasl));
+    }
+    return new ListenerSaslConfig(
+        mechanisms, sasl.maxSessionMs(), sasl.failureDelayMs(), sasl.maxTokenBytes());
+  }
+
+  private SaslMechanism createMechanism(
+      String listener, String mechanism, ListenerSecurity.Sasl sasl) throws IOException {
+    ScramHash hash = ScramHash.forMechanismName(mechanism);
+    if (hash != null) {
+      return new ScramSaslMechanism(hash, credentials.forMechanism(hash), tokens);
+    }
+    return switch (mechanism) {
+      case PlainSaslMechanism.NAME ->
+          new PlainSaslMechanism(loadJaasSection(listener, mechanism, sasl).users());
+      case GSSAPI ->
+          GssapiSaslMechanism.login(
+              loadJaasSection(listener, mechanism, sasl),
+              kerberosNameMapper(sasl.kerberosNames(), defaultRealm()));
+      case UnsecuredOAuthBearerMechanism.NAME ->
+          createUnsecuredOAuthBearer(listener, loadJaasSection(listener, mechanism, sasl));
+      default ->
+          throw new ConfigException(
+              "sasl.enabled.mechanisms contains the unsupported mechanism "
+                  + mechanism
+                  + ". Use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, GSSAPI or OAUTHBEARER");
+    };
+  }
+
+  private static SaslMechanism createUnsecuredOAuthBearer(String listener, JaasSection section) {
+    log.warn(
+        "OAUTHBEARER accepts unsigned tokens, so clients of listener {} can claim any principal",
+        listener);
+    try {
+      return new UnsecuredOAuthBearerMechanism(section, InstantSource.system());
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException("Invalid sasl.jaas.config: " + e.getMessage());
+    }
+  }
+
+  private static JaasSection loadJaasSection(
+      String listener, String mechanism, ListenerSecurity.Sasl sasl) throws IOException {
+    JaasSection section = findSection(listener, mechanism, sasl);
+    if (mechanism.equals(GSSAPI)) { // no other mechanism runs its login modules
+      checkLoginModules(section, System.getProperties());
+    }
+    return section;
+  }
+
+  /**
+   * Applies Apache Kafka's lists of login modules. A client that may alter configs can name any
+   * module in {@code sasl.jaas.config}, and the JNDI and LDAP ones load remote objects
+   * (CVE-2025-27819).
+   */
+  static void checkLoginModules(JaasSection section, Properties system) {
+    String allowed = system.getProperty(ALLOWED_MODULES);
+    String listed =
+        allowed != null ? allowed : system.getProperty(DISALLOWED_MODULES, UNSAFE_MODULES);
+    List<String> names = List.of(listed.trim().split("\\s*,\\s*"));
+    for (JaasSection.Module module : section.modules()) {
+      if (names.contains(module.className().trim()) != (allowed != null)) {
+        throw new ConfigException(
+            module.className()
+                + " is not allowed. Update System property '"
+                + (allowed != null ? ALLOWED_MODULES : DISALLOWED_MODULES)
+                + "' to allow it");
+      }
+    }
+  }
+
+  /**
+   * Finds the JAAS config in Apache Kafka's order: the listener's {@code sasl.jaas.config}, then
+   * the listener's section of the JAAS file, then the {@code KafkaServer} section.
+   */
+  private static JaasSection findSection(
+      String listener, String mechanism, ListenerSecurity.Sasl sasl) throws IOException {
+    String inline = sasl.jaas().get(mechanism);
+    if (inline != null) {
+      try {
+        return JaasSection.parse(JAAS_SECTION, inline);
+      } catch (IllegalArgumentException e) {
+        throw new ConfigException("Invalid sasl.jaas.config: " + e.getMessage());
+      }
+    }
+    String file = System.getProperty(JAAS_FILE_PROPERTY);
+    String listenerSection = listener.toLowerCase(Locale.ROOT) + "." + JAAS_SECTION;
+    @Nullable JaasSection section = JaasSection.read(file, listenerSection);
+    if (section == null) {
+      section = JaasSection.read(file, JAAS_SECTION);
+    }
+    if (section == null) {
+      throw new ConfigException(
+          "sasl.enabled.mechanisms contains "
+              + mechanism
+              + ", which has no JAAS config. Set listener.name."
+              + listener.toLowerCase(Locale.ROOT)
+              + "."
+              + mechanism.toLowerCase(Locale.ROOT)
+              + ".sasl.jaas.config, or add a "
+              + JAAS_SECTION
+              + " section to the file that -D"
+              + JAAS_FILE_PROPERTY
+              + " names");
+    }
+    return section;
+  }
+
+  /**
+   * Returns the function that maps a Kerberos principal to its short name. As in Apache Kafka, a
+   * principal that matches no rule is rejected, because the rules may be all that keeps out users
+   * of other realms.
+   */
+  static UnaryOperator<String> kerberosNameMapper(String rules, String defaultRealm) {
+    KerberosShortNamer names;
+    try {
+      names = KerberosShortNamer.parse(rules.replace(',', ' '), defaultRealm);
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException(
+          "Invalid sasl.kerberos.principal.to.local.rules: " + e.getMessage());
+    }
+    return principal -> {
+      String name = names.shortName(KerberosName.parse(principal));
+      if (name == null) {
+        throw new IllegalArgumentException(
+            "No rule in sasl.kerberos.principal.to.local.rules matches " + principal);
+      }
+      return name;
+    };
+  }
+
+  private static String defaultRealm() {
+    try {
+      return new KerberosPrincipal("any").getRealm();
+    } catch (IllegalArgumentException noRealm) {
+      return "";
+    }
+  }
+}

@@ -1,0 +1,331 @@
+package io.castellan.server.kafka.share.coordinator;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.ShareStateRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorShard;
+import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.partition.ShareStateWrite;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The share coordinator state of one {@code __share_group_state} partition. Owned by its lane.
+ *
+ * <p>Two epochs fence stale writers: the leader epoch, which rises when a new partition leader
+ * reads the state, and the state epoch, which rises when an admin resets the offsets.
+ */
+public final class ShareCoordinatorShard implements CoordinatorShard {
+  private final int updatesPerSnapshot;
+  private final Map<SharePartitionKey, ShareCoordinatorEntry> entries = new HashMap<>();
+
+  /**
+   * Creates an empty shard.
+   *
+   * @param updatesPerSnapshot {@code share.coordinator.snapshot.update.records.per.snapshot}
+   */
+  public ShareCoordinatorShard(int updatesPerSnapshot) {
+    this.updatesPerSnapshot = updatesPerSnapshot;
+  }
+
+  // ---- requests ----
+
+  private ShareCoordinatorEntry entry(SharePartitionKey key) {
+    return entries.computeIfAbsent(key, ShareCoordinatorEntry::new);
+  }
+
+  /**
+   * Initializes or resets a share partition. Repeating a request with the same state epoch changes
+   * nothing, even if the group has made progress since.
+   *
+   * @param startOffset the start offset; -1 to use the group's auto offset reset config
+   * @param callback receives {@code NONE} once the state is written, {@code FENCED_STATE_EPOCH}, or
+   *     the write error
+   */
+  public void initialize(
+      SharePartitionKey key,
+      int stateEpoch,
+      long startOffset,
+      Consumer<ErrorCode> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    ShareCoordinatorEntry entry = entry(key);
+    entry.submit(
+        (now, next) -> {
+          SharePartitionProgress before = entry.progress;
+          if (before != null && before.stateEpoch() > stateEpoch) {
+            next.respond(callback, ErrorCode.FENCED_STATE_EPOCH);
+          } else if (before != null && before.stateEpoch() == stateEpoch) {
+            next.respond(callback, ErrorCode.NONE);
+          } else {
+            entry.snapshot(
+                new ShareStateRecord.Snapshot(
+                    before == null ? 0 : before.snapshotEpoch() + 1,
+                    stateEpoch,
+                    before == null ? 0 : before.leaderEpoch(),
+                    startOffset,
+                    startOffset < 0 ? -1 : 0,
+                    now,
+                    now,
+                    List.of()),
+                callback,
+                next);
+          }
+        },
+        callback,
+        nowMs,
+        out);
+  }
+
+  /**
+   * Reads a share partition's state for its leader, and fences earlier leaders.
+   *
+   * @param leaderEpoch the caller's leader epoch; -1 to read without fencing
+   * @param callback receives {@code NONE} and the state, {@code INVALID_REQUEST} if the share
+   *     partition is not initialized, or {@code FENCED_LEADER_EPOCH}
+   */
+  public void read(
+      SharePartitionKey key,
+      int leaderEpoch,
+      BiConsumer<ErrorCode, @Nullable PersistedShareState> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    ShareCoordinatorEntry entry = entries.get(key);
+    Consumer<ErrorCode> onError = error -> callback.accept(error, null);
+    if (entry == null) {
+      out.respond(onError, ErrorCode.INVALID_REQUEST);
+      return;
+    }
+    entry.submit(
+        (now, next) -> {
+          SharePartitionProgress before = entry.progress;
+          if (before == null) {
+            next.respond(onError, ErrorCode.INVALID_REQUEST);
+          } else if (leaderEpoch >= 0 && before.leaderEpoch() > leaderEpoch) {
+            next.respond(onError, ErrorCode.FENCED_LEADER_EPOCH);
+          } else if (leaderEpoch < 0 || before.leaderEpoch() == leaderEpoch) {
+            PersistedShareState state = before.toPersistedState();
+            next.respond(error -> callback.accept(error, state), ErrorCode.NONE);
+          } else {
+            PersistedShareState state = before.toPersistedState();
+            entry.update(
+                before,
+                new ShareStateRecord.Update(
+                    before.snapshotEpoch(),
+                    leaderEpoch,
+                    before.startOffset(),
+                    before.deliveryCompleteCount(),
+                    List.of()),
+                updatesPerSnapshot,
+                error -> callback.accept(error, error == ErrorCode.NONE ? state : null),
+                now,
+                next);
+          }
+        },
+        onError,
+        nowMs,
+        out);
+  }
+
+  /**
+   * Writes record state changes from the partition leader.
+   *
+   * @param callback receives {@code NONE} once they are written, {@code INVALID_REQUEST} if the
+   *     share partition is not initialized, or {@code FENCED_LEADER_EPOCH} or {@code
+   *     FENCED_STATE_EPOCH} for a stale epoch
+   */
+  public void write(
+      ShareStateWrite write, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+    ShareCoordinatorEntry entry = entries.get(write.key());
+    if (entry == null) {
+      out.respond(callback, ErrorCode.INVALID_REQUEST);
+      return;
+    }
+    entry.submit(
+        (now, next) -> {
+          SharePartitionProgress before = entry.progress;
+          if (before == null) {
+            next.respond(callback, ErrorCode.INVALID_REQUEST);
+          } else if (before.leaderEpoch() > write.leaderEpoch()) {
+            next.respond(callback, ErrorCode.FENCED_LEADER_EPOCH);
+          } else if (before.stateEpoch() > write.stateEpoch()) {
+            next.respond(callback, ErrorCode.FENCED_STATE_EPOCH);
+          } else {
+            // A delayed write must not move the start offset backwards.
+            boolean isStale = write.startOffset() < before.startOffset();
+            entry.update(
+                before,
+                new ShareStateRecord.Update(
+                    before.snapshotEpoch(),
+                    before.leaderEpoch(),
+                    isStale ? before.startOffset() : write.startOffset(),
+                    isStale ? before.deliveryCompleteCount() : write.deliveryCompleteCount(),
+                    write.batches().stream()
+                        .map(
+                            batch ->
+                                new ShareStateRecord.StateBatch(
+                                    batch.firstOffset(),
+                                    batch.lastOffset(),
+                                    batch.state().code(),
+                                    batch.deliveryCount()))
+                        .toList()),
+                updatesPerSnapshot,
+                callback,
+                now,
+                next);
+          }
+        },
+        callback,
+        nowMs,
+        out);
+  }
+
+  /** Deletes a share partition's state. Succeeds if there is none. */
+  public void delete(
+      SharePartitionKey key, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+    ShareCoordinatorEntry entry = entries.get(key);
+    if (entry == null) {
+      out.respond(callback, ErrorCode.NONE);
+      return;
+    }
+    entry.submit(
+        (now, next) -> {
+          if (entry.progress == null) {
+            next.respond(callback, ErrorCode.NONE);
+          } else {
+            entry.delete(callback, next);
+          }
+        },
+        callback,
+        nowMs,
+        out);
+  }
+
+  /** Returns the summary of a share partition's state. */
+  public ShareStateSummary summary(SharePartitionKey key) {
+    ShareCoordinatorEntry entry = entries.get(key);
+    SharePartitionProgress progress = entry == null ? null : entry.progress;
+    return progress == null
+        ? ShareStateSummary.NONE
+        : new ShareStateSummary(
+            progress.stateEpoch(),
+            progress.leaderEpoch(),
+            progress.startOffset(),
+            progress.deliveryCompleteCount());
+  }
+
+  /**
+   * Writes a new snapshot of every share partition, which makes all earlier records redundant.
+   *
+   * @param callback receives {@code NONE} once all snapshots are written, or the first error
+   */
+  public void snapshotAll(Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+    entries.values().removeIf(ShareCoordinatorEntry::isUnused);
+    ResultAggregator aggregator = new ResultAggregator(entries.size() + 1, callback);
+    for (ShareCoordinatorEntry entry : entries.values()) {
+      entry.submit(
+          (now, next) -> {
+            SharePartitionProgress before = entry.progress;
+            if (before == null) {
+              next.respond(aggregator, ErrorCode.NONE);
+            } else {
+              entry.snapshot(before.snapshot(before.snapshotEpoch() + 1, now), aggregator, next);
+            }
+          },
+          aggregator,
+          nowMs,
+          out);
+    }
+    out.respond(aggregator, ErrorCode.NONE);
+  }
+
+  /** Combines several results into one, keeping the first error. */
+  private static final class ResultAggregator implements Consumer<ErrorCode> {
+    private final Consumer<ErrorCode> callback;
+    private int remaining;
+    private ErrorCode firstError = ErrorCode.NONE;
+
+    ResultAggregator(int count, Consumer<ErrorCode> callback) {
+      this.remaining = count;
+      this.callback = callback;
+    }
+
+    @Override
+    public void accept(ErrorCode error) {
+      firstError = firstError == ErrorCode.NONE ? error : firstError;
+      if (--remaining == 0) {
+        callback.accept(firstError);
+      }
+    }
+  }
+
+  // ---- loading ----
+
+  @Override
+  public void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
+    ShareStateRecords.Key recordKey = ShareStateRecords.readKey(key);
+    if (value == null) {
+      entries.remove(recordKey.shareKey());
+    } else if (recordKey.isSnapshot()) {
+      SharePartitionProgress progress =
+          new SharePartitionProgress(
+              ShareStateRecords.read(ShareStateRecord.Snapshot.class, value));
+      entry(recordKey.shareKey()).progress = progress;
+    } else {
+      ShareCoordinatorEntry entry = entries.get(recordKey.shareKey());
+      ShareStateRecord.Update update = ShareStateRecords.read(ShareStateRecord.Update.class, value);
+      if (entry != null && entry.progress != null) {
+        // an update whose snapshot has been deleted is obsolete
+        entry.progress.apply(update);
+      }
+    }
+  }
+
+  /**
+   * Returns true. Otherwise a partition leader could act on state that the next coordinator does
+   * not have, and redeliver completed records.
+   */
+  @Override
+  public boolean waitsForReplicas() {
+    return true;
+  }
+
+  @Override
+  public boolean reloadsOnClockJump() {
+    return false;
+  }
+
+  @Override
+  public void onLoaded(
+      int leaderEpoch, PendingTransactionalKeys pending, long nowMs, CoordinatorEffects out) {}
+
+  /**
+   * Does nothing. No coordinator writes transactionally to this topic, but a client with write
+   * access can; its records have been replayed like any others.
+   */
+  @Override
+  public void onTransactionCommitted(long nowMs) {}
+
+  @Override
+  public void onUnloaded(long nowMs, CoordinatorEffects out) {
+    entries.values().forEach(entry -> entry.close(out));
+    entries.clear();
+  }
+
+  // ---- timers ----
+
+  @Override
+  public long wakeAtMs() {
+    return Long.MAX_VALUE;
+  }
+
+  @Override
+  public void onTime(long nowMs, CoordinatorEffects out) {}
+}

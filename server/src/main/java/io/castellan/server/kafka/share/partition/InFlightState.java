@@ -1,0 +1,79 @@
+package io.castellan.server.kafka.share.partition;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The delivery state of a record on the partition leader.
+ *
+ * @param state the state in effect
+ * @param deliveryCount the number of deliveries so far
+ * @param memberId the member that acquired the record; empty if it is not acquired
+ * @param lockedUntilMs the expiration time of the acquisition lock
+ * @param pendingState the state that is being written, or null. While it is set, the record cannot
+ *     be acquired or acknowledged
+ */
+record InFlightState(
+    RecordState state,
+    short deliveryCount,
+    String memberId,
+    long lockedUntilMs,
+    @Nullable RecordState pendingState) {
+  private static final String NO_MEMBER = "";
+
+  /** The state of a record that was never delivered. */
+  static final InFlightState UNDELIVERED = of(RecordState.AVAILABLE, (short) 0);
+
+  /**
+   * The state of an offset with nothing to deliver, such as a compacted record or a transaction
+   * marker.
+   */
+  static final InFlightState SKIPPED = of(RecordState.ARCHIVED, (short) 0);
+
+  static InFlightState of(RecordState state, short deliveryCount) {
+    return new InFlightState(state, deliveryCount, NO_MEMBER, 0, null);
+  }
+
+  /** Returns whether the record can be acquired. */
+  boolean isAvailable() {
+    return state == RecordState.AVAILABLE && pendingState == null;
+  }
+
+  /** Returns whether the given member has acquired the record and not yet acknowledged it. */
+  boolean isAcquiredBy(String member) {
+    return isAcquired() && memberId.equals(member);
+  }
+
+  /** Returns whether any member has acquired the record and not yet acknowledged it. */
+  boolean isAcquired() {
+    return state == RecordState.ACQUIRED && pendingState == null;
+  }
+
+  /** Returns whether the record still has to be written to the dead-letter topic. */
+  boolean isArchiving() {
+    return state == RecordState.ARCHIVING && pendingState == null;
+  }
+
+  InFlightState acquiredBy(String member, long untilMs) {
+    return new InFlightState(
+        RecordState.ACQUIRED, (short) (deliveryCount + 1), member, untilMs, null);
+  }
+
+  InFlightState lockedUntil(long untilMs) {
+    return new InFlightState(state, deliveryCount, memberId, untilMs, null);
+  }
+
+  /** Returns a copy with a state transition that is being written. */
+  InFlightState withPendingState(RecordState after) {
+    return new InFlightState(state, deliveryCount, memberId, lockedUntilMs, after);
+  }
+
+  /** Returns the state after the pending transition is committed. */
+  InFlightState committed() {
+    return pendingState == null ? this : of(pendingState, deliveryCount);
+  }
+
+  /** Returns the state after the pending transition is rolled back; the member keeps its lock. */
+  InFlightState rolledBack() {
+    return pendingState == null ? this : lockedUntil(lockedUntilMs);
+  }
+}

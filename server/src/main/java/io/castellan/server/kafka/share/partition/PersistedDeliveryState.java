@@ -1,0 +1,28 @@
+package io.castellan.server.kafka.share.partition;
+
+/**
+ * A record's delivery count and state, ordered by progress: a higher delivery count wins, and for
+ * equal counts the later state wins. Duplicate or delayed writes therefore change nothing, as in
+ * Apache Kafka.
+ */
+public record PersistedDeliveryState(short count, RecordState state)
+    implements Comparable<PersistedDeliveryState> {
+
+  /**
+   * Merges a state batch into the known states, keeping the more advanced state for each offset.
+   */
+  public static void merge(
+      OffsetRangeMap<PersistedDeliveryState> states, ShareStateBatch batch, long startOffset) {
+    PersistedDeliveryState incoming =
+        new PersistedDeliveryState(batch.deliveryCount(), batch.state());
+    states.update(
+        Math.max(batch.firstOffset(), startOffset),
+        batch.lastOffset(),
+        before -> before == null || before.compareTo(incoming) < 0 ? incoming : before);
+  }
+
+  @Override
+  public int compareTo(PersistedDeliveryState other) {
+    return count != other.count ? Short.compare(count, other.count) : state.compareTo(other.state);
+  }
+}

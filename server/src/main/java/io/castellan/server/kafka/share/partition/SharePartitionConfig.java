@@ -1,0 +1,85 @@
+package io.castellan.server.kafka.share.partition;
+
+import java.time.Duration;
+
+/**
+ * The group configs that govern record delivery in a share partition.
+ *
+ * @param lockDurationMs the acquisition lock duration, {@code share.record.lock.duration.ms}
+ * @param maxLocks the maximum number of in-flight records, {@code share.partition.max.record.locks}
+ * @param deliveryLimit the maximum number of deliveries per record, {@code
+ *     share.delivery.count.limit}
+ * @param renewEnabled whether members may renew locks, {@code share.renew.acknowledge.enable}
+ * @param readCommitted whether {@code share.isolation.level} is read_committed
+ * @param deadLettersEnabled whether {@code errors.deadletterqueue.topic.name} is set
+ * @param autoOffsetReset the initial start offset, {@code share.auto.offset.reset}
+ */
+public record SharePartitionConfig(
+    int lockDurationMs,
+    int maxLocks,
+    int deliveryLimit,
+    boolean renewEnabled,
+    boolean readCommitted,
+    boolean deadLettersEnabled,
+    AutoOffsetReset autoOffsetReset) {
+
+  /** Creates a config without a dead-letter topic. */
+  public SharePartitionConfig(
+      int lockDurationMs,
+      int maxLocks,
+      int deliveryLimit,
+      boolean renewEnabled,
+      boolean readCommitted,
+      AutoOffsetReset autoOffsetReset) {
+    this(
+        lockDurationMs,
+        maxLocks,
+        deliveryLimit,
+        renewEnabled,
+        readCommitted,
+        false,
+        autoOffsetReset);
+  }
+
+  /** The strategy that chooses the initial start offset of a share partition. */
+  public sealed interface AutoOffsetReset {
+    /** Starts at the end of the partition. */
+    record Latest() implements AutoOffsetReset {}
+
+    /** Starts at the log start offset. */
+    record Earliest() implements AutoOffsetReset {}
+
+    /** Starts at the first record that is no older than the given age. */
+    record ByDuration(Duration age) implements AutoOffsetReset {}
+
+    /**
+     * Parses the config value.
+     *
+     * @throws IllegalArgumentException if it is not {@code latest}, {@code earliest}, or {@code
+     *     by_duration:} followed by an ISO 8601 duration
+     */
+    static AutoOffsetReset of(String text) {
+      if (text.equals("latest")) {
+        return new Latest();
+      }
+      if (text.equals("earliest")) {
+        return new Earliest();
+      }
+      String byDuration = "by_duration:";
+      if (text.startsWith(byDuration)) {
+        try {
+          Duration age = Duration.parse(text.substring(byDuration.length()));
+          if (!age.isNegative()) {
+            return new ByDuration(age);
+          }
+        } catch (java.time.format.DateTimeParseException e) {
+          // reported below
+        }
+      }
+      throw new IllegalArgumentException(
+          "Invalid value for share.auto.offset.reset: "
+              + text
+              + " (expected: latest, earliest or by_duration:PnDTnHnMn.nS)");
+    }
+  }
+}

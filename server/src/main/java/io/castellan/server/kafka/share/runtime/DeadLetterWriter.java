@@ -1,0 +1,18 @@
+package io.castellan.server.kafka.share.runtime;
+
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.share.partition.DeadLetterRange;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+
+/** Writes share group records to the group's dead-letter topic, if it has one. Thread-safe. */
+public interface DeadLetterWriter {
+  /**
+   * Writes a range of records.
+   *
+   * @param source the source partition
+   * @param onComplete runs once, on any thread, when the records are written or the write is
+   *     abandoned
+   */
+  void write(
+      SharePartitionKey key, PartitionProxy source, DeadLetterRange records, Runnable onComplete);
+}

@@ -1,0 +1,139 @@
+package io.castellan.server.kafka.share.runtime;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
+import io.castellan.server.kafka.share.coordinator.ShareStateSummary;
+import io.castellan.server.kafka.share.coordinator.ShareStateTopic;
+import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.partition.ShareStateWrite;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Routes share state requests to the share coordinator of each share partition, on this broker or
+ * another. Creates the share state topic if it is missing.
+ */
+public final class DefaultShareStatePersister implements ShareStatePersister {
+  private final CoordinatorRouter<ShareCoordinatorShard> shards;
+  private final Supplier<ClusterImage> cluster;
+  private final IntSupplier brokerId;
+  private final PerBrokerClientCache<RemoteShareCoordinator> peers;
+  private final Runnable createTopic;
+
+  /**
+   * Creates a persister.
+   *
+   * @param shards the share coordinator shards on this broker
+   * @param cluster supplies the current partition leaders
+   * @param peers the clients for other brokers
+   * @param createTopic requests the creation of {@code __share_group_state} without blocking
+   */
+  public DefaultShareStatePersister(
+      CoordinatorRouter<ShareCoordinatorShard> shards,
+      Supplier<ClusterImage> cluster,
+      IntSupplier brokerId,
+      PerBrokerClientCache<RemoteShareCoordinator> peers,
+      Runnable createTopic) {
+    this.shards = shards;
+    this.cluster = cluster;
+    this.brokerId = brokerId;
+    this.peers = peers;
+    this.createTopic = createTopic;
+  }
+
+  /** Runs the local or the remote operation, depending on which broker coordinates the key. */
+  private void route(
+      SharePartitionKey key,
+      LocalOperation local,
+      Consumer<RemoteShareCoordinator> remote,
+      Consumer<ErrorCode> onError) {
+    ClusterImage image = cluster.get();
+    TopicImage topic = image.topic(ShareStateTopic.NAME);
+    if (topic == null) {
+      createTopic.run();
+      onError.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+      return;
+    }
+    PartitionImage partition =
+        topic.partition(
+            CoordinatorRouter.partitionOf(key.asCoordinatorKey(), topic.partitions().size()));
+    if (partition == null) {
+      onError.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    } else if (partition.leader() == brokerId.getAsInt()) {
+      shards.submit(key.asCoordinatorKey(), local::run, onError);
+    } else {
+      RemoteShareCoordinator peer = peers.forBroker(image.broker(partition.leader()));
+      if (peer == null) {
+        onError.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+      } else {
+        remote.accept(peer);
+      }
+    }
+  }
+
+  private interface LocalOperation {
+    void run(
+        ShareCoordinatorShard shard,
+        long nowMs,
+        io.castellan.server.kafka.coordinator.CoordinatorEffects out);
+  }
+
+  @Override
+  public void read(
+      SharePartitionKey key,
+      int leaderEpoch,
+      BiConsumer<ErrorCode, @Nullable PersistedShareState> callback) {
+    route(
+        key,
+        (shard, nowMs, out) -> shard.read(key, leaderEpoch, callback, nowMs, out),
+        peer -> peer.read(key, leaderEpoch, callback),
+        error -> callback.accept(error, null));
+  }
+
+  @Override
+  public void write(ShareStateWrite write, Consumer<ErrorCode> callback) {
+    route(
+        write.key(),
+        (shard, nowMs, out) -> shard.write(write, callback, nowMs, out),
+        peer -> peer.write(write, callback),
+        callback);
+  }
+
+  @Override
+  public void initialize(
+      SharePartitionKey key, int stateEpoch, long startOffset, Consumer<ErrorCode> callback) {
+    route(
+        key,
+        (shard, nowMs, out) -> shard.initialize(key, stateEpoch, startOffset, callback, nowMs, out),
+        peer -> peer.initialize(key, stateEpoch, startOffset, callback),
+        callback);
+  }
+
+  @Override
+  public void delete(SharePartitionKey key, Consumer<ErrorCode> callback) {
+    route(
+        key,
+        (shard, nowMs, out) -> shard.delete(key, callback, nowMs, out),
+        peer -> peer.delete(key, callback),
+        callback);
+  }
+
+  @Override
+  public void summary(SharePartitionKey key, BiConsumer<ErrorCode, ShareStateSummary> callback) {
+    route(
+        key,
+        (shard, nowMs, out) ->
+            out.respond(error -> callback.accept(error, shard.summary(key)), ErrorCode.NONE),
+        peer -> peer.summary(key, callback),
+        error -> callback.accept(error, ShareStateSummary.NONE));
+  }
+}

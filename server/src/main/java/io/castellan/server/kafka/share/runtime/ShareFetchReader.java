@@ -1,0 +1,157 @@
+package io.castellan.server.kafka.share.runtime;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.log.FetchIsolation;
+import io.castellan.server.kafka.log.LogReadResult;
+import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.SliceBatchHeader;
+import io.castellan.server.kafka.log.segment.AbortedTxn;
+import io.castellan.server.kafka.log.segment.TimestampAndOffset;
+import io.castellan.server.kafka.share.partition.AcquireRequest;
+import io.castellan.server.kafka.share.partition.AcquiredRecords;
+import io.castellan.server.kafka.share.partition.FetchedBatch;
+import io.castellan.server.kafka.share.partition.SharePartition;
+import io.castellan.server.kafka.share.partition.SharePartitionConfig;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads a partition's log for share fetches. Stateless. */
+final class ShareFetchReader {
+  /**
+   * Limits the reads per fetch, so that a long run of undeliverable batches does not block the
+   * lane.
+   */
+  private static final int MAX_READS = 20;
+
+  private ShareFetchReader() {}
+
+  static FetchIsolation isolation(SharePartitionConfig settings) {
+    return settings.readCommitted() ? FetchIsolation.TXN_COMMITTED : FetchIsolation.HIGH_WATERMARK;
+  }
+
+  /**
+   * Returns the start offset of a new share partition, according to the auto offset reset config.
+   */
+  static long initialStartOffset(LogView view, SharePartitionConfig settings, long wallClockMs) {
+    SharePartitionConfig.AutoOffsetReset reset = settings.autoOffsetReset();
+    if (reset instanceof SharePartitionConfig.AutoOffsetReset.Earliest) {
+      return view.logStartOffset();
+    }
+    if (reset instanceof SharePartitionConfig.AutoOffsetReset.ByDuration since) {
+      TimestampAndOffset found = view.offsetForTimestamp(wallClockMs - since.age().toMillis());
+      if (found != null) {
+        return found.offset();
+      }
+    }
+    return view.maxReadOffset(isolation(settings));
+  }
+
+  /**
+   * Returns how many bytes a member could fetch now, up to {@code wantedBytes}, without acquiring
+   * them. Returns {@code wantedBytes} if waiting for appends would not help.
+   */
+  static int readyBytes(
+      SharePartition sharePartition, LogView view, SharePartitionConfig settings, int wantedBytes) {
+    sharePartition.onLogStartOffset(view.logStartOffset());
+    if (!sharePartition.canAcquire()) {
+      return wantedBytes;
+    }
+    LogReadResult read =
+        view.read(sharePartition.fetchOffset(), wantedBytes, isolation(settings), true);
+    LogSlice slice = read.slice();
+    if (slice == null) {
+      return read.error() == ErrorCode.NONE ? 0 : wantedBytes;
+    }
+    int ready = slice.hasLaterSegment(isolation(settings)) ? wantedBytes : slice.sizeInBytes();
+    slice.release();
+    return ready;
+  }
+
+  /** Acquires records for a member and returns them with the batches that contain them. */
+  static SharePartitionFetchResult read(
+      SharePartition sharePartition,
+      LogView view,
+      SharePartitionConfig settings,
+      AcquireRequest request,
+      int maxBytes,
+      long nowMs) {
+    sharePartition.onLogStartOffset(view.logStartOffset());
+    for (int reads = 0; reads < MAX_READS && sharePartition.canAcquire(); reads++) {
+      long offset = sharePartition.fetchOffset();
+      LogReadResult read = view.read(offset, maxBytes, isolation(settings), true);
+      LogSlice slice = read.slice();
+      if (slice == null) {
+        // An offset beyond the log end means that the log lost records; wait until it grows back.
+        return SharePartitionFetchResult.empty(
+            read.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? ErrorCode.NONE : read.error());
+      }
+      boolean sliceHandedOff = false;
+      try {
+        List<SliceBatchHeader> batches = slice.batches(offset + request.maxRecords());
+        List<AcquiredRecords> acquired =
+            sharePartition.acquire(
+                request, offset, markSkippedBatches(batches, view, settings, offset, slice), nowMs);
+        if (!acquired.isEmpty()) {
+          sliceHandedOff = true;
+          return new SharePartitionFetchResult(
+              ErrorCode.NONE,
+              trimToAcquired(slice, batches, acquired),
+              acquired,
+              settings.lockDurationMs());
+        }
+      } finally {
+        if (!sliceHandedOff) {
+          slice.release();
+        }
+      }
+      if (sharePartition.fetchOffset() == offset) {
+        break;
+      }
+    }
+    return SharePartitionFetchResult.empty(ErrorCode.NONE);
+  }
+
+  /** Converts the batches, marking control batches and those of aborted transactions as skipped. */
+  private static List<FetchedBatch> markSkippedBatches(
+      List<SliceBatchHeader> batches,
+      LogView view,
+      SharePartitionConfig settings,
+      long offset,
+      LogSlice slice) {
+    List<AbortedTxn> aborted =
+        settings.readCommitted() ? view.abortedTxns(offset, slice) : List.of();
+    List<FetchedBatch> fetched = new ArrayList<>(batches.size());
+    for (SliceBatchHeader batch : batches) {
+      boolean skipped =
+          batch.isControl()
+              || (batch.txnProducerId() != RecordBatch.NO_PRODUCER_ID
+                  && aborted.stream().anyMatch(txn -> belongsTo(txn, batch)));
+      fetched.add(new FetchedBatch(batch.firstOffset(), batch.lastOffset(), skipped));
+    }
+    return fetched;
+  }
+
+  private static boolean belongsTo(AbortedTxn txn, SliceBatchHeader batch) {
+    return txn.producerId() == batch.txnProducerId()
+        && txn.firstOffset() <= batch.firstOffset()
+        && txn.lastOffset() >= batch.lastOffset();
+  }
+
+  /** Trims the slice to the batches that span the acquired records. */
+  private static LogSlice trimToAcquired(
+      LogSlice slice, List<SliceBatchHeader> batches, List<AcquiredRecords> acquired) {
+    long first = acquired.get(0).firstOffset();
+    long last = acquired.get(acquired.size() - 1).lastOffset();
+    int from = -1;
+    int until = 0;
+    for (SliceBatchHeader batch : batches) {
+      if (batch.lastOffset() >= first && batch.firstOffset() <= last) {
+        from = from < 0 ? batch.position() : from;
+        until = batch.position() + batch.sizeInBytes();
+      }
+    }
+    return slice.subSlice(from, until - from);
+  }
+}

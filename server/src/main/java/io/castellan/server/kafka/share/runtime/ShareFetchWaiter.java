@@ -1,0 +1,36 @@
+package io.castellan.server.kafka.share.runtime;
+
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** A delayed share fetch that waits for records and is woken at most once. Thread-safe. */
+public final class ShareFetchWaiter {
+  private final AtomicReference<@Nullable Runnable> whenWoken;
+
+  /**
+   * Creates a waiter.
+   *
+   * @param whenWoken runs once on the waking thread and must only hand off to another thread
+   */
+  public ShareFetchWaiter(Runnable whenWoken) {
+    this.whenWoken = new AtomicReference<>(whenWoken);
+  }
+
+  /** Runs the callback, unless the waiter was already woken or cancelled. */
+  public void wake() {
+    Runnable woken = whenWoken.getAndSet(null);
+    if (woken != null) {
+      woken.run();
+    }
+  }
+
+  /** Cancels the wait. */
+  public void cancel() {
+    whenWoken.set(null);
+  }
+
+  /** Returns whether the waiter was woken or cancelled. */
+  public boolean isDone() {
+    return whenWoken.get() == null;
+  }
+}

@@ -1,0 +1,29 @@
+package io.castellan.server.kafka.share.runtime;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.share.partition.AcquiredRecords;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of a share fetch for one partition.
+ *
+ * @param slice the batches that contain the records, owned by the holder of this result; null if
+ *     there are none
+ * @param acquired the acquired ranges; the member must ignore other records in the batches
+ * @param lockDurationMs the acquisition lock duration
+ */
+public record SharePartitionFetchResult(
+    ErrorCode error, @Nullable LogSlice slice, List<AcquiredRecords> acquired, int lockDurationMs) {
+
+  /** Returns a result without records. */
+  public static SharePartitionFetchResult empty(ErrorCode error) {
+    return new SharePartitionFetchResult(error, null, List.of(), 0);
+  }
+
+  /** Returns the number of acquired records. */
+  public long count() {
+    return acquired.stream().mapToLong(AcquiredRecords::count).sum();
+  }
+}

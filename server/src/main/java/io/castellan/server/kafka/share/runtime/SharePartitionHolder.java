@@ -1,0 +1,383 @@
+package io.castellan.server.kafka.share.runtime;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.PartitionRole;
+import io.castellan.server.kafka.share.partition.DeadLetterRange;
+import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.partition.SharePartition;
+import io.castellan.server.kafka.share.partition.SharePartitionConfig;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.Timer;
+import io.castellan.server.storage.StorageException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Holds one share partition on its leader. The state is read from the share coordinator on first
+ * use, and unloaded when leadership moves, the state is fenced, or it has been idle for a while.
+ * Owned by its lane.
+ */
+final class SharePartitionHolder {
+  private static final Logger log = LoggerFactory.getLogger(SharePartitionHolder.class);
+
+  /**
+   * How long an unused share partition stays loaded. Reloading it costs one share coordinator
+   * request.
+   */
+  private static final long IDLE_TIMEOUT_MS = 300_000;
+
+  /**
+   * The delay after waking a member before checking for unclaimed records. Doubles on each check.
+   */
+  private static final long RECHECK_DELAY_MS = 10;
+
+  private final SharePartitionKey key;
+  private final Lane lane;
+  private final ShareStatePersister persister;
+  private final DeadLetterWriter deadLetters;
+  private final Supplier<SharePartitionConfig> settings;
+  private final Consumer<SharePartitionHolder> onUnused;
+  private final List<QueuedTask> waiting = new ArrayList<>();
+  private final ArrayDeque<ShareFetchWaiter> fetchWaiters = new ArrayDeque<>();
+  private @Nullable PartitionProxy partition;
+  private @Nullable SharePartition sharePartition;
+  private int leaderEpoch = -1;
+  private boolean loading;
+
+  /** Whether the group has no more share sessions on this broker. */
+  private boolean evictionRequested;
+
+  private boolean recheckScheduled;
+
+  private @Nullable Timer timer;
+  private long timerDeadlineMs = Long.MAX_VALUE;
+  private long lastUsedMs;
+
+  /** An operation on the loaded share partition. */
+  interface Task {
+    /** Runs the operation on the lane. */
+    void run(
+        SharePartition sharePartition,
+        PartitionProxy partition,
+        SharePartitionConfig settings,
+        long nowMs);
+  }
+
+  private record QueuedTask(Task task, Consumer<ErrorCode> onError) {}
+
+  /**
+   * Creates an empty holder.
+   *
+   * @param onUnused runs on the lane when nothing is loaded, loading or queued
+   */
+  SharePartitionHolder(
+      SharePartitionKey key,
+      Lane lane,
+      ShareStatePersister persister,
+      DeadLetterWriter deadLetters,
+      Supplier<SharePartitionConfig> settings,
+      Consumer<SharePartitionHolder> onUnused) {
+    this.key = key;
+    this.lane = lane;
+    this.persister = persister;
+    this.deadLetters = deadLetters;
+    this.settings = settings;
+    this.onUnused = onUnused;
+  }
+
+  private long now() {
+    return lane.clock().monotonicMs();
+  }
+
+  /**
+   * Runs a task on the share partition, reading its state first if necessary.
+   *
+   * @param onError called instead if the task cannot run
+   */
+  void run(PartitionProxy proxy, Task task, Consumer<ErrorCode> onError) {
+    lastUsedMs = now();
+    evictionRequested = false;
+    PartitionRole role = proxy.role();
+    if (sharePartition != null && !stillLeads(proxy, role, sharePartition)) {
+      unload(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    }
+    if (!role.isLeader()) {
+      onError.accept(role.error());
+      removeIfUnused();
+    } else if (sharePartition != null) {
+      task.run(sharePartition, proxy, settings.get(), now());
+      scheduleTimer();
+    } else {
+      waiting.add(new QueuedTask(task, onError));
+      if (!loading) {
+        load(proxy, role.leaderEpoch());
+      }
+    }
+  }
+
+  /**
+   * Returns whether no other broker can have led the partition since the state was read. In
+   * ZooKeeper mode the leader epoch also rises when a follower stops, and acquisitions must survive
+   * that. An increase by one leaves no epoch for another leader; after a larger gap the state is
+   * read again. Writes keep using the epoch of the read, which is lower than that of any later
+   * leader.
+   */
+  private boolean stillLeads(PartitionProxy proxy, PartitionRole role, SharePartition current) {
+    if (!role.isLeader() || !proxy.equals(partition) || current.isFenced()) {
+      return false;
+    }
+    if (role.leaderEpoch() == leaderEpoch + 1) {
+      leaderEpoch++;
+    }
+    return role.leaderEpoch() == leaderEpoch;
+  }
+
+  /** Runs a task only if the share partition is loaded. */
+  void runIfLoaded(Task task) {
+    if (sharePartition != null && partition != null) {
+      task.run(sharePartition, partition, settings.get(), now());
+      scheduleTimer();
+    }
+  }
+
+  private void load(PartitionProxy proxy, int epoch) {
+    loading = true;
+    persister.read(
+        key, epoch, (error, state) -> lane.execute(() -> onRead(proxy, epoch, error, state)));
+  }
+
+  private void onRead(
+      PartitionProxy proxy, int epoch, ErrorCode error, @Nullable PersistedShareState state) {
+    loading = false;
+    List<QueuedTask> all = List.copyOf(waiting);
+    waiting.clear();
+    if (state == null) {
+      log.debug(
+          "Failed to read share partition state from the share coordinator key={} error={}",
+          key,
+          error);
+      reject(all, error);
+      return;
+    }
+    boolean needsStartOffset = state.startOffset() == PersistedShareState.NO_OFFSET;
+    PersistedShareState initialState;
+    try {
+      initialState = needsStartOffset ? state.withStartOffset(initialStartOffset(proxy)) : state;
+    } catch (StorageException e) {
+      log.error(
+          "Failed to read the log to determine the start offset of a share partition key={}",
+          key,
+          e);
+      reject(all, ErrorCode.KAFKA_STORAGE_ERROR);
+      return;
+    }
+    SharePartition[] self = new SharePartition[1];
+    SharePartition fresh =
+        new SharePartition(
+            key,
+            settings,
+            epoch,
+            initialState,
+            write ->
+                persister.write(write, outcome -> lane.execute(() -> onWritten(self[0], outcome))));
+    self[0] = fresh;
+    sharePartition = fresh;
+    partition = proxy;
+    leaderEpoch = epoch;
+    if (needsStartOffset) {
+      fresh.persistStartOffset(now());
+    }
+    log.debug(
+        "Loaded share partition state key={} startOffset={}", key, initialState.startOffset());
+    writeDeadLetters(fresh, proxy);
+    all.forEach(queued -> run(proxy, queued.task, queued.onError));
+  }
+
+  private long initialStartOffset(PartitionProxy proxy) {
+    return ShareFetchReader.initialStartOffset(
+        proxy.view(), settings.get(), lane.clock().wallClockMs());
+  }
+
+  private void reject(List<QueuedTask> all, ErrorCode error) {
+    all.forEach(queued -> queued.onError.accept(error));
+    removeIfUnused();
+  }
+
+  private void onWritten(SharePartition writer, ErrorCode error) {
+    if (!writer.equals(sharePartition)) {
+      return; // the share partition was unloaded in the meantime
+    }
+    boolean completed = writer.onWritten(error, now());
+    if (writer.isFenced()) {
+      log.info(
+          "Share partition was fenced by the share coordinator and will be reloaded key={}"
+              + " error={}",
+          key,
+          error);
+      unload(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    } else if (completed) {
+      PartitionProxy source = partition;
+      if (source != null) {
+        writeDeadLetters(writer, source);
+      }
+      if (!fetchWaiters.isEmpty()) {
+        wakeForRecords(writer, RECHECK_DELAY_MS);
+      }
+    }
+    if (evictionRequested) {
+      evict();
+    }
+    scheduleTimer();
+  }
+
+  private void writeDeadLetters(SharePartition from, PartitionProxy source) {
+    for (DeadLetterRange records : from.pollDeadLetters()) {
+      deadLetters.write(
+          key, source, records, () -> lane.execute(() -> onDeadLettersWritten(from, records)));
+    }
+  }
+
+  private void onDeadLettersWritten(SharePartition from, DeadLetterRange records) {
+    if (from.equals(sharePartition)) {
+      from.onDeadLettersWritten(records, now());
+      scheduleTimer();
+    }
+  }
+
+  /**
+   * Unloads the share partition once its pending writes complete, because the group has no more
+   * sessions here. The group may be deleted, or its offsets reset, before it fetches again.
+   */
+  void evict() {
+    evictionRequested = true;
+    if (sharePartition != null && sharePartition.isIdle()) {
+      unload(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    }
+  }
+
+  /** Registers a waiting fetch, to be woken when records may have become available. */
+  void await(ShareFetchWaiter waiter) {
+    fetchWaiters.removeIf(ShareFetchWaiter::isDone);
+    fetchWaiters.add(waiter);
+  }
+
+  /**
+   * Wakes at most one waiting fetch per available record, longest waiting first. Hundreds may be
+   * waiting, each woken fetch retries all its partitions, and most writes only complete records
+   * without making any available.
+   *
+   * <p>A woken fetch may be satisfied by other partitions and leave the records here, so
+   * availability is checked again shortly afterwards.
+   */
+  private void wakeForRecords(SharePartition current, long recheckDelayMs) {
+    PartitionProxy source = partition;
+    if (source == null) {
+      return;
+    }
+    long remaining =
+        current.availableRecords(
+            source.view().maxReadOffset(ShareFetchReader.isolation(settings.get())));
+    boolean wokeAny = false;
+    while (remaining > 0 && !fetchWaiters.isEmpty()) {
+      ShareFetchWaiter first = fetchWaiters.remove();
+      if (!first.isDone()) {
+        first.wake();
+        remaining--;
+        wokeAny = true;
+      }
+    }
+    if (wokeAny && !recheckScheduled && !fetchWaiters.isEmpty()) {
+      recheckScheduled = true;
+      var unused = lane.schedule(recheckDelayMs, () -> recheck(current, 2 * recheckDelayMs));
+    }
+  }
+
+  private void recheck(SharePartition before, long recheckDelayMs) {
+    recheckScheduled = false;
+    if (before.equals(sharePartition)) {
+      wakeForRecords(before, recheckDelayMs);
+    }
+  }
+
+  private void wakeAll() {
+    List<ShareFetchWaiter> all = List.copyOf(fetchWaiters);
+    fetchWaiters.clear();
+    all.forEach(ShareFetchWaiter::wake);
+  }
+
+  private void unload(ErrorCode error) {
+    SharePartition before = sharePartition;
+    sharePartition = null;
+    partition = null;
+    if (timer != null) {
+      timer.cancel();
+      timer = null;
+    }
+    timerDeadlineMs = Long.MAX_VALUE;
+    if (before != null) {
+      before.close(error);
+    }
+    wakeAll();
+    removeIfUnused();
+  }
+
+  /**
+   * Removes this holder unless the current task has started a reload. That happens after a leader
+   * epoch change, and there must never be two holders for one share partition.
+   */
+  private void removeIfUnused() {
+    lane.execute(
+        () -> {
+          if (sharePartition == null && !loading && waiting.isEmpty()) {
+            wakeAll();
+            onUnused.accept(this);
+          }
+        });
+  }
+
+  private void scheduleTimer() {
+    SharePartition current = sharePartition;
+    if (current == null) {
+      return;
+    }
+    long wakeAtMs = Math.min(current.wakeAtMs(), lastUsedMs + IDLE_TIMEOUT_MS);
+    if (wakeAtMs < timerDeadlineMs) {
+      if (timer != null) {
+        timer.cancel();
+      }
+      timerDeadlineMs = wakeAtMs;
+      timer = lane.schedule(wakeAtMs - now(), this::onTimer);
+    }
+  }
+
+  private void onTimer() {
+    timer = null;
+    timerDeadlineMs = Long.MAX_VALUE;
+    SharePartition current = sharePartition;
+    PartitionProxy proxy = partition;
+    if (current == null || proxy == null) {
+      return;
+    }
+    if (!stillLeads(proxy, proxy.role(), current)) {
+      unload(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      return;
+    }
+    current.onTime(now());
+    if (now() >= lastUsedMs + IDLE_TIMEOUT_MS) {
+      if (current.isIdle()) {
+        unload(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+        return;
+      }
+      lastUsedMs = now();
+    }
+    scheduleTimer();
+  }
+}

@@ -1,0 +1,235 @@
+package io.castellan.server.kafka.share.runtime;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
+import io.castellan.server.kafka.share.partition.AcquireRequest;
+import io.castellan.server.kafka.share.partition.SharePartitionConfig;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.storage.StorageException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages the share partitions of the topic partitions that this broker leads. Thread-safe.
+ * Callbacks run on the share partition's lane and must only hand off to another thread.
+ */
+public final class SharePartitionManager implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(SharePartitionManager.class);
+
+  private final LaneGroup lanes;
+  private final ShareStatePersister persister;
+  private final DeadLetterWriter deadLetters;
+  private final Function<String, SharePartitionConfig> settings;
+
+  /** The share partition holders. Each is looked up, created and removed only on its own lane. */
+  private final Map<SharePartitionKey, SharePartitionHolder> holders = new ConcurrentHashMap<>();
+
+  private final AtomicBoolean started = new AtomicBoolean();
+
+  /**
+   * Creates a manager.
+   *
+   * @param lanes unstarted lanes, which are started on first use and closed with this manager
+   * @param persister reads and writes share partition state
+   * @param settings looks up a group's current config by group id
+   */
+  public SharePartitionManager(
+      LaneGroup lanes,
+      ShareStatePersister persister,
+      DeadLetterWriter deadLetters,
+      Function<String, SharePartitionConfig> settings) {
+    this.lanes = lanes;
+    this.persister = persister;
+    this.deadLetters = deadLetters;
+    this.settings = settings;
+  }
+
+  private interface HolderAction {
+    void run(SharePartitionHolder holder);
+  }
+
+  private Lane lane(SharePartitionKey key) {
+    if (!started.get() && started.compareAndSet(false, true)) {
+      lanes.start();
+    }
+    return lanes.forHash(key.hashCode());
+  }
+
+  private void withHolder(SharePartitionKey key, HolderAction action) {
+    Lane lane = lane(key);
+    lane.execute(
+        () ->
+            action.run(
+                holders.computeIfAbsent(
+                    key,
+                    absent ->
+                        new SharePartitionHolder(
+                            key,
+                            lane,
+                            persister,
+                            deadLetters,
+                            () -> settings.apply(key.groupId()),
+                            unused -> holders.remove(key, unused)))));
+  }
+
+  /**
+   * Acquires records of a partition for a member.
+   *
+   * @param maxBytes the maximum number of bytes to read; the first batch may exceed it
+   * @param waiter registered if nothing is acquired, and woken when released records become
+   *     available; the caller must wait for new appends itself
+   * @param callback receives the result, which is empty while the share state cannot be read
+   */
+  public void fetch(
+      SharePartitionKey key,
+      PartitionProxy partition,
+      AcquireRequest request,
+      int maxBytes,
+      ShareFetchWaiter waiter,
+      Consumer<SharePartitionFetchResult> callback) {
+    withHolder(
+        key,
+        holder ->
+            holder.run(
+                partition,
+                (sharePartition, proxy, config, nowMs) -> {
+                  SharePartitionFetchResult result;
+                  try {
+                    result =
+                        ShareFetchReader.read(
+                            sharePartition, proxy.view(), config, request, maxBytes, nowMs);
+                  } catch (StorageException e) {
+                    log.error(
+                        "Failed to read the log for a share fetch partition={}",
+                        proxy.topicPartition(),
+                        e);
+                    result = SharePartitionFetchResult.empty(ErrorCode.KAFKA_STORAGE_ERROR);
+                  }
+                  if (result.slice() == null) {
+                    holder.await(waiter);
+                  }
+                  callback.accept(result);
+                },
+                error -> callback.accept(SharePartitionFetchResult.empty(toFetchError(error)))));
+  }
+
+  /**
+   * Reports how many bytes a fetch could return; see {@link ShareFetchReader#readyBytes}. An error
+   * counts as enough bytes, so that the fetch reports it.
+   */
+  public void readyBytes(
+      SharePartitionKey key, PartitionProxy partition, int wantedBytes, IntConsumer ready) {
+    withHolder(
+        key,
+        holder ->
+            holder.run(
+                partition,
+                (sharePartition, proxy, config, nowMs) -> {
+                  int bytes;
+                  try {
+                    bytes =
+                        ShareFetchReader.readyBytes(
+                            sharePartition, proxy.view(), config, wantedBytes);
+                  } catch (StorageException loggedByFetch) {
+                    bytes = wantedBytes;
+                  }
+                  ready.accept(bytes);
+                },
+                error -> ready.accept(wantedBytes)));
+  }
+
+  /**
+   * Maps an error to the ShareFetch error. An unavailable share coordinator or an uninitialized
+   * share partition just yields an empty response.
+   */
+  private static ErrorCode toFetchError(ErrorCode error) {
+    return switch (error) {
+      case NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR, UNKNOWN_TOPIC_OR_PARTITION -> error;
+      case FENCED_LEADER_EPOCH -> ErrorCode.NOT_LEADER_OR_FOLLOWER;
+      default -> ErrorCode.NONE;
+    };
+  }
+
+  /**
+   * Applies acknowledgements; see {@link
+   * io.castellan.server.kafka.share.partition.SharePartition#acknowledge}.
+   */
+  public void acknowledge(
+      SharePartitionKey key,
+      PartitionProxy partition,
+      String memberId,
+      List<AcknowledgementBatch> batches,
+      Consumer<ErrorCode> callback) {
+    withHolder(
+        key,
+        holder ->
+            holder.run(
+                partition,
+                (sharePartition, proxy, config, nowMs) ->
+                    sharePartition.acknowledge(memberId, batches, callback, nowMs),
+                error -> callback.accept(toAcknowledgeError(error))));
+  }
+
+  /** Maps an error to the acknowledgement error for a share partition that could not be loaded. */
+  private static ErrorCode toAcknowledgeError(ErrorCode error) {
+    ErrorCode fetchError = toFetchError(error);
+    return fetchError != ErrorCode.NONE
+        ? fetchError
+        : error == ErrorCode.INVALID_REQUEST
+            ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+            : ErrorCode.COORDINATOR_NOT_AVAILABLE;
+  }
+
+  /**
+   * Releases a member's records; see {@link
+   * io.castellan.server.kafka.share.partition.SharePartition#release}.
+   */
+  public void release(SharePartitionKey key, String memberId) {
+    lane(key)
+        .execute(
+            () -> {
+              SharePartitionHolder holder = holders.get(key);
+              if (holder != null) {
+                holder.runIfLoaded(
+                    (sharePartition, proxy, config, nowMs) ->
+                        sharePartition.release(memberId, nowMs));
+              }
+            });
+  }
+
+  /** Evicts the share partitions of a group that has no more share sessions on this broker. */
+  public void evictGroup(String groupId) {
+    for (SharePartitionKey key : holders.keySet()) {
+      if (key.groupId().equals(groupId)) {
+        lane(key)
+            .execute(
+                () -> {
+                  SharePartitionHolder holder = holders.get(key);
+                  if (holder != null) {
+                    holder.evict();
+                  }
+                });
+      }
+    }
+  }
+
+  /** Returns a group's current config. */
+  public SharePartitionConfig settings(String groupId) {
+    return settings.apply(groupId);
+  }
+
+  @Override
+  public void close() {
+    lanes.close();
+  }
+}

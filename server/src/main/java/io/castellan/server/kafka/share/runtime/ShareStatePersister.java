@@ -1,0 +1,38 @@
+package io.castellan.server.kafka.share.runtime;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
+import io.castellan.server.kafka.share.coordinator.ShareStateSummary;
+import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.partition.ShareStateWrite;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Access to the share coordinators, local or remote. Thread-safe; each callback runs once, on any
+ * thread. See {@link ShareCoordinatorShard} for the results. Any call may also fail with the
+ * retriable errors {@code NOT_COORDINATOR}, {@code COORDINATOR_NOT_AVAILABLE} or {@code
+ * COORDINATOR_LOAD_IN_PROGRESS}.
+ */
+public interface ShareStatePersister {
+  /** Reads a share partition's state; see {@link ShareCoordinatorShard#read}. */
+  void read(
+      SharePartitionKey key,
+      int leaderEpoch,
+      BiConsumer<ErrorCode, @Nullable PersistedShareState> callback);
+
+  /** Writes state changes; see {@link ShareCoordinatorShard#write}. */
+  void write(ShareStateWrite write, Consumer<ErrorCode> callback);
+
+  /** Initializes a share partition; see {@link ShareCoordinatorShard#initialize}. */
+  void initialize(
+      SharePartitionKey key, int stateEpoch, long startOffset, Consumer<ErrorCode> callback);
+
+  /** Deletes a share partition's state; see {@link ShareCoordinatorShard#delete}. */
+  void delete(SharePartitionKey key, Consumer<ErrorCode> callback);
+
+  /** Reads a state summary; see {@link ShareCoordinatorShard#summary}. */
+  void summary(SharePartitionKey key, BiConsumer<ErrorCode, ShareStateSummary> callback);
+}

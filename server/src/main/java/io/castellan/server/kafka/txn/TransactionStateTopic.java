@@ -1,9 +1,0 @@
-package io.castellan.server.kafka.txn;
-
-/** Constants for the internal transaction state topic. */
-public final class TransactionStateTopic {
-  /** The topic that stores transaction metadata. */
-  public static final String NAME = "__transaction_state";
-
-  private TransactionStateTopic() {}
-}

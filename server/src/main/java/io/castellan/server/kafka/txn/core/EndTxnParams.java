@@ -1,0 +1,24 @@
+package io.castellan.server.kafka.txn.core;
+
+import io.castellan.kafka.protocol.record.RecordBatch;
+
+/**
+ * An EndTxn request, independent of its version.
+ *
+ * @param committed true to commit, false to abort
+ * @param bumpsEpoch whether ending the transaction bumps the producer epoch (KIP-890)
+ * @param spareProducerId an unused producer id, needed if the epoch is exhausted; -1 for none
+ */
+public record EndTxnParams(
+    TxnProducer producer, boolean committed, boolean bumpsEpoch, long spareProducerId) {
+
+  /** Creates a request without a spare producer id, which is rarely needed. */
+  public EndTxnParams(TxnProducer producer, boolean committed, boolean bumpsEpoch) {
+    this(producer, committed, bumpsEpoch, RecordBatch.NO_PRODUCER_ID);
+  }
+
+  /** Returns a copy with a spare producer id. */
+  public EndTxnParams withSpareProducerId(long id) {
+    return new EndTxnParams(producer, committed, bumpsEpoch, id);
+  }
+}

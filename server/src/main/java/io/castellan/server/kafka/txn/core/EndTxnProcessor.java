@@ -1,0 +1,252 @@
+package io.castellan.server.kafka.txn.core;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Commits and aborts transactions in two phases (KIP-98). First the irrevocable prepare record is
+ * written, and the client gets its response. Then markers are sent to all partitions, with
+ * unlimited retries, and the complete record is written. Owned by its shard.
+ */
+final class EndTxnProcessor {
+  /** The backoff starts short for leader changes and grows for broker restarts. */
+  private static final int INITIAL_BACKOFF_MS = 50;
+
+  private static final int MAX_BACKOFF_MS = 5_000;
+
+  private final TxnMarkerWriter markerWriter;
+  private int coordinatorEpoch;
+
+  /** A time no later than the earliest pending retry. */
+  private long wakeAtMs = Long.MAX_VALUE;
+
+  EndTxnProcessor(TxnMarkerWriter markerWriter) {
+    this.markerWriter = markerWriter;
+  }
+
+  /** Sets the coordinator epoch, which fences earlier coordinators. */
+  void setCoordinatorEpoch(int epoch) {
+    coordinatorEpoch = epoch;
+  }
+
+  /** Handles an EndTxn request, or its retry, from the current producer. */
+  void end(
+      TransactionalIdEntry entry,
+      TransactionMetadata current,
+      EndTxnParams request,
+      Consumer<ProducerEpochResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    switch (current.state()) {
+      case ONGOING -> prepare(entry, current, request, callback, nowMs, out);
+      case PREPARE_COMMIT, PREPARE_ABORT ->
+          out.respond(callback, ProducerEpochResult.forError(ErrorCode.CONCURRENT_TRANSACTIONS));
+      case EMPTY, COMPLETE_COMMIT, COMPLETE_ABORT -> {
+        if (request.bumpsEpoch() && !request.committed()) {
+          // KIP-890: no partition was added, but a produce request may be in flight. The epoch bump
+          // fences it.
+          prepare(entry, current, request, callback, nowMs, out);
+        } else if (current.state().isComplete()
+            && !request.bumpsEpoch()
+            && current.state().isCommit() == request.committed()) {
+          out.respond(callback, ProducerEpochResult.of(current)); // a retry after a lost response
+        } else {
+          out.respond(callback, ProducerEpochResult.forError(ErrorCode.INVALID_TXN_STATE));
+        }
+      }
+      case DEAD, PREPARE_EPOCH_FENCE ->
+          out.respond(callback, ProducerEpochResult.forError(ErrorCode.INVALID_TXN_STATE));
+    }
+  }
+
+  private void prepare(
+      TransactionalIdEntry entry,
+      TransactionMetadata current,
+      EndTxnParams request,
+      Consumer<ProducerEpochResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    if (request.bumpsEpoch()
+        && TransactionMetadata.isEpochExhausted(current.epoch())
+        && request.spareProducerId() == RecordBatch.NO_PRODUCER_ID) {
+      out.respond(callback, ProducerEpochResult.NEEDS_PRODUCER_ID);
+      return;
+    }
+    TransactionMetadata prepared =
+        request.bumpsEpoch()
+            ? current.prepareEndWithEpochBump(request.committed(), request.spareProducerId(), nowMs)
+            : current.prepareEnd(request.committed(), nowMs);
+    prepare(
+        entry,
+        prepared,
+        (error, laterMs, next) -> {
+          if (error == ErrorCode.NONE && request.bumpsEpoch()) {
+            entry.lastProducerId = request.producer().producerId();
+            entry.lastEpoch = request.producer().epoch();
+          }
+          next.respond(
+              callback,
+              error == ErrorCode.NONE
+                  ? ProducerEpochResult.of(prepared)
+                  : ProducerEpochResult.forError(error));
+        },
+        out);
+  }
+
+  /** Aborts an open transaction and fences its producer. */
+  void fence(
+      TransactionalIdEntry entry,
+      TransactionalIdEntry.WriteCallback onPrepared,
+      long nowMs,
+      CoordinatorEffects out) {
+    TransactionMetadata current = entry.current;
+    if (current == null || current.state() != TxnState.ONGOING) {
+      throw new IllegalStateException(
+          "Cannot fence transactional id " + entry.id + " because it has no ongoing transaction");
+    }
+    prepare(
+        entry,
+        current.prepareFence(nowMs),
+        (error, laterMs, next) -> {
+          if (error == ErrorCode.NONE) {
+            entry.lastEpoch = RecordBatch.NO_PRODUCER_EPOCH;
+          }
+          onPrepared.onWritten(error, laterMs, next);
+        },
+        out);
+  }
+
+  private void prepare(
+      TransactionalIdEntry entry,
+      TransactionMetadata prepared,
+      TransactionalIdEntry.WriteCallback onPrepared,
+      CoordinatorEffects out) {
+    entry.write(
+        prepared,
+        out,
+        (error, nowMs, next) -> {
+          onPrepared.onWritten(error, nowMs, next);
+          if (error == ErrorCode.NONE) {
+            resume(entry, prepared, nowMs, next);
+          }
+        });
+  }
+
+  /**
+   * Sends the markers for a prepared transaction, or completes it immediately if it has no
+   * partitions.
+   */
+  void resume(
+      TransactionalIdEntry entry,
+      TransactionMetadata prepared,
+      long nowMs,
+      CoordinatorEffects out) {
+    entry.partitionsAwaitingMarker.clear();
+    entry.partitionsAwaitingMarker.addAll(prepared.partitions());
+    entry.failures = 0;
+    if (entry.partitionsAwaitingMarker.isEmpty()) {
+      complete(entry, prepared, nowMs, out);
+    } else {
+      sendMarkers(entry, prepared, out);
+    }
+  }
+
+  private void sendMarkers(
+      TransactionalIdEntry entry, TransactionMetadata prepared, CoordinatorEffects out) {
+    entry.retryAtMs = Long.MAX_VALUE;
+    out.respond(
+        markerWriter::write,
+        new TxnMarkers(
+            entry.id,
+            prepared.producerId(),
+            prepared.epoch(),
+            prepared.state().isCommit(),
+            prepared.epochBump().bumpsEpoch(),
+            coordinatorEpoch,
+            entry.partitionsAwaitingMarker));
+  }
+
+  /** Handles marker results: completes the transaction or schedules a retry. */
+  void onMarkers(
+      TransactionalIdEntry entry,
+      TxnMarkers sent,
+      Map<TopicPartition, TxnMarkerOutcome> outcomes,
+      long nowMs,
+      CoordinatorEffects out) {
+    TransactionMetadata current = entry.current;
+    if (current == null
+        || !current.state().isPrepared()
+        || entry.writing
+        || sent.coordinatorEpoch() != coordinatorEpoch
+        || sent.producerId() != current.producerId()
+        || sent.epoch() != current.epoch()) {
+      return; // a stale result
+    }
+    boolean failed = false;
+    for (var outcome : outcomes.entrySet()) {
+      if (outcome.getValue() == TxnMarkerOutcome.DONE) {
+        entry.partitionsAwaitingMarker.remove(outcome.getKey());
+      } else {
+        failed = true;
+      }
+    }
+    if (entry.partitionsAwaitingMarker.isEmpty()) {
+      complete(entry, current, nowMs, out);
+    } else if (failed) {
+      scheduleRetry(entry, nowMs);
+    }
+  }
+
+  private void complete(
+      TransactionalIdEntry entry,
+      TransactionMetadata prepared,
+      long nowMs,
+      CoordinatorEffects out) {
+    entry.retryAtMs = Long.MAX_VALUE;
+    entry.write(
+        prepared.complete(nowMs),
+        out,
+        (error, laterMs, next) -> {
+          if (error != ErrorCode.NONE) {
+            scheduleRetry(entry, laterMs);
+          }
+        });
+  }
+
+  private void scheduleRetry(TransactionalIdEntry entry, long nowMs) {
+    if (entry.retryAtMs == Long.MAX_VALUE) {
+      int backoffMs =
+          Math.min(MAX_BACKOFF_MS, INITIAL_BACKOFF_MS << Math.min(entry.failures++, 10));
+      entry.retryAtMs = nowMs + backoffMs;
+      wakeAtMs = Math.min(wakeAtMs, entry.retryAtMs);
+    }
+  }
+
+  long wakeAtMs() {
+    return wakeAtMs;
+  }
+
+  /** Retries the marker writes and complete records that are due. */
+  void onTime(Iterable<TransactionalIdEntry> entries, long nowMs, CoordinatorEffects out) {
+    if (nowMs < wakeAtMs) {
+      return;
+    }
+    wakeAtMs = Long.MAX_VALUE;
+    for (TransactionalIdEntry entry : entries) {
+      TransactionMetadata prepared = entry.current;
+      if (entry.retryAtMs <= nowMs && prepared != null && !entry.writing) {
+        if (entry.partitionsAwaitingMarker.isEmpty()) {
+          complete(entry, prepared, nowMs, out);
+        } else {
+          sendMarkers(entry, prepared, out);
+        }
+      } else {
+        wakeAtMs = Math.min(wakeAtMs, entry.retryAtMs);
+      }
+    }
+  }
+}

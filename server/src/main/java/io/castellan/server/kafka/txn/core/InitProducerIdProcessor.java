@@ -1,0 +1,176 @@
+package io.castellan.server.kafka.txn.core;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Handles InitProducerId for transactional ids. A new producer fences all earlier ones, after their
+ * open transaction is aborted (KIP-98). An existing producer may bump its own epoch after an error,
+ * unless it has been fenced (KIP-360). Owned by its shard.
+ */
+final class InitProducerIdProcessor {
+  private final Map<String, TransactionalIdEntry> entries;
+  private final EndTxnProcessor endTxnProcessor;
+  private final DeferredTxnRequests waiters;
+  private final Function<String, TransactionalIdEntry> newEntry;
+
+  InitProducerIdProcessor(
+      Map<String, TransactionalIdEntry> entries,
+      EndTxnProcessor endTxnProcessor,
+      DeferredTxnRequests waiters,
+      Function<String, TransactionalIdEntry> newEntry) {
+    this.entries = entries;
+    this.endTxnProcessor = endTxnProcessor;
+    this.waiters = waiters;
+    this.newEntry = newEntry;
+  }
+
+  /**
+   * Assigns a producer id and epoch.
+   *
+   * @param deadlineMs the deadline for waiting on a transaction that is completing
+   */
+  void init(
+      InitProducerIdParams request,
+      Consumer<ProducerEpochResult> callback,
+      long deadlineMs,
+      long nowMs,
+      CoordinatorEffects out) {
+    TransactionalIdEntry entry = entries.get(request.transactionalId());
+    if (entry == null) {
+      create(request, callback, nowMs, out);
+      return;
+    }
+    TransactionMetadata current = entry.current;
+    if (entry.writing || current == null || current.state().isPrepared()) {
+      defer(request, entry, callback, deadlineMs, nowMs, out);
+    } else if (request.hasProducerId() && !isValidProducerId(request, entry, current)) {
+      out.respond(callback, ProducerEpochResult.forError(ErrorCode.PRODUCER_FENCED));
+    } else if (current.state() == TxnState.ONGOING) {
+      if (request.hasProducerId() && request.epoch() != current.epoch()) {
+        // Apache Kafka aborts the other producer's transaction before returning this error.
+        out.respond(callback, ProducerEpochResult.forError(ErrorCode.PRODUCER_FENCED));
+        return;
+      }
+      // The fencing epoch is given to no producer. The client gets the next one after the abort.
+      endTxnProcessor.fence(
+          entry,
+          (error, laterMs, next) -> {
+            if (error == ErrorCode.NONE) {
+              defer(request, entry, callback, deadlineMs, laterMs, next);
+            } else {
+              next.respond(callback, ProducerEpochResult.forError(error));
+            }
+          },
+          nowMs,
+          out);
+    } else {
+      bumpEpoch(request, entry, current, callback, nowMs, out);
+    }
+  }
+
+  private void defer(
+      InitProducerIdParams request,
+      TransactionalIdEntry entry,
+      Consumer<ProducerEpochResult> callback,
+      long deadlineMs,
+      long nowMs,
+      CoordinatorEffects out) {
+    waiters.defer(
+        entry,
+        new DeferredTxnRequests.DeferredRequest(
+            deadlineMs,
+            (until, later, next) -> init(request, callback, until, later, next),
+            error -> callback.accept(ProducerEpochResult.forError(error))),
+        nowMs,
+        out);
+  }
+
+  private void create(
+      InitProducerIdParams request,
+      Consumer<ProducerEpochResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    if (request.spareProducerId() < 0) {
+      out.respond(callback, ProducerEpochResult.NEEDS_PRODUCER_ID);
+      return;
+    }
+    TransactionalIdEntry entry = newEntry.apply(request.transactionalId());
+    entries.put(entry.id, entry);
+    TransactionMetadata first =
+        TransactionMetadata.empty(
+            entry.id, request.spareProducerId(), (short) 0, request.timeoutMs(), nowMs);
+    entry.write(
+        first,
+        out,
+        (error, laterMs, later) -> {
+          if (error != ErrorCode.NONE) {
+            entries.remove(entry.id, entry);
+          }
+          later.respond(callback, resultOf(error, first));
+        });
+  }
+
+  /**
+   * Returns whether the request has the current producer id, or is a retry with the previous,
+   * exhausted one.
+   */
+  private static boolean isValidProducerId(
+      InitProducerIdParams request, TransactionalIdEntry entry, TransactionMetadata current) {
+    return request.producerId() == current.producerId()
+        || (request.producerId() == entry.lastProducerId
+            && TransactionMetadata.isEpochExhausted(request.epoch()));
+  }
+
+  private void bumpEpoch(
+      InitProducerIdParams request,
+      TransactionalIdEntry entry,
+      TransactionMetadata current,
+      Consumer<ProducerEpochResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    boolean isCurrent = !request.hasProducerId() || request.epoch() == current.epoch();
+    if (!isCurrent) {
+      // This may be a retry of a request whose response was lost.
+      out.respond(
+          callback,
+          request.epoch() == entry.lastEpoch
+              ? ProducerEpochResult.of(current)
+              : ProducerEpochResult.forError(ErrorCode.PRODUCER_FENCED));
+      return;
+    }
+    boolean exhausted = TransactionMetadata.isEpochExhausted(current.epoch());
+    if (exhausted && request.spareProducerId() < 0) {
+      out.respond(callback, ProducerEpochResult.NEEDS_PRODUCER_ID);
+      return;
+    }
+    TransactionMetadata next =
+        TransactionMetadata.empty(
+            entry.id,
+            exhausted ? request.spareProducerId() : current.producerId(),
+            exhausted ? 0 : (short) (current.epoch() + 1),
+            request.timeoutMs(),
+            nowMs);
+    entry.write(
+        next,
+        out,
+        (error, laterMs, later) -> {
+          if (error == ErrorCode.NONE) {
+            entry.lastProducerId = current.producerId();
+            entry.lastEpoch =
+                request.hasProducerId() ? current.epoch() : RecordBatch.NO_PRODUCER_EPOCH;
+          }
+          later.respond(callback, resultOf(error, next));
+        });
+  }
+
+  private static ProducerEpochResult resultOf(ErrorCode error, TransactionMetadata metadata) {
+    return error == ErrorCode.NONE
+        ? ProducerEpochResult.of(metadata)
+        : ProducerEpochResult.forError(error);
+  }
+}

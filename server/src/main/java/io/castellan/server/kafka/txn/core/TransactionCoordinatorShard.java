@@ -1,0 +1,279 @@
+package io.castellan.server.kafka.txn.core;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorShard;
+import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The transaction coordinator state of one {@code __transaction_state} partition (KIP-98). Owned by
+ * its lane.
+ *
+ * <p>Every change is a record that takes effect once committed, and each transactional id has at
+ * most one change in flight. The latest record of an id is therefore all that a new coordinator
+ * needs; it completes any transaction that it loads in a prepare state.
+ */
+public final class TransactionCoordinatorShard implements CoordinatorShard {
+  private final Map<String, TransactionalIdEntry> entries = new HashMap<>();
+  private final DeferredTxnRequests waiters = new DeferredTxnRequests();
+  private final EndTxnProcessor endTxnProcessor;
+  private final InitProducerIdProcessor initProcessor;
+  private final TxnExpirationManager expiration;
+  private final BooleanSupplier useV1Records;
+
+  /**
+   * Creates an empty shard.
+   *
+   * @param useV1Records whether all brokers can read the version 1 records that {@code
+   *     transaction.version} enables
+   */
+  public TransactionCoordinatorShard(
+      TxnCoordinatorOptions settings, TxnMarkerWriter markerWriter, BooleanSupplier useV1Records) {
+    this.useV1Records = useV1Records;
+    this.endTxnProcessor = new EndTxnProcessor(markerWriter);
+    this.initProcessor =
+        new InitProducerIdProcessor(entries, endTxnProcessor, waiters, this::newEntry);
+    this.expiration = new TxnExpirationManager(entries, endTxnProcessor, settings);
+  }
+
+  private TransactionalIdEntry newEntry(String id) {
+    return new TransactionalIdEntry(id, waiters, useV1Records);
+  }
+
+  // ---- requests ----
+
+  /** Handles an InitProducerId request. */
+  public void initProducerId(
+      InitProducerIdParams request,
+      Consumer<ProducerEpochResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    initProcessor.init(request, callback, DeferredTxnRequests.deadlineFrom(nowMs), nowMs, out);
+    expiration.scheduleChecks(nowMs);
+  }
+
+  /**
+   * Adds partitions to a producer's transaction, starting the transaction if necessary.
+   *
+   * @param bumpsEpoch whether the transaction bumps the producer epoch when it ends (KIP-890)
+   */
+  public void addPartitions(
+      TxnProducer producer,
+      Collection<TopicPartition> partitions,
+      boolean bumpsEpoch,
+      Consumer<ErrorCode> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    add(
+        producer,
+        partitions,
+        bumpsEpoch,
+        callback,
+        DeferredTxnRequests.deadlineFrom(nowMs),
+        nowMs,
+        out);
+  }
+
+  private void add(
+      TxnProducer producer,
+      Collection<TopicPartition> partitions,
+      boolean bumpsEpoch,
+      Consumer<ErrorCode> callback,
+      long deadlineMs,
+      long nowMs,
+      CoordinatorEffects out) {
+    TransactionalIdEntry entry = entries.get(producer.transactionalId());
+    ErrorCode rejection = validateProducer(entry, producer);
+    TransactionMetadata current = entry == null ? null : entry.current;
+    if (rejection != ErrorCode.NONE || entry == null || current == null) {
+      out.respond(callback, rejection);
+    } else if (entry.writing || current.state().isPrepared()) {
+      DeferredTxnRequests.RetriableRequest retry =
+          (until, later, next) ->
+              add(producer, partitions, bumpsEpoch, callback, until, later, next);
+      waiters.defer(
+          entry, new DeferredTxnRequests.DeferredRequest(deadlineMs, retry, callback), nowMs, out);
+    } else if (current.state() == TxnState.ONGOING
+        && current.partitions().containsAll(partitions)) {
+      out.respond(callback, ErrorCode.NONE);
+    } else {
+      entry.write(
+          current.addPartitions(partitions, bumpsEpoch, nowMs),
+          out,
+          (error, laterMs, next) -> {
+            next.respond(callback, error);
+            expiration.scheduleChecks(laterMs);
+          });
+    }
+  }
+
+  /**
+   * Handles an EndTxn request. Responds once the prepare record is committed, before the markers
+   * are written.
+   */
+  public void endTransaction(
+      EndTxnParams request,
+      Consumer<ProducerEpochResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    TxnProducer producer = request.producer();
+    TransactionalIdEntry entry = entries.get(producer.transactionalId());
+    TransactionMetadata current = entry == null ? null : entry.current;
+    if (current != null && request.bumpsEpoch() && current.isEndTxnRetry(producer)) {
+      out.respond(
+          callback,
+          current.state().isCommit() == request.committed()
+              ? ProducerEpochResult.of(current)
+              : ProducerEpochResult.forError(ErrorCode.INVALID_TXN_STATE));
+      return;
+    }
+    ErrorCode rejection = validateProducer(entry, producer);
+    if (rejection != ErrorCode.NONE || entry == null || current == null) {
+      out.respond(callback, ProducerEpochResult.forError(rejection));
+    } else if (entry.writing) {
+      out.respond(callback, ProducerEpochResult.forError(ErrorCode.CONCURRENT_TRANSACTIONS));
+    } else {
+      endTxnProcessor.end(entry, current, request, callback, nowMs, out);
+    }
+  }
+
+  /**
+   * Verifies that a partition is part of a producer's open transaction (KIP-890).
+   *
+   * @return {@code NONE} if it is, {@code TRANSACTION_ABORTABLE} if it is not, or another error if
+   *     the producer is invalid or its transaction is completing
+   */
+  public ErrorCode verify(TxnProducer producer, TopicPartition partition) {
+    TransactionalIdEntry entry = entries.get(producer.transactionalId());
+    ErrorCode rejection = validateProducer(entry, producer);
+    TransactionMetadata current = entry == null ? null : entry.current;
+    if (rejection != ErrorCode.NONE || current == null) {
+      return rejection;
+    }
+    if (current.state().isPrepared()) {
+      return ErrorCode.CONCURRENT_TRANSACTIONS;
+    }
+    return current.partitions().contains(partition)
+        ? ErrorCode.NONE
+        : ErrorCode.TRANSACTION_ABORTABLE;
+  }
+
+  private static ErrorCode validateProducer(
+      @Nullable TransactionalIdEntry entry, TxnProducer producer) {
+    TransactionMetadata current = entry == null ? null : entry.current;
+    if (current == null || producer.producerId() != current.clientProducerId()) {
+      return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
+    }
+    return producer.epoch() == current.clientProducerEpoch()
+        ? ErrorCode.NONE
+        : ErrorCode.PRODUCER_FENCED;
+  }
+
+  /** Returns the metadata of a transactional id, or null if it is unknown. */
+  public @Nullable TransactionMetadata transaction(String transactionalId) {
+    TransactionalIdEntry entry = entries.get(transactionalId);
+    return entry == null ? null : entry.current;
+  }
+
+  /** Returns the metadata of all transactional ids. */
+  public Collection<TransactionMetadata> transactions() {
+    return entries.values().stream().map(entry -> entry.current).filter(Objects::nonNull).toList();
+  }
+
+  /** Handles marker results; see {@link TxnMarkerWriter}. */
+  public void onMarkers(
+      TxnMarkers sent,
+      Map<TopicPartition, TxnMarkerOutcome> outcomes,
+      long nowMs,
+      CoordinatorEffects out) {
+    TransactionalIdEntry entry = entries.get(sent.transactionalId());
+    if (entry != null) {
+      endTxnProcessor.onMarkers(entry, sent, outcomes, nowMs, out);
+    }
+  }
+
+  // ---- loading ----
+
+  @Override
+  public void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
+    String id = TransactionLogRecords.readKey(key);
+    if (value == null) {
+      entries.remove(id);
+    } else {
+      TransactionalIdEntry entry = newEntry(id);
+      entry.current = TransactionLogRecords.readValue(id, value);
+      entries.put(id, entry);
+    }
+  }
+
+  /**
+   * Returns true. Otherwise markers could be written for an outcome that the next coordinator
+   * decides differently.
+   */
+  @Override
+  public boolean waitsForReplicas() {
+    return true;
+  }
+
+  /**
+   * Returns false, because an in-flight marker from before a reload could end the next transaction.
+   * Timeouts of transactions started on this shard are unaffected by clock jumps anyway.
+   */
+  @Override
+  public boolean reloadsOnClockJump() {
+    return false;
+  }
+
+  @Override
+  public void onLoaded(
+      int leaderEpoch, PendingTransactionalKeys pending, long nowMs, CoordinatorEffects out) {
+    endTxnProcessor.setCoordinatorEpoch(leaderEpoch);
+    for (TransactionalIdEntry entry : entries.values()) {
+      TransactionMetadata current = entry.current;
+      if (current != null && current.state().isPrepared()) {
+        endTxnProcessor.resume(entry, current, nowMs, out);
+      }
+    }
+    expiration.scheduleChecks(nowMs);
+  }
+
+  /**
+   * Schedules the expiration checks. No coordinator writes transactionally to this topic, but a
+   * client with write access can; its records have been replayed like any others.
+   */
+  @Override
+  public void onTransactionCommitted(long nowMs) {
+    expiration.scheduleChecks(nowMs);
+  }
+
+  @Override
+  public void onUnloaded(long nowMs, CoordinatorEffects out) {
+    // requests that wait for an append are completed when that append fails
+    entries.clear();
+    waiters.onUnloaded(out);
+  }
+
+  // ---- timers ----
+
+  @Override
+  public long wakeAtMs() {
+    return Math.min(
+        waiters.wakeAtMs(), Math.min(endTxnProcessor.wakeAtMs(), expiration.wakeAtMs()));
+  }
+
+  @Override
+  public void onTime(long nowMs, CoordinatorEffects out) {
+    waiters.onTime(nowMs, out);
+    endTxnProcessor.onTime(entries.values(), nowMs, out);
+    expiration.onTime(nowMs, out);
+  }
+}

@@ -1,0 +1,191 @@
+package io.castellan.server.kafka.txn.core;
+
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.common.TopicPartition;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The persistent state of a transactional id. Immutable; every change is a new log record.
+ *
+ * @param id the transactional id
+ * @param producerId the current producer id; while a transaction completes, the id that wrote it
+ * @param epoch the producer epoch; lower epochs are fenced
+ * @param timeoutMs the transaction timeout
+ * @param partitions the partitions of the open transaction, sorted; empty if there is none
+ * @param startMs the start time of the last transaction; -1 before the first
+ * @param updatedMs the time of this state change
+ * @param epochBump the transaction V2 state
+ */
+public record TransactionMetadata(
+    String id,
+    long producerId,
+    short epoch,
+    int timeoutMs,
+    TxnState state,
+    Set<TopicPartition> partitions,
+    long startMs,
+    long updatedMs,
+    EpochBumpState epochBump) {
+  /** The start time before a producer's first transaction. */
+  static final long NO_TIMESTAMP = -1;
+
+  /**
+   * The highest epoch given to a producer. One more is reserved, so that fencing is always
+   * possible.
+   */
+  static final short MAX_PRODUCER_EPOCH = Short.MAX_VALUE - 1;
+
+  /** Wraps the set without copying it, so the caller must not modify it afterwards. */
+  public TransactionMetadata {
+    partitions = Collections.unmodifiableSet(partitions);
+  }
+
+  /** Returns the state of a producer that has not started a transaction. */
+  static TransactionMetadata empty(
+      String id, long producerId, short epoch, int timeoutMs, long nowMs) {
+    return new TransactionMetadata(
+        id,
+        producerId,
+        epoch,
+        timeoutMs,
+        TxnState.EMPTY,
+        Set.of(),
+        NO_TIMESTAMP,
+        nowMs,
+        EpochBumpState.NONE);
+  }
+
+  /** Returns whether the epoch cannot be bumped for the same producer id. */
+  static boolean isEpochExhausted(short epoch) {
+    return epoch >= MAX_PRODUCER_EPOCH;
+  }
+
+  /**
+   * Adds partitions, starting a transaction if none is open.
+   *
+   * @param bumpsEpoch whether the transaction uses V2 and bumps the epoch when it ends
+   */
+  TransactionMetadata addPartitions(
+      Collection<TopicPartition> added, boolean bumpsEpoch, long nowMs) {
+    TreeSet<TopicPartition> all = new TreeSet<>(partitions);
+    all.addAll(added);
+    long start = state == TxnState.ONGOING ? startMs : nowMs;
+    return transitionTo(
+        TxnState.ONGOING, producerId, epoch, all, start, nowMs, EpochBumpState.of(bumpsEpoch));
+  }
+
+  /** Prepares a commit or abort that keeps the producer epoch (transaction V1). */
+  TransactionMetadata prepareEnd(boolean committed, long nowMs) {
+    return prepareEnd(committed, epoch, EpochBumpState.NONE, nowMs);
+  }
+
+  /**
+   * Prepares a commit or abort that bumps the producer epoch (transaction V2). The markers carry
+   * the new epoch, which fences any delayed requests of this transaction. No transaction needs to
+   * be open.
+   *
+   * @param spareProducerId the next producer id, used if the epoch is exhausted
+   */
+  TransactionMetadata prepareEndWithEpochBump(boolean committed, long spareProducerId, long nowMs) {
+    EpochBumpState next =
+        isEpochExhausted(epoch)
+            ? EpochBumpState.withNextProducerId(spareProducerId)
+            : EpochBumpState.BUMP;
+    return prepareEnd(committed, (short) (epoch + 1), next, nowMs);
+  }
+
+  /**
+   * Prepares an abort by the coordinator. The markers carry a higher epoch, so that partitions
+   * reject further writes from the producer.
+   *
+   * <p>In transaction V2, the producer's own EndTxn would bump the epoch by one, and it may retry
+   * that at any time. Fencing therefore bumps by two, to an epoch that no producer is given. At the
+   * limit it uses the maximum epoch, which an EndTxn reaches only together with a new producer id.
+   */
+  TransactionMetadata prepareFence(long nowMs) {
+    int fencingEpoch = epoch + (epochBump.bumpsEpoch() ? 2 : 1);
+    return prepareEnd(
+        false,
+        (short) Math.min(fencingEpoch, Short.MAX_VALUE),
+        EpochBumpState.of(epochBump.bumpsEpoch()),
+        nowMs);
+  }
+
+  private TransactionMetadata prepareEnd(
+      boolean committed, short markerEpoch, EpochBumpState next, long nowMs) {
+    return transitionTo(
+        committed ? TxnState.PREPARE_COMMIT : TxnState.PREPARE_ABORT,
+        producerId,
+        markerEpoch,
+        partitions,
+        state == TxnState.ONGOING ? startMs : nowMs,
+        nowMs,
+        next);
+  }
+
+  /** Returns the completed state, once all markers are written. */
+  TransactionMetadata complete(long nowMs) {
+    return transitionTo(
+        state == TxnState.PREPARE_COMMIT ? TxnState.COMPLETE_COMMIT : TxnState.COMPLETE_ABORT,
+        clientProducerId(),
+        clientProducerEpoch(),
+        Set.of(),
+        startMs,
+        nowMs,
+        epochBump.hasNextProducerId()
+            ? new EpochBumpState(true, producerId, RecordBatch.NO_PRODUCER_ID)
+            : epochBump);
+  }
+
+  private TransactionMetadata transitionTo(
+      TxnState nextState,
+      long nextProducerId,
+      short nextEpoch,
+      Set<TopicPartition> nextPartitions,
+      long nextStartMs,
+      long nowMs,
+      EpochBumpState next) {
+    return new TransactionMetadata(
+        id,
+        nextProducerId,
+        nextEpoch,
+        timeoutMs,
+        nextState,
+        nextPartitions,
+        nextStartMs,
+        nowMs,
+        next);
+  }
+
+  /**
+   * Returns the producer id that clients must use. After a rotating EndTxn, that is already the
+   * next id.
+   */
+  long clientProducerId() {
+    return epochBump.hasNextProducerId() ? epochBump.nextProducerId() : producerId;
+  }
+
+  /** Returns the epoch that belongs to {@link #clientProducerId}. */
+  short clientProducerEpoch() {
+    return epochBump.hasNextProducerId() ? 0 : epoch;
+  }
+
+  /**
+   * Returns whether the producer's own EndTxn caused the current state and epoch, so that its
+   * request is a retry after a lost response. False for a fenced producer (see {@link
+   * #prepareFence}), and if a successor with the next epoch ended a V1 transaction.
+   */
+  boolean isEndTxnRetry(TxnProducer producer) {
+    if (!epochBump.bumpsEpoch() || !(state.isPrepared() || state.isComplete())) {
+      return false;
+    }
+    if (producer.epoch() == MAX_PRODUCER_EPOCH) {
+      long replaced = epochBump.hasNextProducerId() ? producerId : epochBump.previousProducerId();
+      return producer.producerId() == replaced;
+    }
+    return producer.producerId() == producerId && producer.epoch() + 1 == epoch;
+  }
+}

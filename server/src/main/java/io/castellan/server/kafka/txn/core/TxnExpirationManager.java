@@ -1,0 +1,144 @@
+package io.castellan.server.kafka.txn.core;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Aborts timed-out transactions and expires unused transactional ids. Owned by its shard. */
+final class TxnExpirationManager {
+  private static final Logger log = LoggerFactory.getLogger(TxnExpirationManager.class);
+
+  /**
+   * Limits a batch of tombstones by the total id length, to about Apache Kafka's batch size,
+   * because ids may be long.
+   */
+  private static final int CHARS_PER_BATCH = 16 * 1024;
+
+  private final Map<String, TransactionalIdEntry> entries;
+  private final EndTxnProcessor endTxnProcessor;
+  private final TxnCoordinatorOptions settings;
+  private long timeoutCheckAtMs = Long.MAX_VALUE;
+  private long expiryCheckAtMs = Long.MAX_VALUE;
+
+  TxnExpirationManager(
+      Map<String, TransactionalIdEntry> entries,
+      EndTxnProcessor endTxnProcessor,
+      TxnCoordinatorOptions settings) {
+    this.entries = entries;
+    this.endTxnProcessor = endTxnProcessor;
+    this.settings = settings;
+  }
+
+  /**
+   * Schedules the timeout and expiration checks if there are entries and they are not yet
+   * scheduled.
+   */
+  void scheduleChecks(long nowMs) {
+    if (!entries.isEmpty()) {
+      if (timeoutCheckAtMs == Long.MAX_VALUE) {
+        timeoutCheckAtMs = nowMs + settings.timeoutCheckMs();
+      }
+      if (expiryCheckAtMs == Long.MAX_VALUE) {
+        expiryCheckAtMs = nowMs + settings.expiryCheckMs();
+      }
+    }
+  }
+
+  long wakeAtMs() {
+    return Math.min(timeoutCheckAtMs, expiryCheckAtMs);
+  }
+
+  void onTime(long nowMs, CoordinatorEffects out) {
+    if (timeoutCheckAtMs <= nowMs) {
+      timeoutCheckAtMs = Long.MAX_VALUE;
+      abortTimedOut(nowMs, out);
+    }
+    if (expiryCheckAtMs <= nowMs) {
+      expiryCheckAtMs = Long.MAX_VALUE;
+      deleteExpiredIds(nowMs, out);
+      scheduleChecks(nowMs);
+    }
+  }
+
+  private void abortTimedOut(long nowMs, CoordinatorEffects out) {
+    boolean anyOpen = false;
+    for (TransactionalIdEntry entry : entries.values()) {
+      TransactionMetadata current = entry.current;
+      if (current == null || current.state() != TxnState.ONGOING) {
+        continue;
+      }
+      anyOpen = true;
+      if (!entry.writing && current.startMs() + current.timeoutMs() < nowMs) {
+        log.info(
+            "Aborting a transaction that exceeded its producer's transaction.timeout.ms"
+                + " transactionalId={} producerId={} timeoutMs={}",
+            entry.id,
+            current.producerId(),
+            current.timeoutMs());
+        endTxnProcessor.fence(entry, (error, laterMs, next) -> {}, nowMs, out);
+      }
+    }
+    if (anyOpen) {
+      timeoutCheckAtMs = nowMs + settings.timeoutCheckMs();
+    }
+  }
+
+  private void deleteExpiredIds(long nowMs, CoordinatorEffects out) {
+    List<TransactionalIdEntry> batch = new ArrayList<>();
+    int chars = 0;
+    for (TransactionalIdEntry entry : entries.values()) {
+      TransactionMetadata current = entry.current;
+      if (current != null && !entry.writing && isExpired(current, nowMs)) {
+        batch.add(entry);
+        chars += entry.id.length();
+        if (chars >= CHARS_PER_BATCH) {
+          writeTombstones(batch, out);
+          batch = new ArrayList<>();
+          chars = 0;
+        }
+      }
+    }
+    if (!batch.isEmpty()) {
+      writeTombstones(batch, out);
+    }
+  }
+
+  private boolean isExpired(TransactionMetadata transaction, long nowMs) {
+    return switch (transaction.state()) {
+      case EMPTY, COMPLETE_COMMIT, COMPLETE_ABORT ->
+          transaction.updatedMs() <= nowMs - settings.idExpirationMs();
+      case ONGOING, PREPARE_COMMIT, PREPARE_ABORT, DEAD, PREPARE_EPOCH_FENCE -> false;
+    };
+  }
+
+  private void writeTombstones(List<TransactionalIdEntry> expired, CoordinatorEffects out) {
+    List<CoordinatorRecord> tombstones = new ArrayList<>(expired.size());
+    for (TransactionalIdEntry entry : expired) {
+      entry.writing = true;
+      tombstones.add(TransactionLogRecords.tombstone(entry.id));
+    }
+    out.append(
+        tombstones,
+        (error, nowMs, next) -> {
+          for (TransactionalIdEntry entry : expired) {
+            entry.writing = false;
+            if (error == ErrorCode.NONE) {
+              entries.remove(entry.id, entry);
+            }
+          }
+          if (error == ErrorCode.NONE) {
+            log.info(
+                "Deleted transactional ids that were unused for transactional.id.expiration.ms"
+                    + " count={} expirationMs={} ids={}",
+                expired.size(),
+                settings.idExpirationMs(),
+                expired.stream().map(entry -> entry.id).toList());
+          }
+        });
+  }
+}

@@ -1,0 +1,15 @@
+/**
+ * Communication between transaction coordinators and partition leaders.
+ *
+ * <p>From the coordinator: COMMIT and ABORT markers (KIP-98). {@link
+ * io.castellan.server.kafka.txn.rpc.TxnMarkerSender} appends them directly to partitions led by
+ * this broker and sends the others to their leaders. Nothing is retried here; the coordinator
+ * schedules retries.
+ *
+ * <p>To the coordinator: requests to verify or add a partition before a transaction's first write
+ * to it (KIP-890), through {@link io.castellan.server.kafka.txn.rpc.AddPartitionsToTxnManager}.
+ */
+@NullMarked
+package io.castellan.server.kafka.txn.rpc;
+
+import org.jspecify.annotations.NullMarked;

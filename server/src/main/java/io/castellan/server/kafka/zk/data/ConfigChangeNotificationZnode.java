@@ -1,0 +1,71 @@
+package io.castellan.server.kafka.zk.data;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The znodes {@code /config/changes/config_change_<n>}, which notify all brokers to reload an
+ * entity's config.
+ */
+public final class ConfigChangeNotificationZnode {
+  public static final String PARENT = "/config/changes";
+
+  /** The name prefix of a notification. */
+  public static final String NAME_PREFIX = "config_change_";
+
+  /** The path prefix of a notification. */
+  public static final String PREFIX = PARENT + "/" + NAME_PREFIX;
+
+  private ConfigChangeNotificationZnode() {}
+
+  /**
+   * Encodes a notification in format version 2.
+   *
+   * @param entityPath such as {@code topics/t} or {@code brokers/<default>}
+   */
+  public static byte[] encode(String entityPath) {
+    return ZnodeJsonWriter.writeObject(
+        json -> {
+          json.writeNumberField("version", 2);
+          json.writeStringField("entity_path", entityPath);
+        });
+  }
+
+  /**
+   * Parses a notification of any version.
+   *
+   * @return the changed entity, such as {@code topics/t}, or null if the data cannot be parsed
+   */
+  public static @Nullable String decode(String path, byte @Nullable [] data) {
+    Object value;
+    try {
+      value = ZnodeJsonObject.parseValue(path, data);
+    } catch (ZnodeFormatException unreadable) {
+      return null;
+    }
+    if (value instanceof String topic) {
+      return "topics/" + topic; // The Kafka 0.8 format.
+    }
+    if (!(value instanceof ZnodeJsonObject json)) {
+      return null;
+    }
+    String entityPath = json.textOrNull("entity_path");
+    if (entityPath != null) {
+      return entityPath;
+    }
+    String type = json.textOrNull("entity_type"); // The Kafka 0.9 format.
+    String name = json.textOrNull("entity_name");
+    return type == null || name == null ? null : type + "/" + name;
+  }
+
+  /** Returns the sequence number of a notification, or -1 if its name has none. */
+  public static long sequence(String name) {
+    if (!name.startsWith(NAME_PREFIX)) {
+      return -1;
+    }
+    try {
+      return Long.parseLong(name.substring(NAME_PREFIX.length()));
+    } catch (NumberFormatException e) {
+      return -1;
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package io.castellan.server.kafka.zk.data;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The znodes {@code /consumers/<group>/offsets/<topic>/<partition>}, which store the offsets of
+ * Kafka 0.8 consumers as decimal text. Those consumers write them directly or through OffsetCommit
+ * v0.
+ */
+public final class ConsumerOffsetZnode {
+  private static final String CONSUMERS = "/consumers";
+
+  private ConsumerOffsetZnode() {}
+
+  /** Returns whether the client-supplied group ID is valid as a single path element. */
+  public static boolean isValidGroup(String group) {
+    return !group.isEmpty()
+        && !group.equals(".")
+        && !group.equals("..")
+        && group
+            .chars()
+            .allMatch(c -> (c > ' ' && c != '/' && c < '\u007f') || (c > '\u009f' && c < '\ud800'));
+  }
+
+  public static String path(String group, String topic, int partition) {
+    return CONSUMERS + "/" + group + "/offsets/" + topic + "/" + partition;
+  }
+
+  /** Returns the paths of the parent znodes, parents before children. */
+  public static List<String> parents(String group, String topic) {
+    String groupPath = CONSUMERS + "/" + group;
+    return List.of(CONSUMERS, groupPath, groupPath + "/offsets", groupPath + "/offsets/" + topic);
+  }
+
+  public static byte[] encode(long offset) {
+    return Long.toString(offset).getBytes(StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Parses an offset.
+   *
+   * @param path used in error messages
+   * @throws ZnodeFormatException if the data is not a number
+   */
+  public static long decode(String path, byte @Nullable [] data) {
+    String text = data == null ? "nothing" : new String(data, StandardCharsets.UTF_8).strip();
+    try {
+      return Long.parseLong(text);
+    } catch (NumberFormatException e) {
+      throw new ZnodeFormatException(path, "found " + text + ", expected an offset");
+    }
+  }
+}

@@ -1,0 +1,32 @@
+package io.castellan.server.kafka.zk.data;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The znodes {@code /log_dir_event_notification/log_dir_event_<n>}, through which a broker notifies
+ * the controller of a log directory failure (KIP-112).
+ */
+public final class LogDirEventZnode {
+  public static final String PARENT = "/log_dir_event_notification";
+
+  /** The path prefix of a notification. */
+  public static final String PREFIX = PARENT + "/log_dir_event_";
+
+  private static final int FAILURE = 1;
+
+  private LogDirEventZnode() {}
+
+  public static byte[] encode(int brokerId) {
+    return ZnodeJsonWriter.writeObject(
+        json -> {
+          json.writeNumberField("version", 1);
+          json.writeNumberField("broker", brokerId);
+          json.writeNumberField("event", FAILURE);
+        });
+  }
+
+  /** Parses the ID of the reporting broker. */
+  public static int decode(String path, byte @Nullable [] data) {
+    return ZnodeJsonObject.parse(path, data).intValue("broker");
+  }
+}

@@ -1,0 +1,125 @@
+package io.castellan.server.kafka.zk.data;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.castellan.kafka.protocol.Uuid;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The znode {@code /brokers/topics/<topic>}, which stores a topic's replica assignment.
+ *
+ * @param partitions the assignments by partition index
+ * @param topicId null if an older tool or broker created the topic and no ID has been assigned yet
+ */
+public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uuid topicId) {
+  public static final String PARENT = "/brokers/topics";
+
+  /**
+   * The replica assignment of one partition.
+   *
+   * @param replicas the assigned replicas, preferred leader first; during a reassignment, the
+   *     target replicas followed by those being removed
+   * @param adding the replicas that a reassignment is adding
+   * @param removing the replicas that a reassignment is removing
+   */
+  public record Assignment(List<Integer> replicas, List<Integer> adding, List<Integer> removing) {
+    public Assignment {
+      replicas = List.copyOf(replicas);
+      adding = List.copyOf(adding);
+      removing = List.copyOf(removing);
+    }
+
+    /** Returns an assignment without an ongoing reassignment. */
+    public static Assignment of(List<Integer> replicas) {
+      return new Assignment(replicas, List.of(), List.of());
+    }
+
+    public boolean isBeingReassigned() {
+      return !adding.isEmpty() || !removing.isEmpty();
+    }
+  }
+
+  public static String path(String topic) {
+    return PARENT + "/" + topic;
+  }
+
+  /** Encodes the znode in format version 3, with the topic ID if there is one. */
+  public byte[] encode() {
+    return ZnodeJsonWriter.writeObject(
+        json -> {
+          json.writeObjectFieldStart("partitions");
+          for (var partition : partitions.entrySet()) {
+            ZnodeJsonWriter.writeInts(
+                json, partition.getKey().toString(), partition.getValue().replicas());
+          }
+          json.writeEndObject();
+          if (topicId != null) {
+            json.writeStringField("topic_id", topicId.toString());
+          }
+          json.writeObjectFieldStart("adding_replicas");
+          for (var partition : partitions.entrySet()) {
+            writeUnlessEmpty(json, partition.getKey(), partition.getValue().adding());
+          }
+          json.writeEndObject();
+          json.writeObjectFieldStart("removing_replicas");
+          for (var partition : partitions.entrySet()) {
+            writeUnlessEmpty(json, partition.getKey(), partition.getValue().removing());
+          }
+          json.writeEndObject();
+          json.writeNumberField("version", 3);
+        });
+  }
+
+  private static void writeUnlessEmpty(JsonGenerator json, int partition, List<Integer> replicas)
+      throws IOException {
+    if (!replicas.isEmpty()) {
+      ZnodeJsonWriter.writeInts(json, Integer.toString(partition), replicas);
+    }
+  }
+
+  /** Parses any format version. */
+  public static TopicZnode decode(String topic, byte @Nullable [] data) {
+    String path = path(topic);
+    ZnodeJsonObject json = ZnodeJsonObject.parse(path, data);
+    ZnodeJsonObject assigned = json.object("partitions");
+    ZnodeJsonObject adding = json.objectOrEmpty("adding_replicas");
+    ZnodeJsonObject removing = json.objectOrEmpty("removing_replicas");
+    SortedMap<Integer, Assignment> partitions = new TreeMap<>();
+    // Thousands of partitions share a few distinct assignments, so reuse the instances.
+    Map<List<Integer>, Assignment> sharedAssignments = new HashMap<>();
+    for (String partition : assigned.keys()) {
+      List<Integer> replicas = assigned.ints(partition);
+      if (replicas.isEmpty()) {
+        throw new ZnodeFormatException(
+            path, "partition " + partition + " has an empty replica list");
+      }
+      partitions.put(
+          parsePartition(path, partition),
+          adding.has(partition) || removing.has(partition)
+              ? new Assignment(
+                  replicas,
+                  adding.has(partition) ? adding.ints(partition) : List.of(),
+                  removing.has(partition) ? removing.ints(partition) : List.of())
+              : sharedAssignments.computeIfAbsent(replicas, Assignment::of));
+    }
+    String id = json.textOrNull("topic_id");
+    try {
+      return new TopicZnode(partitions, id == null ? null : Uuid.parse(id));
+    } catch (IllegalArgumentException e) {
+      throw new ZnodeFormatException(path, "topic_id: " + id + "; expected: a Base64 UUID");
+    }
+  }
+
+  private static int parsePartition(String path, String partition) {
+    try {
+      return Integer.parseInt(partition);
+    } catch (NumberFormatException e) {
+      throw new ZnodeFormatException(path, "partition: " + partition + "; expected: a number");
+    }
+  }
+}

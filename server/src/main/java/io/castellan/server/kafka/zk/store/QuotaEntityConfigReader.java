@@ -1,0 +1,98 @@
+package io.castellan.server.kafka.zk.store;
+
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.zk.data.ConfigZnode;
+import io.castellan.zk.protocol.KeeperError;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the configs of clients, user-client pairs and IP addresses. Owned by the controller lane.
+ */
+public final class QuotaEntityConfigReader {
+  private static final Logger log = LoggerFactory.getLogger(QuotaEntityConfigReader.class);
+
+  private static final String CLIENTS_SUFFIX = "/clients";
+
+  private final RetryingZkClient znodes;
+  private final ZkClusterStateReader reader;
+
+  /** The paths under {@code /config} of the entities that have a config. */
+  private final Set<String> known = new HashSet<>();
+
+  public QuotaEntityConfigReader(RetryingZkClient znodes) {
+    this.znodes = znodes;
+    this.reader = new ZkClusterStateReader(znodes);
+  }
+
+  /** Rereads one entity's config. */
+  public void read(String entityPath, Consumer<ClusterDelta> publish) {
+    reader.configIfReadable(
+        ConfigZnode.ROOT + "/" + entityPath,
+        config -> {
+          log.info("Entity config changed entity={} keys={}", entityPath, config.keySet());
+          ClusterDelta delta = new ClusterDelta();
+          put(delta, entityPath, config);
+          publish.accept(delta);
+        });
+  }
+
+  /** Reads all entity configs and clears those of entities that no longer exist. */
+  public void readAll(ClusterDelta delta, Runnable done) {
+    Set<String> before = Set.copyOf(known);
+    before.forEach(path -> delta.putEntityConfig(path, Map.of()));
+    known.clear();
+    readChildren(
+        "clients",
+        delta,
+        () ->
+            readChildren(
+                "ips",
+                delta,
+                () ->
+                    children(
+                        "users",
+                        users ->
+                            znodes.forEach(
+                                users,
+                                (user, next) ->
+                                    readChildren("users/" + user + CLIENTS_SUFFIX, delta, next),
+                                done))));
+  }
+
+  private void readChildren(String parent, ClusterDelta delta, Runnable done) {
+    children(
+        parent,
+        names ->
+            reader.configs(
+                ConfigZnode.ROOT + "/" + parent,
+                names,
+                (name, config) -> put(delta, parent + "/" + name, config),
+                done));
+  }
+
+  private void children(String parent, Consumer<List<String>> done) {
+    znodes.children(
+        ConfigZnode.ROOT + "/" + parent,
+        false,
+        result -> {
+          if (result.isOk() || result.error() == KeeperError.NO_NODE) {
+            done.accept(result.isOk() ? result.get().children() : List.of());
+          }
+        });
+  }
+
+  private void put(ClusterDelta delta, String entityPath, Map<String, String> config) {
+    if (config.isEmpty()) {
+      known.remove(entityPath);
+    } else {
+      known.add(entityPath);
+    }
+    delta.putEntityConfig(entityPath, config);
+  }
+}

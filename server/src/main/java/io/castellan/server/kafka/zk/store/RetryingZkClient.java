@@ -1,0 +1,311 @@
+package io.castellan.server.kafka.zk.store;
+
+import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkResult;
+import io.castellan.server.zkclient.ZkWrite;
+import io.castellan.zk.protocol.CreateMode;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.message.Create;
+import io.castellan.zk.protocol.message.Delete;
+import io.castellan.zk.protocol.message.Exists;
+import io.castellan.zk.protocol.message.GetChildren;
+import io.castellan.zk.protocol.message.GetData;
+import io.castellan.zk.protocol.message.Multi;
+import io.castellan.zk.protocol.message.SetData;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The broker's ZooKeeper operations, each retried on connection loss. Owned by the controller lane,
+ * where the callbacks run.
+ */
+public final class RetryingZkClient {
+  private static final Logger log = LoggerFactory.getLogger(RetryingZkClient.class);
+
+  /** The maximum number of operations that one iteration keeps in flight. */
+  private static final int MAX_IN_FLIGHT = 512;
+
+  /** The number of znodes per multi-read request. */
+  private static final int MULTI_READ_SIZE = 200;
+
+  /**
+   * Limits concurrent multi-reads, because a session's responses are ordered and other requests
+   * would wait behind thousands of znodes.
+   */
+  private static final int MAX_MULTI_READS_IN_FLIGHT = 4;
+
+  private final ZkClient zk;
+  private final ZnodeAclPolicy aclPolicy;
+  private boolean closed;
+
+  /** Cleared once the server turns out not to support multi-read. */
+  private boolean multiReadSupported = true;
+
+  public RetryingZkClient(ZkClient zk, ZnodeAclPolicy aclPolicy) {
+    this.zk = zk;
+    this.aclPolicy = aclPolicy;
+  }
+
+  /** Stops retrying. */
+  public void close() {
+    closed = true;
+  }
+
+  public long sessionId() {
+    return zk.sessionId();
+  }
+
+  public void createChroot(Consumer<KeeperError> done) {
+    zk.createChroot(
+        aclPolicy.aclFor("/"),
+        error -> {
+          if (error == KeeperError.CONNECTION_LOSS && !closed) {
+            createChroot(done);
+          } else {
+            done.accept(error);
+          }
+        });
+  }
+
+  public void create(
+      String path,
+      byte @Nullable [] data,
+      CreateMode mode,
+      Consumer<ZkResult<Create.Response>> done) {
+    retryOnConnectionLoss(
+        callback -> zk.create(path, data, aclPolicy.aclFor(path), mode, callback), done);
+  }
+
+  /** Creates the missing persistent znodes in order. Parents must be listed first. */
+  void createAll(List<String> paths, Runnable done) {
+    if (paths.isEmpty()) {
+      done.run();
+      return;
+    }
+    create(
+        paths.get(0),
+        null,
+        CreateMode.PERSISTENT,
+        ignored -> createAll(paths.subList(1, paths.size()), done));
+  }
+
+  public void exists(String path, boolean watch, Consumer<ZkResult<Exists.Response>> done) {
+    retryOnConnectionLoss(callback -> zk.exists(path, watch, callback), done);
+  }
+
+  public void read(String path, boolean watch, Consumer<ZkResult<GetData.Response>> done) {
+    retryOnConnectionLoss(callback -> zk.getData(path, watch, callback), done);
+  }
+
+  /**
+   * Reads many znodes without watches.
+   *
+   * @param pathOf returns an item's path
+   * @param action receives each result
+   * @param done runs after the last result
+   */
+  <T> void readAll(
+      Collection<T> items,
+      Function<T, String> pathOf,
+      BiConsumer<T, ZkResult<GetData.Response>> action,
+      Runnable done) {
+    List<T> list = List.copyOf(items);
+    List<List<T>> parts = new ArrayList<>();
+    for (int from = 0; from < list.size(); from += MULTI_READ_SIZE) {
+      parts.add(list.subList(from, Math.min(list.size(), from + MULTI_READ_SIZE)));
+    }
+    new WindowedIteration<>(
+            parts.iterator(),
+            MAX_MULTI_READS_IN_FLIGHT,
+            (part, next) -> readBatch(part, pathOf, action, next),
+            done)
+        .start();
+  }
+
+  private <T> void readBatch(
+      List<T> part,
+      Function<T, String> pathOf,
+      BiConsumer<T, ZkResult<GetData.Response>> action,
+      Runnable done) {
+    if (part.size() == 1 || !multiReadSupported) {
+      readIndividually(part, pathOf, action, done);
+      return;
+    }
+    zk.getData(
+        part.stream().map(pathOf).toList(),
+        results -> {
+          if (results.isOk()) {
+            for (int i = 0; i < part.size(); i++) {
+              T item = part.get(i);
+              invokeCallback(results.get().get(i), result -> action.accept(item, result));
+            }
+            done.run();
+          } else {
+            // A server before 3.6 closes the connection on a multi-read, which also fails other
+            // requests in flight.
+            multiReadSupported &= results.error() != KeeperError.UNIMPLEMENTED;
+            readIndividually(part, pathOf, action, done);
+          }
+        });
+  }
+
+  private <T> void readIndividually(
+      List<T> part,
+      Function<T, String> pathOf,
+      BiConsumer<T, ZkResult<GetData.Response>> action,
+      Runnable done) {
+    forEach(
+        part,
+        (item, next) ->
+            read(
+                pathOf.apply(item),
+                false,
+                result -> {
+                  action.accept(item, result);
+                  next.run();
+                }),
+        done);
+  }
+
+  public void write(
+      String path, byte[] data, int version, Consumer<ZkResult<SetData.Response>> done) {
+    retryOnConnectionLoss(callback -> zk.setData(path, data, version, callback), done);
+  }
+
+  /** Writes a znode unconditionally, creating it if it is missing. */
+  public void put(String path, byte[] data, Consumer<KeeperError> done) {
+    write(
+        path,
+        data,
+        -1,
+        written -> {
+          if (written.error() != KeeperError.NO_NODE) {
+            done.accept(written.error());
+            return;
+          }
+          create(
+              path,
+              data,
+              CreateMode.PERSISTENT,
+              created -> {
+                if (created.error() == KeeperError.NODE_EXISTS) {
+                  put(path, data, done); // It was created concurrently.
+                } else {
+                  done.accept(created.error());
+                }
+              });
+        });
+  }
+
+  public void children(String path, boolean watch, Consumer<ZkResult<GetChildren.Response>> done) {
+    retryOnConnectionLoss(callback -> zk.getChildren(path, watch, callback), done);
+  }
+
+  public void delete(String path, Consumer<KeeperError> done) {
+    delete(path, -1, done);
+  }
+
+  void delete(String path, int version, Consumer<KeeperError> done) {
+    this.<Delete.Response>retryOnConnectionLoss(
+        callback -> zk.delete(path, version, callback), result -> done.accept(result.error()));
+  }
+
+  public void multi(List<ZkWrite> writes, Consumer<ZkResult<Multi.Response>> done) {
+    retryOnConnectionLoss(callback -> zk.multi(writes, callback), done);
+  }
+
+  public ZkWrite createOp(String path, byte @Nullable [] data, CreateMode mode) {
+    return new ZkWrite.CreateNode(path, data, aclPolicy.aclFor(path), mode);
+  }
+
+  /**
+   * Runs an asynchronous action for each item, with a bounded number in flight.
+   *
+   * @param action must run its second argument exactly once, when it is finished
+   * @param done runs when all have finished
+   */
+  public <T> void forEach(Iterable<T> items, BiConsumer<T, Runnable> action, Runnable done) {
+    new WindowedIteration<>(items.iterator(), MAX_IN_FLIGHT, action, done).start();
+  }
+
+  /**
+   * Runs asynchronous steps concurrently, because sequential round trips dominate the cost on a
+   * busy machine.
+   *
+   * @param action the steps, each of which must run its argument exactly once, when it is finished
+   * @param done runs when all have finished
+   */
+  public static void runConcurrently(List<Consumer<Runnable>> action, Runnable done) {
+    new WindowedIteration<>(action.iterator(), MAX_IN_FLIGHT, Consumer::accept, done).start();
+  }
+
+  private <T> void retryOnConnectionLoss(
+      Consumer<Consumer<ZkResult<T>>> operation, Consumer<ZkResult<T>> done) {
+    operation.accept(
+        result -> {
+          if (result.error() == KeeperError.CONNECTION_LOSS && !closed) {
+            retryOnConnectionLoss(operation, done);
+          } else {
+            invokeCallback(result, done);
+          }
+        });
+  }
+
+  /**
+   * Invokes a callback and logs a parse error instead of propagating it. Znodes may hold arbitrary
+   * external data, which must not stop the lane.
+   */
+  private static <T> void invokeCallback(ZkResult<T> result, Consumer<ZkResult<T>> done) {
+    try {
+      done.accept(result);
+    } catch (ZnodeFormatException e) {
+      log.error("Ignoring a znode that cannot be parsed: {}", e.getMessage());
+    }
+  }
+
+  /** An asynchronous iteration with a bounded number of items in flight. */
+  private static final class WindowedIteration<T> {
+    private final Iterator<T> remaining;
+    private final int window;
+    private final BiConsumer<T, Runnable> action;
+    private final Runnable done;
+    private int inFlight;
+    private boolean starting;
+
+    WindowedIteration(
+        Iterator<T> remaining, int window, BiConsumer<T, Runnable> action, Runnable done) {
+      this.remaining = remaining;
+      this.window = window;
+      this.action = action;
+      this.done = done;
+    }
+
+    void start() {
+      starting = true;
+      while (inFlight < window && remaining.hasNext()) {
+        inFlight++;
+        action.accept(remaining.next(), this::onItemDone);
+      }
+      starting = false;
+      if (inFlight == 0 && !remaining.hasNext()) {
+        done.run();
+      }
+    }
+
+    private void onItemDone() {
+      inFlight--;
+      if (!starting) {
+        start();
+      }
+    }
+  }
+}

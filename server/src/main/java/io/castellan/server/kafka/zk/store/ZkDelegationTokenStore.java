@@ -1,0 +1,256 @@
+package io.castellan.server.kafka.zk.store;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.security.DelegationToken;
+import io.castellan.server.kafka.zk.data.DelegationTokenZnode;
+import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.zk.protocol.CreateMode;
+import io.castellan.zk.protocol.KeeperError;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Loads the cluster's delegation tokens from ZooKeeper, tracks changes and writes updates. Owned by
+ * the controller lane; {@link #tokens()}, {@link #put} and {@link #remove} are thread-safe.
+ *
+ * <p>As with ACLs, a writer updates the token's znode and then creates a change notification.
+ */
+public final class ZkDelegationTokenStore {
+  private static final Logger log = LoggerFactory.getLogger(ZkDelegationTokenStore.class);
+
+  /** How long a change notification is kept so that every broker sees it. */
+  private static final long NOTIFICATION_RETENTION_MS = TimeUnit.MINUTES.toMillis(15);
+
+  private final RetryingZkClient znodes;
+  private final ZkClusterStateReader reader;
+  private final Executor lane;
+  private final LongSupplier wallClockMs;
+  private long lastSequence = -1;
+  private boolean watching;
+  private volatile Map<String, DelegationToken> tokens = Map.of();
+
+  public ZkDelegationTokenStore(RetryingZkClient znodes, Executor lane, LongSupplier wallClockMs) {
+    this.znodes = znodes;
+    this.reader = new ZkClusterStateReader(znodes);
+    this.lane = lane;
+    this.wallClockMs = wallClockMs;
+  }
+
+  /** Returns the currently known tokens by ID. */
+  public Map<String, DelegationToken> tokens() {
+    return tokens;
+  }
+
+  /** Returns a new random token ID. */
+  public static String newTokenId() {
+    return UuidGenerator.next().toString();
+  }
+
+  /**
+   * Loads the tokens and starts tracking changes. The future completes when all tokens are loaded.
+   */
+  public CompletableFuture<Void> loadAndWatch() {
+    CompletableFuture<Void> loaded = new CompletableFuture<>();
+    lane.execute(
+        () -> {
+          watching = true;
+          start(() -> loaded.complete(null));
+        });
+    return loaded;
+  }
+
+  /** Reloads after a session expiry, which drops all watches. */
+  public void onExpired() {
+    if (watching) {
+      start(() -> {});
+    }
+  }
+
+  /** Creates missing parent znodes, watches the notifications and loads all tokens. */
+  private void start(Runnable done) {
+    znodes.createAll(
+        DelegationTokenZnode.parents(),
+        () ->
+            reader.childNames(
+                DelegationTokenZnode.CHANGES,
+                notifications -> {
+                  // Skip the existing notifications, because a full load follows.
+                  notifications.forEach(
+                      name -> lastSequence = Math.max(lastSequence, sequence(name)));
+                  readAll(done);
+                }));
+  }
+
+  private void readAll(Runnable done) {
+    znodes.children(
+        DelegationTokenZnode.PARENT,
+        false,
+        result -> {
+          if (!result.isOk()) {
+            if (result.error() != KeeperError.SESSION_EXPIRED) {
+              // After an expiry, the next session loads them.
+              log.error("Failed to load delegation tokens from ZooKeeper error={}", result.error());
+            }
+            done.run();
+            return;
+          }
+          List<String> found = result.get().children();
+          Map<String, DelegationToken> kept = new HashMap<>(tokens);
+          kept.keySet().retainAll(new HashSet<>(found));
+          tokens = Map.copyOf(kept);
+          znodes.forEach(found, this::read, done);
+        });
+  }
+
+  private void read(String id, Runnable next) {
+    String path = DelegationTokenZnode.path(id);
+    znodes.read(
+        path,
+        false,
+        result -> {
+          if (result.isOk()) {
+            try {
+              cachePut(DelegationTokenZnode.decode(path, result.get().data()));
+            } catch (ZnodeFormatException e) {
+              log.error(
+                  "Cannot parse a delegation token znode, so the token cannot be used to"
+                      + " authenticate: {}",
+                  e.getMessage());
+              cacheRemove(id);
+            }
+          } else if (result.error() == KeeperError.NO_NODE) {
+            cacheRemove(id);
+          }
+          next.run();
+        });
+  }
+
+  private void cachePut(DelegationToken token) {
+    Map<String, DelegationToken> updated = new HashMap<>(tokens);
+    updated.put(token.id(), token);
+    tokens = Map.copyOf(updated);
+  }
+
+  private void cacheRemove(String id) {
+    Map<String, DelegationToken> updated = new HashMap<>(tokens);
+    updated.remove(id);
+    tokens = Map.copyOf(updated);
+  }
+
+  /** Handles a watch event and returns whether it was about tokens. */
+  public boolean onEvent(String path) {
+    if (!path.equals(DelegationTokenZnode.CHANGES)) {
+      return false;
+    }
+    reader.childNames(
+        path,
+        names -> {
+          List<String> newNames = new ArrayList<>(names);
+          newNames.removeIf(name -> sequence(name) <= lastSequence);
+          newNames.sort(Comparator.comparingLong(ZkDelegationTokenStore::sequence));
+          for (String name : newNames) {
+            lastSequence = sequence(name);
+            onNotification(path + "/" + name);
+          }
+          purgeOldNotifications(path, names);
+        });
+    return true;
+  }
+
+  private void onNotification(String path) {
+    znodes.read(
+        path,
+        false,
+        result -> {
+          byte[] data = result.isOk() ? result.get().data() : null;
+          if (data != null) {
+            read(new String(data, StandardCharsets.UTF_8), () -> {});
+          }
+        });
+  }
+
+  private void purgeOldNotifications(String parent, Set<String> names) {
+    long oldest = wallClockMs.getAsLong() - NOTIFICATION_RETENTION_MS;
+    for (String name : names) {
+      String path = parent + "/" + name;
+      znodes.exists(
+          path,
+          false,
+          result -> {
+            if (result.isOk() && result.get().stat().ctimeMs() < oldest) {
+              znodes.delete(path, ignored -> {});
+            }
+          });
+    }
+  }
+
+  /** Returns the sequence number of a notification, or -1 if its name has none. */
+  private static long sequence(String name) {
+    try {
+      return Long.parseLong(name.substring(name.lastIndexOf('_') + 1));
+    } catch (NumberFormatException e) {
+      return -1;
+    }
+  }
+
+  /**
+   * Creates or updates a token and notifies all brokers.
+   *
+   * @param done receives {@code NONE} or the error
+   */
+  public void put(DelegationToken token, Consumer<ErrorCode> done) {
+    String path = DelegationTokenZnode.path(token.id());
+    byte[] data = DelegationTokenZnode.encode(token);
+    lane.execute(
+        () ->
+            znodes.put(
+                path, data, error -> onWritten(error, token.id(), () -> cachePut(token), done)));
+  }
+
+  /**
+   * Deletes a token and notifies all brokers.
+   *
+   * @param done receives {@code NONE} or the error
+   */
+  public void remove(String id, Consumer<ErrorCode> done) {
+    lane.execute(
+        () ->
+            znodes.delete(
+                DelegationTokenZnode.path(id),
+                error ->
+                    onWritten(
+                        error == KeeperError.NO_NODE ? KeeperError.OK : error,
+                        id,
+                        () -> cacheRemove(id),
+                        done)));
+  }
+
+  private void onWritten(
+      KeeperError error, String id, Runnable updateCache, Consumer<ErrorCode> done) {
+    if (error != KeeperError.OK) {
+      done.accept(ZkWriteErrors.toErrorCode(error));
+      return;
+    }
+    znodes.create(
+        DelegationTokenZnode.CHANGE_PREFIX,
+        id.getBytes(StandardCharsets.UTF_8),
+        CreateMode.PERSISTENT_SEQUENTIAL,
+        created -> {
+          updateCache.run();
+          done.accept(ZkWriteErrors.toErrorCode(created.error()));
+        });
+  }
+}

@@ -1,0 +1,273 @@
+package io.castellan.server.kafka.zk.store;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
+import io.castellan.server.kafka.zk.data.ConfigZnode;
+import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.zk.protocol.CreateMode;
+import io.castellan.zk.protocol.KeeperError;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads and writes the configs of topics, brokers, users, clients, IP addresses, groups and client
+ * metrics in ZooKeeper. Thread-safe; callbacks run on the controller lane.
+ *
+ * <p>Writes are conditional on the version that was read. A user's credentials and quotas share one
+ * znode, and a change to one must not undo a change to the other.
+ *
+ * <p>As in Apache Kafka, an entity whose last config is removed is deleted together with its empty
+ * parents. Topics and brokers keep an empty znode.
+ */
+public final class ZkEntityConfigAdmin {
+  private static final Logger log = LoggerFactory.getLogger(ZkEntityConfigAdmin.class);
+  private static final byte[] CHANGE_SIGNAL = {};
+  private static final int NO_ZNODE = -1;
+
+  private final RetryingZkClient znodes;
+  private final Executor lane;
+
+  public ZkEntityConfigAdmin(RetryingZkClient znodes, Executor lane) {
+    this.znodes = znodes;
+    this.lane = lane;
+  }
+
+  /**
+   * An entity's config as read from ZooKeeper.
+   *
+   * @param version the znode's data version, or -1 if it does not exist
+   */
+  public record VersionedConfig(Map<String, String> config, int version) {}
+
+  /** A pending config write and its callbacks. */
+  private record Replacement(
+      String entityPath,
+      VersionedConfig expected,
+      byte[] data,
+      Runnable onConflict,
+      Consumer<ErrorCode> done) {
+    String path() {
+      return ConfigZnode.ROOT + "/" + entityPath;
+    }
+
+    String type() {
+      return entityPath.substring(0, entityPath.indexOf('/'));
+    }
+  }
+
+  /**
+   * Reads an entity's current config from ZooKeeper.
+   *
+   * @param entityPath such as {@code topics/t}, {@code brokers/<default>} or {@code
+   *     users/alice/clients/app}
+   * @param done receives {@code NONE} and the config, or an error, in which case the caller must
+   *     not overwrite the config
+   */
+  public void read(String entityPath, BiConsumer<ErrorCode, VersionedConfig> done) {
+    String path = ConfigZnode.ROOT + "/" + entityPath;
+    VersionedConfig empty = new VersionedConfig(Map.of(), NO_ZNODE);
+    lane.execute(
+        () ->
+            znodes.read(
+                path,
+                false,
+                read -> {
+                  if (read.error() == KeeperError.NO_NODE) {
+                    done.accept(ErrorCode.NONE, empty);
+                    return;
+                  }
+                  if (!read.isOk()) {
+                    done.accept(ZkWriteErrors.toErrorCode(read.error()), empty);
+                    return;
+                  }
+                  VersionedConfig current;
+                  try {
+                    Map<String, String> config = ConfigZnode.decode(path, read.get().data());
+                    current = new VersionedConfig(config, read.get().stat().version());
+                  } catch (ZnodeFormatException e) {
+                    log.error(
+                        "Cannot alter a config because its znode cannot be parsed. Fix or delete"
+                            + " it: {}",
+                        e.getMessage());
+                    done.accept(ErrorCode.UNKNOWN_SERVER_ERROR, empty);
+                    return;
+                  }
+                  done.accept(ErrorCode.NONE, current);
+                }));
+  }
+
+  /**
+   * Replaces an entity's config and notifies all brokers.
+   *
+   * @param expected the config that was read before
+   * @param onConflict runs instead of {@code done} if the config has changed since
+   * @param done receives {@code NONE} or the error
+   */
+  public void replace(
+      String entityPath,
+      VersionedConfig expected,
+      Map<String, String> config,
+      Runnable onConflict,
+      Consumer<ErrorCode> done) {
+    Replacement replacement =
+        new Replacement(entityPath, expected, ConfigZnode.encode(config), onConflict, done);
+    boolean keepWhenEmpty = entityPath.startsWith("topics/") || entityPath.startsWith("brokers/");
+    lane.execute(
+        () -> {
+          if (config.isEmpty() && !keepWhenEmpty && expected.version != NO_ZNODE) {
+            remove(replacement);
+          } else if (expected.version == NO_ZNODE) {
+            create(replacement);
+          } else {
+            write(replacement);
+          }
+        });
+  }
+
+  private void write(Replacement replacement) {
+    znodes.write(
+        replacement.path(),
+        replacement.data,
+        replacement.expected.version,
+        written -> onWritten(replacement, written.error()));
+  }
+
+  private void create(Replacement replacement) {
+    String path = replacement.path();
+    znodes.create(
+        path,
+        replacement.data,
+        CreateMode.PERSISTENT,
+        created -> {
+          if (created.error() == KeeperError.NO_NODE) {
+            createParents(path, () -> create(replacement), replacement.done);
+          } else {
+            onWritten(replacement, created.error());
+          }
+        });
+  }
+
+  private void onWritten(Replacement replacement, KeeperError error) {
+    switch (error) {
+      case OK -> notifyChange(replacement);
+      case BAD_VERSION, NODE_EXISTS, NO_NODE -> resolveConflict(replacement);
+      default -> replacement.done.accept(ZkWriteErrors.toErrorCode(error));
+    }
+  }
+
+  /**
+   * Checks whether a conflict was caused by this same write, retried after its response was lost.
+   */
+  private void resolveConflict(Replacement replacement) {
+    znodes.read(
+        replacement.path(),
+        false,
+        read -> {
+          if (read.isOk() && Arrays.equals(read.get().data(), replacement.data)) {
+            notifyChange(replacement);
+          } else {
+            replacement.onConflict.run();
+          }
+        });
+  }
+
+  private void createParents(String path, Runnable onCreated, Consumer<ErrorCode> failed) {
+    String parent = path.substring(0, path.lastIndexOf('/'));
+    znodes.create(
+        parent,
+        null,
+        CreateMode.PERSISTENT,
+        created -> {
+          if (created.isOk() || created.error() == KeeperError.NODE_EXISTS) {
+            onCreated.run();
+          } else if (created.error() == KeeperError.NO_NODE) {
+            createParents(parent, () -> createParents(path, onCreated, failed), failed);
+          } else {
+            failed.accept(ZkWriteErrors.toErrorCode(created.error()));
+          }
+        });
+  }
+
+  private void remove(Replacement replacement) {
+    znodes.delete(
+        replacement.path(),
+        replacement.expected.version,
+        error -> {
+          switch (error) {
+            case NOT_EMPTY -> write(replacement); // The user still has per-client configs.
+            case OK, NO_NODE -> removeParents(replacement.path(), () -> notifyChange(replacement));
+            case BAD_VERSION -> replacement.onConflict.run();
+            default -> replacement.done.accept(ZkWriteErrors.toErrorCode(error));
+          }
+        });
+  }
+
+  /**
+   * For {@code users/u/clients/c}, deletes the {@code clients} znode if it is empty, and then the
+   * user if it has no config.
+   */
+  private void removeParents(String path, Runnable done) {
+    int clientsIndex = path.lastIndexOf("/clients/");
+    if (!path.startsWith(ConfigZnode.USERS + "/") || clientsIndex < 0) {
+      done.run();
+      return;
+    }
+    String user = path.substring(0, clientsIndex);
+    znodes.delete(
+        user + "/clients",
+        error -> {
+          if (error == KeeperError.OK) {
+            removeIfEmpty(user, done);
+          } else {
+            done.run();
+          }
+        });
+  }
+
+  private void removeIfEmpty(String path, Runnable done) {
+    znodes.read(
+        path,
+        false,
+        read -> {
+          if (read.isOk() && isEmpty(path, read.get().data())) {
+            znodes.delete(path, read.get().stat().version(), ignored -> done.run());
+          } else {
+            done.run();
+          }
+        });
+  }
+
+  private static boolean isEmpty(String path, byte @Nullable [] data) {
+    try {
+      return ConfigZnode.decode(path, data).isEmpty();
+    } catch (ZnodeFormatException unparsable) {
+      return false;
+    }
+  }
+
+  private void notifyChange(Replacement replacement) {
+    if (ConfigZnode.KRAFT_ONLY_TYPES.contains(replacement.type())) {
+      znodes.write(
+          ConfigZnode.ROOT + "/" + replacement.type(),
+          CHANGE_SIGNAL,
+          -1,
+          signalled ->
+              replacement.done.accept(
+                  signalled.error() == KeeperError.NO_NODE
+                      ? ErrorCode.NONE
+                      : ZkWriteErrors.toErrorCode(signalled.error())));
+    } else {
+      znodes.create(
+          ConfigChangeNotificationZnode.PREFIX,
+          ConfigChangeNotificationZnode.encode(replacement.entityPath),
+          CreateMode.PERSISTENT_SEQUENTIAL,
+          created -> replacement.done.accept(ZkWriteErrors.toErrorCode(created.error())));
+    }
+  }
+}

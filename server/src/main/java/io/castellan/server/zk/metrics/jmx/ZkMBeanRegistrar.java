@@ -1,0 +1,174 @@
+package io.castellan.server.zk.metrics.jmx;
+
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.jmx.MBeanRegistry;
+import io.castellan.server.zk.admin.AdminContext;
+import io.castellan.server.zk.admin.EnsembleConfigSummary;
+import io.castellan.server.zk.pipeline.QuorumPeerView;
+import io.castellan.server.zk.request.SessionAttachListener;
+import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.session.TrackedSession;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Registers the server's MBeans once the platform MBean server exists, and then keeps them in step
+ * with the server's role and its client connections. Owned by the admin lane.
+ */
+public final class ZkMBeanRegistrar implements AutoCloseable {
+  /** Shorter than the time that an attaching JMX client needs before its first query. */
+  private static final long POLL_INTERVAL_MS = 200;
+
+  /** The mode of a server that is in leader election and serves no clients. */
+  static final String LOOKING = "looking";
+
+  private static final Logger log = LoggerFactory.getLogger(ZkMBeanRegistrar.class);
+
+  private final Lane lane;
+  private final AdminContext context;
+  private final ZooCfg config;
+  private final BlockingLaneReader laneReader;
+  private final @Nullable QuorumPeerJmxConfig peerConfig;
+  private final @Nullable QuorumBeans quorumBeans;
+  private final MBeanRegistry registry = new MBeanRegistry();
+  private @Nullable ZkMBeanNames names;
+  private String role = "";
+  private boolean closed;
+
+  /**
+   * Creates the registrar.
+   *
+   * @param lane the admin lane, which must also be the context's background executor
+   * @param peerConfig the quorum peer's configuration, or null for a standalone server
+   */
+  public ZkMBeanRegistrar(
+      Lane lane, AdminContext context, ZooCfg config, @Nullable QuorumPeerJmxConfig peerConfig) {
+    this.lane = lane;
+    this.context = context;
+    this.config = config;
+    this.laneReader = new BlockingLaneReader(context.lane());
+    this.peerConfig = peerConfig;
+    QuorumPeerView peers = context.ensemble().peerView();
+    EnsembleConfigSummary summary = context.config().ensemble();
+    this.quorumBeans =
+        peerConfig == null || peers == null || summary == null
+            ? null
+            : new QuorumBeans(context, peerConfig, peers, summary, laneReader);
+  }
+
+  /** Starts polling for the platform MBean server. May be called from any thread. */
+  public void start() {
+    lane.execute(this::poll);
+  }
+
+  private void poll() {
+    if (closed) {
+      return;
+    }
+    if (!MBeanRegistry.isJmxActive()) {
+      lane.schedule(POLL_INTERVAL_MS, this::poll);
+    } else {
+      context.readOnLane(() -> context.ensemble().mode(), this::onRole);
+    }
+  }
+
+  /**
+   * Registers the server's MBeans again if its role has changed. Called only once an MBean server
+   * exists.
+   */
+  private void onRole(String current) {
+    if (closed) {
+      return;
+    }
+    if (!current.equals(role)) {
+      role = current;
+      registry.clear();
+      names = namesForRole(current);
+      registerServer();
+    }
+    if (quorumBeans != null) {
+      context.readOnLane(quorumBeans::readState, this::onEnsembleState);
+    }
+  }
+
+  private void onEnsembleState(QuorumBeans.EnsembleState current) {
+    if (quorumBeans != null && !closed) {
+      quorumBeans.update(current);
+      lane.schedule(POLL_INTERVAL_MS, this::poll); // keep polling for role and membership changes
+    }
+  }
+
+  private @Nullable ZkMBeanNames namesForRole(String current) {
+    if (peerConfig == null) {
+      return ZkMBeanNames.standalone(context.config().clientPort());
+    }
+    return current.equals(LOOKING) ? null : ZkMBeanNames.member(peerConfig.id(), current);
+  }
+
+  private void registerServer() {
+    if (names != null) {
+      ZkDynamicMBean server = ZooKeeperServerBean.of(context, config, laneReader);
+      QuorumPeerView peers = context.ensemble().peerView();
+      if (peerConfig != null && peers != null) {
+        RoleBeanAttributes.add(server, role, context, peerConfig, peers);
+      }
+      registry.register(names.server(), server);
+      registry.register(names.tree(), DataTreeBean.of(context, laneReader));
+      log.info("Registered ZooKeeper MBeans name={}", names.server());
+      context.lane().execute(this::subscribeToConnections);
+    }
+  }
+
+  /**
+   * Registers an MBean for every current and future connection with a session. Runs on the ensemble
+   * lane.
+   */
+  private void subscribeToConnections() {
+    context
+        .clients()
+        .setAttachListener(
+            new SessionAttachListener() {
+              @Override
+              public void onAttached(ZkClientState client, TrackedSession session) {
+                lane.execute(() -> registerConnection(client, session));
+              }
+
+              @Override
+              public void onDetached(ZkClientState client, TrackedSession session) {
+                lane.execute(() -> unregisterConnection(client, session));
+              }
+            });
+  }
+
+  private void registerConnection(ZkClientState client, TrackedSession session) {
+    if (names != null && !closed) {
+      registry.register(
+          names.connection(client.remoteAddress(), session.id()),
+          ConnectionBean.of(context, client, session, laneReader));
+    }
+  }
+
+  private void unregisterConnection(ZkClientState client, TrackedSession session) {
+    if (names != null) {
+      registry.unregister(names.connection(client.remoteAddress(), session.id()));
+    }
+  }
+
+  /**
+   * Unregisters all MBeans. Called by the thread that closes the server, while the admin lane is
+   * still running.
+   */
+  @Override
+  public void close() {
+    lane.execute(
+        () -> {
+          closed = true;
+          registry.clear();
+          if (quorumBeans != null) {
+            quorumBeans.clear();
+          }
+        });
+  }
+}

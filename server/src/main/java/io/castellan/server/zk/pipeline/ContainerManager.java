@@ -1,0 +1,72 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.message.DeleteContainer;
+import java.util.Iterator;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes empty container nodes and expired TTL nodes through ordinary transactions. Owned by the
+ * ensemble lane.
+ *
+ * <p>Each check is split into small tasks, so that a large number of TTL nodes does not delay
+ * clients.
+ */
+public final class ContainerManager {
+  private static final Logger log = LoggerFactory.getLogger(ContainerManager.class);
+
+  /** The number of nodes to check before yielding the lane. */
+  private static final int NODES_PER_TASK = 1000;
+
+  private final EnsembleDriver ensemble;
+  private final ContainerManagerConfig config;
+
+  public ContainerManager(EnsembleDriver ensemble, ContainerManagerConfig config) {
+    this.ensemble = ensemble;
+    this.config = config;
+  }
+
+  /** Schedules the next check after one interval. Runs on the ensemble lane. */
+  public void start() {
+    ensemble.lane().schedule(config.intervalMs(), this::checkContainers);
+  }
+
+  private void checkContainers() {
+    if (!ensemble.isServing() || !ensemble.role().expiresSessions()) {
+      start(); // only the leader deletes nodes
+      return;
+    }
+    checkNextSlice(ensemble.tree().containerAndTtlPaths().iterator(), config.limitPerCheck());
+  }
+
+  private void checkNextSlice(Iterator<String> candidates, int limit) {
+    long nowMs = ensemble.lane().clock().wallClockMs();
+    int deleted = 0;
+    for (int checked = 0;
+        checked < NODES_PER_TASK && deleted < limit && candidates.hasNext();
+        checked++) {
+      String path = candidates.next();
+      if (ensemble.tree().isEligibleForDeletion(path, nowMs, config.maxNeverUsedMs())) {
+        delete(path);
+        deleted++;
+      }
+    }
+    int remainingLimit = limit - deleted;
+    if (candidates.hasNext() && remainingLimit > 0) {
+      ensemble.lane().execute(() -> checkNextSlice(candidates, remainingLimit));
+    } else {
+      start();
+    }
+  }
+
+  private void delete(String path) {
+    log.debug("Deleting an empty container or expired TTL node path={}", path);
+    ensemble.propose(
+        new WriteRequest(
+            0, 0, OpCode.DELETE_CONTAINER, new DeleteContainer.Request(path), List.of()),
+        WriteCallback.NO_OP);
+  }
+}

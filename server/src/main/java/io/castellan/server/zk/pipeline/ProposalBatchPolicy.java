@@ -1,0 +1,94 @@
+package io.castellan.server.zk.pipeline;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides when a leader sends its planned writes. Every batch, however small, costs each server an
+ * fsync and several thread wake-ups. Owned by the ensemble lane.
+ *
+ * <p>As in Nagle's algorithm, writes are held while the previous batch is uncommitted. They are
+ * then held until each session in that batch has submitted as many writes again, which both
+ * synchronous and pipelining clients do promptly. No write is held longer than two milliseconds
+ * after the previous batch was sent, and a single synchronous client never waits.
+ *
+ * <p>Fewer batches also reduce tail latency on disks with an IOPS limit, which stall when the limit
+ * is reached.
+ */
+final class ProposalBatchPolicy {
+  static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+  private static final long NO_ZXID = Long.MAX_VALUE;
+
+  private long firstPlannedZxid;
+  private long lastPlannedZxid;
+  private long sentZxid;
+  private long sentNanos;
+  private long committedZxid;
+
+  /** The number of planned but unsent writes per session. */
+  private Map<Long, Integer> planned = new HashMap<>();
+
+  /** The number of writes still expected from each session of the previous batch. */
+  private Map<Long, Integer> expectedWrites = new HashMap<>();
+
+  ProposalBatchPolicy() {
+    reset();
+  }
+
+  /** Clears all state for a new role. */
+  void reset() {
+    firstPlannedZxid = NO_ZXID;
+    lastPlannedZxid = 0;
+    sentZxid = 0;
+    committedZxid = 0;
+    planned.clear();
+    expectedWrites.clear();
+  }
+
+  void onPlanned(long zxid, long sessionId) {
+    firstPlannedZxid = Math.min(firstPlannedZxid, zxid);
+    lastPlannedZxid = zxid;
+    planned.merge(sessionId, 1, Integer::sum);
+    expectedWrites.computeIfPresent(sessionId, (session, count) -> count == 1 ? null : count - 1);
+  }
+
+  /** Returns whether the transaction is planned but not yet sent. */
+  boolean isHeld(long zxid) {
+    return zxid >= firstPlannedZxid;
+  }
+
+  /**
+   * Returns how much longer to hold the planned writes; 0 or less means send now.
+   *
+   * @param nowNanos the monotonic clock
+   */
+  long waitNanos(long nowNanos) {
+    if (firstPlannedZxid == NO_ZXID || (committedZxid >= sentZxid && expectedWrites.isEmpty())) {
+      return 0;
+    }
+    return sentNanos + MAX_DELAY_NANOS - nowNanos;
+  }
+
+  /**
+   * Records that all planned writes were sent.
+   *
+   * @param nowNanos the monotonic clock
+   */
+  void onSent(long nowNanos) {
+    if (firstPlannedZxid == NO_ZXID) {
+      return;
+    }
+    firstPlannedZxid = NO_ZXID;
+    sentZxid = lastPlannedZxid;
+    sentNanos = nowNanos;
+    expectedWrites = planned;
+    planned = new HashMap<>(); // a reused HashMap would keep its peak capacity
+  }
+
+  /** Records that all transactions up to {@code zxid} are committed. */
+  void onCommitted(long zxid) {
+    committedZxid = zxid;
+  }
+}

@@ -1,0 +1,149 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.server.auth.SaslLogin;
+import io.castellan.zk.protocol.jute.JuteReader;
+import io.castellan.zk.protocol.jute.JuteWriter;
+import io.castellan.zk.protocol.quorum.QuorumAuthPacket;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.util.ReferenceCountUtil;
+import java.util.ArrayDeque;
+import javax.security.sasl.SaslException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client side of quorum SASL: authenticates this server to a peer, then removes itself from the
+ * pipeline. Owned by the connection's event loop.
+ *
+ * <p>On an election port the hello precedes authentication; on a quorum port authentication comes
+ * first. The first bytes written show which case applies. The hello's write completes only after
+ * authentication, because a sender with nothing more to send then closes the connection, and Apache
+ * ZooKeeper would treat an earlier close as a failure.
+ */
+final class QuorumAuthClientHandler extends ChannelDuplexHandler {
+  /** The first four bytes of an election hello from this server. */
+  private static final int HELLO = -1;
+
+  private record PendingWrite(Object message, ChannelPromise promise) {}
+
+  private final SaslLogin login;
+  private final String host;
+  private final ArrayDeque<PendingWrite> pendingWrites = new ArrayDeque<>();
+  private @Nullable ChannelPromise helloPromise;
+  private SaslLogin.@Nullable ClientExchange attempt;
+  private @Nullable ByteBuf partial;
+
+  QuorumAuthClientHandler(SaslLogin login, String host) {
+    this.login = login;
+    this.host = host;
+  }
+
+  @Override
+  public void write(ChannelHandlerContext context, Object message, ChannelPromise promise)
+      throws SaslException {
+    if (attempt != null) {
+      pendingWrites.add(new PendingWrite(message, promise));
+      return;
+    }
+    if (message instanceof ByteBuf first
+        && first.readableBytes() >= Integer.BYTES
+        && first.getInt(first.readerIndex()) == HELLO) {
+      helloPromise = promise;
+      context.write(first);
+    } else {
+      pendingWrites.add(new PendingWrite(message, promise));
+    }
+    SaslLogin.ClientExchange started = login.newExchange(host);
+    attempt = started;
+    sendAuthPacket(context, started.evaluateChallenge(new byte[0]));
+  }
+
+  private static void sendAuthPacket(ChannelHandlerContext context, byte[] token) {
+    ByteBuf packet = context.alloc().buffer();
+    new QuorumAuthPacket(QuorumAuthPacket.IN_PROGRESS, token).write(new JuteWriter(packet));
+    context.writeAndFlush(packet);
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) throws SaslException {
+    ByteBuf in = (ByteBuf) message;
+    SaslLogin.ClientExchange current = attempt;
+    if (partial != null) {
+      in = partial.writeBytes(in);
+      ReferenceCountUtil.release(message);
+      partial = null;
+    }
+    if (current == null) {
+      throw new SaslException("Quorum peer sent data before SASL authentication started");
+    }
+    if (in.readableBytes() < QuorumAuthPacket.neededBytes(in)) {
+      partial = context.alloc().buffer().writeBytes(in);
+      in.release();
+      return;
+    }
+    QuorumAuthPacket packet = QuorumAuthPacket.read(new JuteReader(in));
+    byte[] token = packet.token();
+    switch (packet.status()) {
+      case QuorumAuthPacket.IN_PROGRESS -> {
+        in.release();
+        sendAuthPacket(context, current.evaluateChallenge(token == null ? new byte[0] : token));
+      }
+      case QuorumAuthPacket.SUCCESS -> {
+        if (!current.isComplete()) {
+          current.evaluateChallenge(token == null ? new byte[0] : token);
+        }
+        if (!current.isComplete()) {
+          in.release();
+          throw new SaslException(
+              "Quorum peer reported success before SASL authentication was complete");
+        }
+        finish(context, in);
+      }
+      default -> {
+        in.release();
+        throw new SaslException(
+            login + " was rejected by the quorum peer; check the JAAS credentials");
+      }
+    }
+  }
+
+  private void finish(ChannelHandlerContext context, ByteBuf rest) {
+    PendingWrite next;
+    while ((next = pendingWrites.poll()) != null) {
+      context.write(next.message(), next.promise());
+    }
+    context.flush();
+    context.pipeline().remove(this);
+    if (rest.isReadable()) {
+      context.fireChannelRead(rest);
+      context.fireChannelReadComplete();
+    } else {
+      rest.release();
+    }
+    if (helloPromise != null) {
+      helloPromise.trySuccess();
+    }
+  }
+
+  @Override
+  public void flush(ChannelHandlerContext context) {
+    if (attempt == null) {
+      context.flush();
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    PendingWrite next;
+    while ((next = pendingWrites.poll()) != null) {
+      ReferenceCountUtil.release(next.message());
+    }
+    if (partial != null) {
+      partial.release();
+      partial = null;
+    }
+    context.fireChannelInactive();
+  }
+}

@@ -1,0 +1,145 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.server.auth.DigestMd5SaslMechanism;
+import io.castellan.server.auth.GssapiSaslMechanism;
+import io.castellan.server.auth.JaasSection;
+import io.castellan.server.auth.JdkPasswordLogin;
+import io.castellan.server.auth.KerberosLogin;
+import io.castellan.server.auth.KerberosName;
+import io.castellan.server.auth.SaslLogin;
+import io.castellan.server.auth.SaslMechanism;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.Membership;
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.config.ZooQuorumSasl;
+import io.castellan.server.config.ZooTls;
+import io.castellan.server.net.ChannelSecurity;
+import io.castellan.server.tls.TlsContext;
+import io.castellan.server.tls.TlsHandshakeListener;
+import io.castellan.server.tls.TlsPort;
+import io.netty.channel.Channel;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * TLS and SASL between the servers of an ensemble. Either can be enabled or disabled with rolling
+ * restarts: first all servers accept both modes, then each uses the new one, and finally the old
+ * one is rejected.
+ */
+public final class QuorumChannelSecurity implements ChannelSecurity {
+  /** The protocol and server name that both sides include in the DIGEST-MD5 hash. */
+  private static final String PROTOCOL = "zookeeper-quorum";
+
+  private static final String SERVER_NAME = "zk-quorum-sasl-md5";
+
+  private final @Nullable TlsContext outboundTls;
+  private final @Nullable TlsPort inboundTls;
+  private final @Nullable SaslLogin login;
+  private final @Nullable SaslMechanism serverMechanism;
+  private final boolean required;
+
+  private QuorumChannelSecurity(ZooTls.Quorum tls, @Nullable ZooQuorumSasl sasl, Membership members)
+      throws IOException {
+    TlsContext opened = tls.speaksTls() || tls.acceptsPlain() ? TlsContext.open(tls.tls()) : null;
+    this.outboundTls = tls.speaksTls() ? opened : null;
+    this.inboundTls = opened == null ? null : new TlsPort(opened, tls.acceptsPlain());
+    this.login = sasl == null || !sasl.proves() ? null : login(sasl);
+    this.serverMechanism = sasl == null ? null : serverMechanism(sasl, members);
+    this.required = sasl != null && sasl.requires();
+  }
+
+  /**
+   * Creates the quorum security from the config, reading the key stores and the JAAS file.
+   *
+   * @param sasl null if quorum SASL is disabled
+   * @param members the servers whose hosts are authorized in Kerberos principals
+   * @throws ConfigException with a one-line message that names the key or JAAS section
+   * @throws IOException if a file cannot be read
+   */
+  public static ChannelSecurity of(
+      ZooTls.Quorum tls, @Nullable ZooQuorumSasl sasl, Membership members) throws IOException {
+    return new QuorumChannelSecurity(tls, sasl, members);
+  }
+
+  private static SaslLogin login(ZooQuorumSasl sasl) throws IOException {
+    JaasSection section = section(sasl, sasl.learnerSection());
+    if (section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {
+      String given = sasl.servicePrincipal();
+      // without a realm, the whole string would be parsed as the service name
+      String principal = given.contains("@") ? given : given + "@";
+      return new KerberosLogin(
+          section, host -> KerberosName.parse(principal.replace("_HOST", host)));
+    }
+    String user = section.option("username");
+    String password = section.option("password");
+    if (user == null || password == null) {
+      throw new ConfigException(
+          "JAAS section " + section + " must define username and password for quorum SASL");
+    }
+    return new JdkPasswordLogin("DIGEST-MD5", PROTOCOL, SERVER_NAME, user, password);
+  }
+
+  private static SaslMechanism serverMechanism(ZooQuorumSasl sasl, Membership members)
+      throws IOException {
+    JaasSection section = section(sasl, sasl.serverSection());
+    if (section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {
+      Set<String> hosts = new HashSet<>();
+      for (ServerLine server : members.servers()) {
+        server.addresses().forEach(address -> hosts.add(address.host()));
+      }
+      return GssapiSaslMechanism.login(
+          section,
+          UnaryOperator.identity(),
+          principal -> hosts.contains(KerberosName.parse(principal).host()));
+    }
+    if (section.users().isEmpty()) {
+      throw new ConfigException(
+          "JAAS section "
+              + section
+              + " must define at least one user_<name> entry for quorum SASL");
+    }
+    if (sasl.fipsMode()) {
+      throw new ConfigException(
+          "quorum.auth.enableSasl=true uses DIGEST-MD5, which fips-mode forbids. Use Kerberos or"
+              + " set fips-mode=false");
+    }
+    return new DigestMd5SaslMechanism(
+        PROTOCOL, SERVER_NAME, section.users(), UnaryOperator.identity());
+  }
+
+  private static JaasSection section(ZooQuorumSasl sasl, String name) throws IOException {
+    JaasSection section = JaasSection.read(sasl.jaasFile(), name);
+    if (section == null) {
+      throw new ConfigException(
+          "quorum.auth.enableSasl is true, but there is no section "
+              + name
+              + " in the JAAS file "
+              + sasl.jaasFile());
+    }
+    return section;
+  }
+
+  @Override
+  public void onAccepted(Channel channel) {
+    if (inboundTls != null) {
+      inboundTls.prepare(channel, TlsHandshakeListener.NO_OP);
+    }
+    if (serverMechanism != null) {
+      channel.pipeline().addLast(new QuorumAuthHandler(serverMechanism, required));
+    }
+  }
+
+  @Override
+  public void onConnecting(Channel channel, InetSocketAddress address) {
+    if (outboundTls != null) {
+      outboundTls.connect(channel, address.getHostString(), address.getPort());
+    }
+    if (login != null) {
+      channel.pipeline().addLast(new QuorumAuthClientHandler(login, address.getHostString()));
+    }
+  }
+}

@@ -1,0 +1,93 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.server.zk.metrics.EnsembleLaneMetrics;
+import io.castellan.server.zk.session.SessionTracker;
+import io.castellan.server.zk.session.TrackedSession;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Expires sessions whose timeout has passed without a heartbeat. Owned by the ensemble lane. */
+final class SessionExpirer {
+  private static final Logger log = LoggerFactory.getLogger(SessionExpirer.class);
+
+  private final Lane lane;
+  private final SessionTracker sessions;
+  private final EnsembleLaneMetrics metrics;
+  private final BooleanSupplier expiresGlobalSessions;
+  private final LongSupplier blockedMs;
+  private final Consumer<TrackedSession> closeGlobal;
+  private final Consumer<TrackedSession> closeLocal;
+
+  /**
+   * Creates the expirer.
+   *
+   * @param expiresGlobalSessions whether this server is responsible for expiring global sessions
+   * @param blockedMs how long client event loops were blocked on the disk since the last call
+   * @param closeGlobal closes a global session
+   * @param closeLocal closes a local session
+   */
+  SessionExpirer(
+      Lane lane,
+      SessionTracker sessions,
+      EnsembleLaneMetrics metrics,
+      BooleanSupplier expiresGlobalSessions,
+      LongSupplier blockedMs,
+      Consumer<TrackedSession> closeGlobal,
+      Consumer<TrackedSession> closeLocal) {
+    this.lane = lane;
+    this.sessions = sessions;
+    this.metrics = metrics;
+    this.expiresGlobalSessions = expiresGlobalSessions;
+    this.blockedMs = blockedMs;
+    this.closeGlobal = closeGlobal;
+    this.closeLocal = closeLocal;
+  }
+
+  /** Starts the check that runs once per tick. */
+  void start() {
+    schedule(lane.clock().monotonicMs());
+  }
+
+  private void schedule(long nowMs) {
+    // Session deadlines are multiples of the tick on the same clock, so this wakes exactly at a
+    // deadline.
+    long tickMs = sessions.tickMs();
+    long delayMs = tickMs - Math.floorMod(nowMs, tickMs);
+    lane.schedule(delayMs, () -> expire(nowMs + delayMs));
+  }
+
+  private void expire(long dueMs) {
+    long nowMs = lane.clock().monotonicMs();
+    // The process or host was paused, or an fsync blocked an event loop. Heartbeats from that
+    // period are still unread in the sockets, so extend all sessions instead of expiring them.
+    long pausedMs = Math.max(nowMs - dueMs, blockedMs.getAsLong());
+    if (pausedMs > sessions.tickMs() / 2) {
+      log.warn(
+          "Extending all session timeouts by {} ms because a JVM, host or disk pause kept this"
+              + " server from reading heartbeats",
+          pausedMs);
+      sessions.extendAll(pausedMs);
+    }
+    if (expiresGlobalSessions.getAsBoolean()) {
+      closeAll(sessions.expired(nowMs), closeGlobal);
+    }
+    closeAll(sessions.expiredLocal(nowMs), closeLocal);
+    schedule(nowMs);
+  }
+
+  private void closeAll(List<TrackedSession> expired, Consumer<TrackedSession> closer) {
+    metrics.onSessionsExpired(expired.size());
+    for (TrackedSession session : expired) {
+      log.info(
+          "Session expired session=0x{} timeoutMs={}",
+          Long.toHexString(session.id()),
+          session.timeoutMs());
+      closer.accept(session);
+    }
+  }
+}

@@ -1,0 +1,207 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.config.Membership;
+import io.castellan.server.config.ZooRoles;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.zk.pipeline.EnsembleDriver;
+import io.castellan.server.zk.quorum.election.ElectionConnectionManager;
+import io.castellan.server.zk.zab.ZabStep;
+import io.castellan.server.zk.zab.election.ElectionCandidateState;
+import io.castellan.server.zk.zab.election.ElectionStep;
+import io.castellan.server.zk.zab.election.ElectionTimeouts;
+import io.castellan.server.zk.zab.election.FastLeaderElection;
+import io.castellan.server.zk.zab.election.ZabElectionResult;
+import io.castellan.zk.protocol.quorum.ElectionMessage;
+import io.castellan.zk.protocol.quorum.PeerState;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Connects the election state machine to the election port and timers. It also responds to other
+ * servers' elections while this server has a leader. Owned by the ensemble lane.
+ *
+ * <p>A LOOKING server adopts any newer config that it sees in a notification and restarts its
+ * election, because the ensemble may have been reconfigured while it was away.
+ */
+final class ElectionDriver implements ElectionConnectionManager.Listener {
+  private final Lane lane;
+  private final EnsembleDriver ensemble;
+  private final QuorumPeerConfig config;
+  private final QuorumConfigManager quorumConfig;
+  private final PeerDiskStateManager storage;
+  private final Runnable restartElection;
+  private final Consumer<ZabElectionResult> onElected;
+  private final Runnable onAbandoned;
+  private final ElectionConnectionManager port;
+  private final FastLeaderElection election;
+  private final DeadlineTimer timer;
+  private boolean started;
+  private boolean adopting;
+  private boolean stopped;
+
+  /**
+   * Creates the driver.
+   *
+   * @param restartElection restarts the election
+   * @param onElected receives the election result
+   * @param onAbandoned runs if this server was elected but lost its votes before it was established
+   */
+  ElectionDriver(
+      EnsembleDriver ensemble,
+      QuorumPeerConfig config,
+      ZooRoles roleConfig,
+      QuorumConfigManager quorumConfig,
+      PeerDiskStateManager storage,
+      NetworkTransport transport,
+      Runnable restartElection,
+      Consumer<ZabElectionResult> onElected,
+      Runnable onAbandoned) {
+    this.lane = ensemble.lane();
+    this.ensemble = ensemble;
+    this.config = config;
+    this.quorumConfig = quorumConfig;
+    this.storage = storage;
+    this.restartElection = restartElection;
+    this.onElected = onElected;
+    this.onAbandoned = onAbandoned;
+    this.port = new ElectionConnectionManager(lane, transport, config.electionAddresses(), this);
+    ElectionTimeouts timeouts =
+        new ElectionTimeouts(
+            ElectionTimeouts.DEFAULT.finalizeWaitMs(),
+            roleConfig.firstResendMs(),
+            roleConfig.lastResendMs());
+    this.election = new FastLeaderElection(config.serverId(), candidateState(), timeouts);
+    this.timer = new DeadlineTimer(lane, election::deadlineMs, this::onDeadline);
+  }
+
+  private ElectionCandidateState candidateState() {
+    return new ElectionCandidateState(
+        config.quorumConfig().quorumVerifier(),
+        ensemble.tree().lastZxid(),
+        storage.currentEpoch(),
+        quorumConfig.isObserver(),
+        quorumConfig.configText());
+  }
+
+  ElectionConnectionManager port() {
+    return port;
+  }
+
+  boolean isLooking() {
+    return election.state() == PeerState.LOOKING;
+  }
+
+  /** Returns the elected leader, or this server's current vote during an election. */
+  long leader() {
+    return election.vote().leader();
+  }
+
+  /** Returns the currentEpoch that a server reported in an election, or -1 if it is unknown. */
+  long historyEpoch(long serverId) {
+    return election.historyEpoch(serverId);
+  }
+
+  /**
+   * Returns whether a server was LOOKING at or after {@code sinceMs}, as a voter is before it
+   * connects to a leader.
+   */
+  boolean wasLookingSince(long serverId, long sinceMs) {
+    return election.wasLookingSince(serverId, sinceMs);
+  }
+
+  /** Starts an election. */
+  void lookForLeader() {
+    started = true;
+    execute(election.lookForLeader(candidateState(), nowMs()));
+  }
+
+  /** Accepts the leader that a reconfig designated, without an election. */
+  void designateLeader(long leader) {
+    execute(election.designateLeader(candidateState(), leader));
+  }
+
+  /** Records the established leader's epoch for later notifications. */
+  void onEpochEstablished(long epoch) {
+    election.onEpochEstablished(epoch);
+  }
+
+  /** Updates the election after a config change. */
+  void onReconfigured() {
+    election.onReconfigured(config.quorumConfig().quorumVerifier(), quorumConfig.configText());
+  }
+
+  @Override
+  public void onMessage(long from, ElectionMessage message) {
+    if (!started) {
+      return; // the port opens just before the first election, and LOOKING servers resend
+    }
+    if (isLooking() && !adopting) {
+      Membership newer = quorumConfig.parseIfNewer(message.config());
+      if (newer != null) {
+        adopt(newer);
+        return;
+      }
+    }
+    execute(election.onMessage(from, message, nowMs()));
+    if (election.isAbandoned()) {
+      onAbandoned.run();
+    }
+  }
+
+  @Override
+  public void onUnreachable(long serverId) {
+    execute(election.onUnreachable(serverId, nowMs()));
+  }
+
+  private void adopt(Membership newer) {
+    config.quorumConfig().activate(newer);
+    adopting = true;
+    ensemble.execute(List.of(new ZabStep.ActivateConfig(newer)));
+    ensemble.afterSteps(
+        () -> {
+          adopting = false;
+          restartElection.run();
+        });
+  }
+
+  private void execute(ElectionStep step) {
+    execute(step, port::send);
+  }
+
+  private void execute(ElectionStep step, BiConsumer<Long, ElectionMessage> sender) {
+    if (stopped || adopting) {
+      return; // the other servers resend their votes once the election restarts
+    }
+    step.notifications()
+        .forEach(notification -> sender.accept(notification.to(), notification.message()));
+    ZabElectionResult result = step.result();
+    if (result != null) {
+      onElected.accept(result);
+    } else if (isLooking()) {
+      timer.reschedule();
+    }
+  }
+
+  private void onDeadline() {
+    if (isLooking()) {
+      execute(election.onTimer(nowMs()), port::resend);
+    }
+  }
+
+  private long nowMs() {
+    return lane.clock().monotonicMs();
+  }
+
+  /** Stops voting and opening connections. Called on the ensemble lane. */
+  void stop() {
+    stopped = true;
+    port.stop();
+  }
+
+  /** Closes the election port. May be called from any thread. */
+  void close() {
+    port.close();
+  }
+}

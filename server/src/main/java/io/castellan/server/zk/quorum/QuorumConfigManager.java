@@ -1,0 +1,194 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.Membership;
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.zk.pipeline.EnsembleDriver;
+import io.castellan.server.zk.quorum.election.ElectionAddresses;
+import io.castellan.server.zk.store.DynamicConfigWriter;
+import io.castellan.server.zk.zab.ZabStep;
+import io.castellan.server.zk.zab.Zxid;
+import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Persists and applies a quorum peer's config changes, and looks up servers in the current config.
+ * Owned by the ensemble lane.
+ */
+final class QuorumConfigManager {
+  private static final Logger log = LoggerFactory.getLogger(QuorumConfigManager.class);
+
+  private final EnsembleDriver ensemble;
+  private final QuorumConfigState quorumConfig;
+  private final long serverId;
+  private final @Nullable DynamicConfigWriter files;
+  private final ElectionAddresses electionAddresses;
+  private Consumer<ServerLine> onLocalServerLine = line -> {};
+  private String lastRejectedText = "";
+
+  /**
+   * Creates the manager.
+   *
+   * @param files null if there is no config file to update
+   */
+  QuorumConfigManager(
+      EnsembleDriver ensemble,
+      QuorumConfigState quorumConfig,
+      long serverId,
+      @Nullable DynamicConfigWriter files,
+      ElectionAddresses electionAddresses) {
+    this.ensemble = ensemble;
+    this.quorumConfig = quorumConfig;
+    this.serverId = serverId;
+    this.files = files;
+    this.electionAddresses = electionAddresses;
+    electionAddresses.update(quorumConfig.active(), quorumConfig.lastSeen());
+  }
+
+  void onLocalServerLine(Consumer<ServerLine> listener) {
+    onLocalServerLine = listener;
+  }
+
+  /**
+   * Returns whether this server is an observer. A server that is absent from the config is a
+   * non-voting follower.
+   */
+  boolean isObserver() {
+    ServerLine own = quorumConfig.active().find(serverId);
+    return own != null && own.observer();
+  }
+
+  /**
+   * Returns a server's quorum addresses, or an empty list if it is unknown. They are unresolved, so
+   * each attempt repeats the DNS lookup.
+   */
+  List<InetSocketAddress> quorumAddresses(long id) {
+    ServerLine line = quorumConfig.active().find(id);
+    if (line == null) {
+      line = quorumConfig.lastSeen().find(id);
+    }
+    return line == null
+        ? List.of()
+        : line.addresses().stream()
+            .map(a -> InetSocketAddress.createUnresolved(a.host(), a.quorumPort()))
+            .toList();
+  }
+
+  /**
+   * Returns the addresses to sync from, in order. An observer tries the followers first if {@code
+   * observerMasterPort} is set; the leader comes last.
+   *
+   * @param rotation rotates the list of followers
+   */
+  List<InetSocketAddress> learnerMasterAddresses(
+      long leader, int observerMasterPort, int rotation) {
+    List<InetSocketAddress> addresses = new ArrayList<>();
+    if (isObserver() && observerMasterPort > 0) {
+      for (ServerLine server : quorumConfig.active().servers()) {
+        if (!server.observer() && server.id() != leader) {
+          String host = server.addresses().get(0).host();
+          addresses.add(InetSocketAddress.createUnresolved(host, observerMasterPort));
+        }
+      }
+      Collections.rotate(addresses, rotation);
+    }
+    addresses.addAll(quorumAddresses(leader));
+    return addresses;
+  }
+
+  /**
+   * Returns the reason to reject a learner, or null. With reconfig enabled, unknown servers are
+   * accepted because they may be about to join.
+   */
+  @Nullable String rejectionReason(long id) {
+    if (id == serverId) {
+      return "the learner's myid duplicates this server's ID "
+          + id
+          + "; give each server a unique myid";
+    }
+    return quorumConfig.isReconfigEnabled() || quorumConfig.active().find(id) != null
+        ? null
+        : "server " + id + " is not in the ensemble config";
+  }
+
+  /**
+   * Parses the config in an election notification (ZOOKEEPER-107).
+   *
+   * @param text the config, null from a 3.4 server
+   * @return the config if it is valid and newer than the active one, otherwise null
+   */
+  @Nullable Membership parseIfNewer(@Nullable String text) {
+    if (!quorumConfig.isReconfigEnabled()
+        || text == null
+        || text.isEmpty()
+        || text.equals(configText())) {
+      return null;
+    }
+    try {
+      Membership received = Membership.parse(text);
+      if (received.version() <= quorumConfig.active().version()) {
+        return null;
+      }
+      if (received.canDecide()) {
+        return received;
+      }
+      logRejected(text, "no quorum is possible with these voters");
+    } catch (ConfigException e) {
+      logRejected(text, String.valueOf(e.getMessage()));
+    }
+    return null;
+  }
+
+  /** Logs a rejected config once, although notifications repeat it. */
+  private void logRejected(String text, String reason) {
+    if (!text.equals(lastRejectedText)) {
+      lastRejectedText = text;
+      log.warn("Ignoring an invalid ensemble config in an election notification: {}", reason);
+    }
+  }
+
+  /** Returns the text of the active config, as sent to other servers. */
+  String configText() {
+    return quorumConfig.active().text();
+  }
+
+  /** Starts a step that persists a config. The next step runs once the config is durable. */
+  void begin(ZabStep step, Runnable next) {
+    electionAddresses.update(quorumConfig.active(), quorumConfig.lastSeen());
+    if (step instanceof ZabStep.WriteNextConfig proposal) {
+      persist(writer -> writer.writeProposed(proposal.next()), next);
+    } else if (step instanceof ZabStep.ActivateConfig activation) {
+      Membership active = activation.active();
+      log.info(
+          "Activated ensemble config version={} servers={}",
+          Zxid.hex(active.version()),
+          active.servers().stream().map(ServerLine::id).toList());
+      ServerLine own = active.find(serverId);
+      boolean last = !quorumConfig.isReconfigPending();
+      if (own != null) {
+        onLocalServerLine.accept(own);
+      }
+      boolean portInLine = own != null && own.client() != null;
+      persist(writer -> writer.activate(active, last, portInLine), next);
+    }
+  }
+
+  private void persist(Consumer<DynamicConfigWriter> write, Runnable next) {
+    DynamicConfigWriter writer = files;
+    ensemble.onLogLane(
+        () -> {
+          if (writer != null) {
+            write.accept(writer);
+          }
+          return () -> {};
+        },
+        next);
+  }
+}

@@ -1,0 +1,312 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.config.Membership;
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.config.ZooRoles;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.zk.metrics.QuorumMetrics;
+import io.castellan.server.zk.pipeline.EnsembleDriver;
+import io.castellan.server.zk.pipeline.LearnerConnectionStats;
+import io.castellan.server.zk.pipeline.QuorumPeerView;
+import io.castellan.server.zk.pipeline.QuorumStepExecutor;
+import io.castellan.server.zk.store.QuorumPeerStore;
+import io.castellan.server.zk.store.TxnLogSyncSource;
+import io.castellan.server.zk.txn.SessionValidator;
+import io.castellan.server.zk.txn.TxnPlanner;
+import io.castellan.server.zk.zab.CommittedLog;
+import io.castellan.server.zk.zab.LearnerTable;
+import io.castellan.server.zk.zab.ZabMessage;
+import io.castellan.server.zk.zab.ZabStep;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This server as a member of an ensemble: passes messages from peers to the current role and
+ * executes the role's steps. Owned by the ensemble lane.
+ */
+public final class QuorumPeer implements QuorumStepExecutor, QuorumPeerView, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(QuorumPeer.class);
+  private static final int CLOSE_TIMEOUT_SECONDS = 5;
+
+  private final Lane lane;
+  private final Lane historyLane;
+  private final EnsembleDriver ensemble;
+  private final QuorumPeerConfig config;
+  private final PeerDiskStateManager storage;
+  private final TxnLogSyncSource syncSource;
+  private final QuorumConfigManager quorumConfig;
+  private final ZabConnectionManager connections;
+  private final QuorumPeerLifecycle lifecycle;
+  private final QuorumMetrics metrics;
+  private final ZabTrafficRecorder trafficRecorder;
+  private final QuorumListeners listeners;
+  private final int observerMasterPort;
+
+  /**
+   * Creates the peer.
+   *
+   * @param snapshotLane writes snapshots
+   * @param historyLane reads the transaction log for learners
+   * @param store the data directories, not yet in use by any other thread
+   * @param committedLog the last transactions replayed during recovery
+   * @param planners creates the leader role's planner
+   * @param dropClients closes all client connections
+   */
+  public QuorumPeer(
+      EnsembleDriver ensemble,
+      Lane snapshotLane,
+      Lane historyLane,
+      QuorumPeerConfig config,
+      ZooRoles roleConfig,
+      QuorumPeerStore store,
+      CommittedLog committedLog,
+      Function<SessionValidator, TxnPlanner> planners,
+      Runnable dropClients,
+      QuorumMetrics metrics,
+      NetworkTransport transport) {
+    this.lane = ensemble.lane();
+    this.historyLane = historyLane;
+    this.ensemble = ensemble;
+    this.config = config;
+    this.storage = new PeerDiskStateManager(ensemble, snapshotLane, store);
+    this.syncSource = store.syncSource();
+    this.metrics = metrics;
+    this.observerMasterPort = roleConfig.observerMasterPort();
+    this.quorumConfig =
+        new QuorumConfigManager(
+            ensemble,
+            config.quorumConfig(),
+            config.serverId(),
+            config.files(),
+            config.electionAddresses());
+    this.connections =
+        new ZabConnectionManager(
+            lane,
+            transport,
+            config,
+            roleConfig,
+            quorumConfig,
+            ensemble.tree().image().rules(),
+            this);
+    this.trafficRecorder = new ZabTrafficRecorder(metrics, connections::nameOf, this::syncing);
+    this.lifecycle =
+        new QuorumPeerLifecycle(
+            ensemble,
+            config,
+            roleConfig,
+            storage,
+            quorumConfig,
+            new RoleFactory(ensemble, config, roleConfig, committedLog, planners),
+            connections,
+            dropClients,
+            metrics,
+            transport);
+    this.listeners =
+        new QuorumListeners(
+            lifecycle.electionDriver().port(),
+            connections.port(),
+            roleConfig.observerMasterPort(),
+            config.onAllInterfaces());
+    ensemble.joinEnsemble(this, this);
+  }
+
+  /**
+   * Binds the election and quorum ports. Called by the startup thread.
+   *
+   * @param own this server's {@code server.N} line
+   * @param retries the number of retries for the election port; 0 retries forever
+   * @throws IOException if a port cannot be bound
+   */
+  public void open(ServerLine own, int retries) throws IOException {
+    listeners.open(own, retries);
+  }
+
+  /**
+   * Rebinds the ports after a reconfig has changed this server's line.
+   *
+   * @param lane the calling lane, which may block on DNS lookups and binds
+   */
+  public void movePorts(ServerLine own, Lane lane) {
+    listeners.moveTo(own, lane);
+  }
+
+  /** Starts the first leader election. Called once, on the ensemble lane. */
+  public void start() {
+    lifecycle.lookForLeader();
+  }
+
+  @Override
+  public long serverId() {
+    return config.serverId();
+  }
+
+  @Override
+  public long leader() {
+    return lifecycle.electionDriver().isLooking() ? -1 : lifecycle.electionDriver().leader();
+  }
+
+  @Override
+  public Membership membership() {
+    return config.quorumConfig().active();
+  }
+
+  @Override
+  public String addressOf(long connection) {
+    return connections.addressOf(connection);
+  }
+
+  @Override
+  public @Nullable LearnerConnectionStats learnerStats(long connection) {
+    return connections.learnerStats(connection);
+  }
+
+  @Override
+  public void disconnect(long connection) {
+    connections.close(connection);
+    onClosed(connection);
+  }
+
+  @Override
+  public String leaderAddress() {
+    return connections.leaderAddress();
+  }
+
+  @Override
+  public long learnerMasterId() {
+    InetSocketAddress connectedAddress = connections.connectedAddress();
+    if (connectedAddress != null && connectedAddress.getPort() == observerMasterPort) {
+      for (ServerLine server : membership().servers()) {
+        if (!server.observer()
+            && server.id() != leader()
+            && server.addresses().get(0).host().equals(connectedAddress.getHostString())) {
+          return server.id();
+        }
+      }
+    }
+    return leader();
+  }
+
+  @Override
+  public QuorumMetrics metrics() {
+    return metrics;
+  }
+
+  /**
+   * Registers a listener that receives this server's line in each new config, on the ensemble lane.
+   */
+  public void onLocalServerLine(Consumer<ServerLine> listener) {
+    quorumConfig.onLocalServerLine(listener);
+  }
+
+  private int syncing(boolean snap) {
+    LearnerTable learners = ensemble.role().learners();
+    return learners == null ? 0 : learners.syncing(snap);
+  }
+
+  /** Passes a peer's message to the current role. Runs on the ensemble lane. */
+  void onMessage(long connection, ZabMessage message) {
+    trafficRecorder.onReceived(message);
+    ensemble.execute(
+        ensemble
+            .role()
+            .onMessage(
+                connection, message, lane.clock().monotonicMs(), lane.clock().wallClockMs()));
+  }
+
+  /** Reports a closed connection to the current role. Runs on the ensemble lane. */
+  void onClosed(long connection) {
+    ensemble.execute(ensemble.role().onClosed(connection));
+  }
+
+  @Override
+  public boolean begin(ZabStep step, Runnable next) {
+    if (step instanceof ZabStep.Send send) {
+      boolean held =
+          send.message() instanceof ZabMessage.Proposal proposal
+              && ensemble.isHeldForBatching(proposal.txn().zxid());
+      trafficRecorder.onSent(
+          send.to(), send.message(), connections.send(send.to(), send.message(), held));
+    } else if (step instanceof ZabStep.DropLearner drop) {
+      log.warn("Disconnecting a learner: {}", drop.reason());
+      connections.close(drop.connection());
+    } else if (step instanceof ZabStep.StartServing serve) {
+      serve(serve);
+    } else if (step instanceof ZabStep.LeaveRole leave) {
+      lifecycle.leave(leave.reason());
+    } else if (step instanceof ZabStep.LeaveOnStaleLeaderEpoch staleEpoch) {
+      lifecycle.leaveOnStaleLeaderEpoch(staleEpoch.epoch());
+    } else if (step instanceof ZabStep.SwitchLeader switchLeader) {
+      lifecycle.switchLeader(switchLeader.leader());
+    } else if (step instanceof ZabStep.WriteNextConfig || step instanceof ZabStep.ActivateConfig) {
+      quorumConfig.begin(step, next);
+      lifecycle.electionDriver().onReconfigured();
+      return false;
+    } else if (step instanceof ZabStep.SearchTxnLog search) {
+      search(search.connection(), search.zxid());
+    } else if (step instanceof ZabStep.SendFromTxnLog logged) {
+      connections.sendLogged(logged, historyLane, syncSource);
+    } else {
+      return storage.begin(step, next);
+    }
+    return true;
+  }
+
+  @Override
+  public void onDigestMismatch(long zxid) {
+    lifecycle.onDigestMismatch(zxid);
+  }
+
+  @Override
+  public void flush(boolean all) {
+    connections.flush(all);
+  }
+
+  @Override
+  public void schedule(long nanos, Runnable task) {
+    connections.schedule(nanos, task);
+  }
+
+  private void search(long connection, long zxid) {
+    historyLane.execute(
+        () -> {
+          boolean found = syncSource.canSyncFrom(zxid);
+          lane.execute(() -> ensemble.execute(ensemble.role().onLogSearched(connection, found)));
+        });
+  }
+
+  private void serve(ZabStep.StartServing serve) {
+    if (serve.lastZxid() != ZabStep.StartServing.KEEP_ZXID) {
+      ensemble.tree().beginEpoch(serve.lastZxid());
+    } else {
+      Membership active = config.quorumConfig().active();
+      byte[] config = active.text().getBytes(StandardCharsets.UTF_8);
+      ensemble.tree().updateConfigZnode(config, active.version(), lane.clock().wallClockMs());
+    }
+    lifecycle.serve(serve.epoch());
+  }
+
+  /** Leaves the ensemble. On return, this peer runs no further work on the ensemble lane. */
+  @Override
+  public void close() {
+    if (!lane.isTerminated()) { // a lane that never started also counts as ended
+      CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+      lane.execute(
+          () -> {
+            lifecycle.stop();
+            stopped.complete(true);
+          });
+      stopped.completeOnTimeout(false, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+    }
+    lifecycle.electionDriver().close();
+    connections.close();
+  }
+}

@@ -1,0 +1,346 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.config.ZooRoles;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.metrics.QuorumMetrics;
+import io.castellan.server.zk.pipeline.EnsembleDriver;
+import io.castellan.server.zk.zab.FollowerRole;
+import io.castellan.server.zk.zab.ForeignEpochDetector;
+import io.castellan.server.zk.zab.LeaderRole;
+import io.castellan.server.zk.zab.LookingRole;
+import io.castellan.server.zk.zab.ObserverRole;
+import io.castellan.server.zk.zab.PeerDiskState;
+import io.castellan.server.zk.zab.ZabRole;
+import io.castellan.server.zk.zab.ZabStep;
+import io.castellan.server.zk.zab.Zxid;
+import io.castellan.server.zk.zab.election.ZabElectionResult;
+import io.castellan.zk.protocol.quorum.PeerState;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The life cycle of a quorum peer: run an election, assume the resulting role, and start another
+ * election when the role ends. Owned by the ensemble lane.
+ */
+final class QuorumPeerLifecycle {
+  private static final Logger log = LoggerFactory.getLogger(QuorumPeerLifecycle.class);
+
+  /** The minimum time before read-only mode starts, by which most elections have finished. */
+  private static final int MIN_READ_ONLY_DELAY_MS = 2000;
+
+  /**
+   * The delay before retrying after a leader proposed an epoch below this server's currentEpoch.
+   */
+  private static final int STALE_LEADER_BACKOFF_MS = 1000;
+
+  private final Lane lane;
+  private final EnsembleDriver ensemble;
+  private final QuorumPeerConfig config;
+  private final ZooRoles roleConfig;
+  private final PeerDiskStateManager storage;
+  private final QuorumConfigManager quorumConfig;
+  private final RoleFactory roleFactory;
+  private final ZabConnectionManager connections;
+  private final ElectionDriver electionDriver;
+  private final Runnable dropClients;
+  private final QuorumMetrics metrics;
+  private final ForeignEpochDetector foreignEpochDetector;
+  private long lookingSinceMs;
+  private long syncStartMs;
+
+  /** Whether a digest mismatch with the leader has already triggered a resync. */
+  private boolean digestMismatchSeen;
+
+  /** Counts connection attempts, so that an observer rotates through the observer masters. */
+  private int attempts;
+
+  private boolean leaving;
+  private boolean stopped;
+
+  /** Incremented on each role change, so that timers of an earlier role can be ignored. */
+  private long term;
+
+  /**
+   * Creates the life cycle.
+   *
+   * @param dropClients closes all client connections
+   */
+  QuorumPeerLifecycle(
+      EnsembleDriver ensemble,
+      QuorumPeerConfig config,
+      ZooRoles roleConfig,
+      PeerDiskStateManager storage,
+      QuorumConfigManager quorumConfig,
+      RoleFactory roleFactory,
+      ZabConnectionManager connections,
+      Runnable dropClients,
+      QuorumMetrics metrics,
+      NetworkTransport transport) {
+    this.lane = ensemble.lane();
+    this.ensemble = ensemble;
+    this.config = config;
+    this.roleConfig = roleConfig;
+    this.storage = storage;
+    this.quorumConfig = quorumConfig;
+    this.roleFactory = roleFactory;
+    this.connections = connections;
+    this.dropClients = dropClients;
+    this.metrics = metrics;
+    this.foreignEpochDetector = new ForeignEpochDetector(config.timeouts());
+    this.electionDriver =
+        new ElectionDriver(
+            ensemble,
+            config,
+            roleConfig,
+            quorumConfig,
+            storage,
+            transport,
+            this::lookForLeader,
+            this::onElected,
+            () -> leave("the servers that elected this leader now vote for another"));
+  }
+
+  ElectionDriver electionDriver() {
+    return electionDriver;
+  }
+
+  /** Starts a leader election. */
+  void lookForLeader() {
+    if (stopped) {
+      return;
+    }
+    log.info(
+        "Starting leader election zxid={} epoch={}",
+        Zxid.hex(ensemble.tree().lastZxid()),
+        storage.currentEpoch());
+    metrics.onLooking();
+    lookingSinceMs = nowMs();
+    connections.setAcceptMode(ZabConnectionManager.AcceptMode.HOLDING);
+    if (roleConfig.readOnlyMode()) {
+      long startTerm = ++term;
+      long timeoutMs = Math.max(MIN_READ_ONLY_DELAY_MS, config.timeouts().tickMs());
+      lane.schedule(timeoutMs, () -> serveReadOnly(startTerm));
+    }
+    electionDriver.lookForLeader();
+  }
+
+  private void serveReadOnly(long startTerm) {
+    if (startTerm == term && !stopped) {
+      log.warn("No leader has been elected, serving clients in read-only mode");
+      ensemble.serveReadOnly();
+    }
+  }
+
+  private void onElected(ZabElectionResult result) {
+    term++;
+    if (ensemble.isReadOnly()) {
+      ensemble.stopServing();
+      dropClients.run();
+    }
+    long leader = result.vote().leader();
+    log.info(
+        "Leader election finished state={} leader={} zxid={} epoch={} round={}",
+        result.state(),
+        leader,
+        Zxid.hex(result.vote().zxid()),
+        result.vote().peerEpoch(),
+        result.round());
+    metrics.onElected(nowMs() - lookingSinceMs);
+    PeerDiskState diskState = storage.diskState(config.serverId());
+    if (result.state() == PeerState.LEADING) {
+      becomeLeader(diskState);
+    } else {
+      connections.setAcceptMode(ZabConnectionManager.AcceptMode.REFUSING);
+      List<InetSocketAddress> addresses =
+          quorumConfig.learnerMasterAddresses(leader, roleConfig.observerMasterPort(), attempts++);
+      if (addresses.isEmpty()) {
+        leave("the elected leader " + leader + " is not in the ensemble config");
+        return;
+      }
+      connections.connect(
+          addresses,
+          () -> becomeLearner(diskState, leader),
+          () -> leave("cannot connect to the leader's quorum port"));
+    }
+    tick(term);
+  }
+
+  private void becomeLeader(PeerDiskState diskState) {
+    LeaderRole leaderRole = roleFactory.newLeader(diskState);
+    leaderRole.setElectionView(electionDriver::historyEpoch, electionDriver::wasLookingSince);
+    ensemble.setRole(leaderRole);
+    ensemble.execute(leaderRole.begin(lane.clock().wallClockMs()));
+    connections.setAcceptMode(ZabConnectionManager.AcceptMode.ACCEPTING);
+  }
+
+  private void becomeLearner(PeerDiskState diskState, long leader) {
+    syncStartMs = nowMs();
+    if (quorumConfig.isObserver()) {
+      ObserverRole observerRole = roleFactory.newObserver(diskState, leader);
+      ensemble.setRole(observerRole);
+      ensemble.execute(observerRole.begin());
+    } else {
+      FollowerRole followerRole = roleFactory.newFollower(diskState, leader);
+      ensemble.setRole(followerRole);
+      ensemble.execute(followerRole.begin());
+    }
+  }
+
+  private void tick(long startTerm) {
+    lane.schedule(
+        config.timeouts().heartbeatMs(),
+        () -> {
+          if (startTerm == term) {
+            connections.reportProgress(
+                connection -> ensemble.role().onTransferProgress(connection, nowMs()));
+            ensemble.execute(ensemble.role().onTick(nowMs()));
+            tick(startTerm);
+          }
+        });
+  }
+
+  /** Starts serving clients once the leader is established and this server is synced. */
+  void serve(long epoch) {
+    if (leaving || stopped) {
+      return;
+    }
+    ZabRole role = ensemble.role();
+    electionDriver.onEpochEstablished(epoch);
+    ensemble.serve(roleConfig.leaderServes() || !(role instanceof LeaderRole));
+    connections.setAcceptsObservers(role instanceof FollowerRole);
+    foreignEpochDetector.reset();
+    metrics.onServing(nowMs() - lookingSinceMs, role instanceof LeaderRole);
+    if (!(role instanceof LeaderRole)) {
+      metrics.onSynced(nowMs() - syncStartMs, role instanceof ObserverRole);
+    }
+    log.info(
+        "Joined the quorum and started serving mode={} leader={} epoch={} zxid={}",
+        role.mode(),
+        electionDriver.leader(),
+        epoch,
+        Zxid.hex(ensemble.tree().lastZxid()));
+  }
+
+  /** Switches to the leader that a reconfig designated, without an election. */
+  void switchLeader(long leader) {
+    leave(
+        "a reconfig designated server " + leader + " as the leader",
+        () -> electionDriver.designateLeader(leader));
+    if (leader == config.serverId()) {
+      // learners may connect before this server is ready to lead
+      connections.setAcceptMode(ZabConnectionManager.AcceptMode.HOLDING);
+    }
+  }
+
+  /**
+   * Leaves a leader whose epoch is lower than this server's currentEpoch.
+   *
+   * @throws StorageException once it is certain that the local data belongs to another ensemble,
+   *     because that data would win the next election
+   */
+  void leaveOnStaleLeaderEpoch(long epoch) {
+    if (foreignEpochDetector.onStaleLeaderEpoch(nowMs())) {
+      throw storage.foreignDataError(epoch);
+    }
+    leave(
+        "the leader's epoch " + epoch + " is lower than this server's currentEpoch",
+        () -> lane.schedule(STALE_LEADER_BACKOFF_MS, this::lookForLeader));
+  }
+
+  /**
+   * Handles a digest mismatch, which means that this server's history diverged from the leader's at
+   * or before {@code zxid}. It requests a full sync only once. A repeated mismatch points to a
+   * difference in how the digests are computed (ZOOKEEPER-3915) and is only counted.
+   */
+  void onDigestMismatch(long zxid) {
+    if (digestMismatchSeen) {
+      return;
+    }
+    digestMismatchSeen = true;
+    log.error("Digest mismatch with the leader, requesting a full sync zxid={}", Zxid.hex(zxid));
+    ensemble.execute(
+        List.of(
+            new ZabStep.RequireFullSync(),
+            new ZabStep.LeaveRole("digest mismatch with the leader")));
+  }
+
+  /** Ends the current role and starts an election. */
+  void leave(String reason) {
+    leave(reason, this::lookForLeader);
+  }
+
+  private void leave(String reason, Runnable next) {
+    if (stopped || leaving || electionDriver.isLooking()) {
+      return;
+    }
+    leaving = true;
+    term++;
+    ZabRole role = ensemble.role();
+    log.warn(
+        "Leaving the quorum role and closing client connections mode={} epoch={} zxid={} reason={}",
+        role.mode(),
+        storage.currentEpoch(),
+        Zxid.hex(ensemble.tree().lastZxid()),
+        reason);
+    ensemble.stopServing();
+    connections.closeAll();
+    dropClients.run();
+    storage.afterFsync(() -> afterLeaving(role, next));
+  }
+
+  private void afterLeaving(ZabRole role, Runnable next) {
+    List<ZabStep> finalSteps = role.onRoleEnded();
+    ensemble.setRole(new LookingRole());
+    ensemble.execute(finalSteps);
+    // The fsync is queued behind any steps that the old role still has pending.
+    ensemble.execute(List.of(new ZabStep.Fsync()));
+    ensemble.afterSteps(
+        () -> {
+          if (role instanceof ObserverRole
+              && !roleConfig.observerLogs()
+              && !quorumConfig.isObserver()) {
+            // An observer with syncEnabled=false is becoming a voter, so its in-memory state must
+            // be made durable.
+            ensemble.execute(List.of(new ZabStep.InstallSnapshot(ensemble.snapshotImage())));
+          }
+          ensemble.afterSteps(() -> startNextRole(next));
+        });
+  }
+
+  private void startNextRole(Runnable next) {
+    leaving = false;
+    if (quorumConfig.isObserver()) {
+      lane.schedule(observerDelayMs(), next);
+    } else {
+      next.run();
+    }
+  }
+
+  /**
+   * Returns an observer's reconnect delay. It gives the voters time to settle, with jitter so that
+   * observers do not all connect at once.
+   */
+  private long observerDelayMs() {
+    long spreadMs = roleConfig.observerSpreadMs();
+    return roleConfig.observerDelayMs()
+        + (spreadMs > 0 ? ThreadLocalRandom.current().nextLong(spreadMs) : 0);
+  }
+
+  private long nowMs() {
+    return lane.clock().monotonicMs();
+  }
+
+  /** Stops taking part in the ensemble. */
+  void stop() {
+    stopped = true;
+    term++;
+    ensemble.stopServing();
+    connections.closeAll();
+    electionDriver.stop();
+  }
+}

@@ -1,0 +1,103 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.config.LocalSessions;
+import io.castellan.server.config.ZooRoles;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.zk.pipeline.EnsembleDriver;
+import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
+import io.castellan.server.zk.txn.SessionValidator;
+import io.castellan.server.zk.txn.TxnPlanner;
+import io.castellan.server.zk.zab.CommittedLog;
+import io.castellan.server.zk.zab.FollowerRole;
+import io.castellan.server.zk.zab.LeaderRole;
+import io.castellan.server.zk.zab.LearnerReconfigHandler;
+import io.castellan.server.zk.zab.ObserverRole;
+import io.castellan.server.zk.zab.PeerDiskState;
+import java.util.function.Function;
+
+/** Creates the leader, follower and observer roles of a quorum peer. Owned by the ensemble lane. */
+final class RoleFactory {
+  private static final int SERVER_ID_SHIFT = 56;
+
+  private final EnsembleDriver ensemble;
+  private final QuorumPeerConfig config;
+  private final ZooRoles roleConfig;
+  private final CommittedLog committedLog;
+  private final Function<SessionValidator, TxnPlanner> planners;
+
+  /**
+   * Creates the factory.
+   *
+   * @param planners creates the leader role's planner
+   */
+  RoleFactory(
+      EnsembleDriver ensemble,
+      QuorumPeerConfig config,
+      ZooRoles roleConfig,
+      CommittedLog committedLog,
+      Function<SessionValidator, TxnPlanner> planners) {
+    this.ensemble = ensemble;
+    this.config = config;
+    this.roleConfig = roleConfig;
+    this.committedLog = committedLog;
+    this.planners = planners;
+  }
+
+  LeaderRole newLeader(PeerDiskState diskState) {
+    Lane lane = ensemble.lane();
+    ensemble.sessions().collectTouches(false);
+    return new LeaderRole(
+        diskState,
+        config.leaderConfig(),
+        config.quorumConfig(),
+        ensemble.tree(),
+        committedLog,
+        new LeaderSessionTrackerAdapter(
+            ensemble.sessions(), lane.clock(), this::mayBeRemoteLocalSession),
+        planners,
+        lane.clock().monotonicMs());
+  }
+
+  /**
+   * Returns whether the session may be local to another server. A session ID starts with the ID of
+   * the server that created it.
+   */
+  private boolean mayBeRemoteLocalSession(long sessionId) {
+    return roleConfig.localSessions() != LocalSessions.OFF
+        && sessionId >>> SERVER_ID_SHIFT != (config.serverId() & 0xff);
+  }
+
+  FollowerRole newFollower(PeerDiskState diskState, long leader) {
+    ensemble.sessions().collectTouches(true);
+    FollowerRole follower =
+        new FollowerRole(
+            diskState,
+            config.timeouts(),
+            committedLog,
+            ensemble.tree().image().rules(),
+            new LearnerReconfigHandler(config.quorumConfig(), config.serverId(), leader),
+            ensemble.sessions()::drainTouched,
+            ensemble.lane().clock().monotonicMs());
+    if (roleConfig.observerMasterPort() > 0) {
+      follower.enableObserverMaster(ensemble.tree());
+    }
+    return follower;
+  }
+
+  ObserverRole newObserver(PeerDiskState diskState, long leader) {
+    ensemble.sessions().collectTouches(true);
+    ObserverRole observer =
+        new ObserverRole(
+            diskState,
+            config.timeouts(),
+            committedLog,
+            ensemble.tree().image().rules(),
+            new LearnerReconfigHandler(config.quorumConfig(), config.serverId(), leader),
+            ensemble.sessions()::drainTouched,
+            ensemble.lane().clock().monotonicMs());
+    if (!roleConfig.observerLogs()) {
+      observer.disableTxnLog();
+    }
+    return observer;
+  }
+}

@@ -1,0 +1,443 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.server.zk.pipeline.LearnerConnectionStats;
+import io.castellan.server.zk.store.TxnLogSyncSource;
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.zab.ZabMessage;
+import io.castellan.zk.protocol.jute.JuteException;
+import io.castellan.zk.protocol.jute.JuteReader;
+import io.castellan.zk.protocol.quorum.PacketType;
+import io.castellan.zk.protocol.quorum.QuorumPacket;
+import io.castellan.zk.protocol.quorum.QuorumPacketBoundary;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelProgressiveFuture;
+import io.netty.channel.ChannelProgressiveFutureListener;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.DecoderException;
+import io.netty.util.ReferenceCountUtil;
+import io.netty.util.internal.PlatformDependent;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A Zab connection between a learner and a leader. Its event loop owns reading. Outgoing data
+ * accumulates on the ensemble lane, which flushes it after draining its queue.
+ */
+final class ZabConnection extends ByteToMessageDecoder {
+  private static final Logger log = LoggerFactory.getLogger(ZabConnection.class);
+
+  /** The packet size limit before FOLLOWERINFO or OBSERVERINFO, which is under 50 bytes. */
+  private static final int MAX_FIRST_PACKET_BYTES = 1024;
+
+  /** The packet size limit before UPTODATE, while the learner cannot forward client requests. */
+  private static final int MAX_SYNCING_PACKET_BYTES = 64 * 1024;
+
+  private static final int LEARNER_INFO_TIMEOUT_MS = 10_000;
+
+  /** Packets up to this size are coalesced, because a copy is cheaper than a separate write. */
+  private static final int MAX_COALESCED_PACKET_BYTES = 4096;
+
+  private static final int COALESCE_BUFFER_BYTES = 64 * 1024;
+
+  /**
+   * The limit on data queued for a learner whose sync, which may take hours, is in progress: one
+   * eighth of the direct memory.
+   */
+  static final long MAX_QUEUED_BYTES = PlatformDependent.maxDirectMemory() / 8;
+
+  /** Marks the end of a learner's sync data in the outgoing queue. */
+  private static final Object END_OF_SYNC = new Object();
+
+  private final long id;
+  private final Channel channel;
+  private final Kind kind;
+  private final DataTreeOptions rules;
+  private final int maxBytes;
+  private final Listener listener;
+  private boolean identified;
+  private boolean rejected;
+  private @Nullable SnapshotStreamDecoder snapshotDecoder;
+  private boolean historyWritten;
+  private long queuedBytes;
+
+  /**
+   * Whether full-size packets, such as forwarded client requests, are allowed. Set by the ensemble
+   * lane.
+   */
+  private volatile boolean upToDate;
+
+  /**
+   * Whether part of a large message was received or sync data was written. Reset by the ensemble
+   * lane.
+   */
+  private volatile boolean progressed;
+
+  private final ChannelProgressiveFutureListener onWritten =
+      new ChannelProgressiveFutureListener() {
+        @Override
+        public void operationProgressed(ChannelProgressiveFuture part, long bytes, long total) {
+          progressed = true;
+        }
+
+        @Override
+        public void operationComplete(ChannelProgressiveFuture part) {
+          if (part.isSuccess()) {
+            progressed = true;
+          }
+        }
+      };
+
+  private List<ZabMessage> receivedBatch = new ArrayList<>();
+
+  /** Buffers and chunked inputs waiting for the next flush. Owned by the ensemble lane. */
+  private List<Object> outgoing = new ArrayList<>();
+
+  /** The last outgoing buffer, while more small packets fit into it. */
+  private @Nullable ByteBuf coalesceBuffer;
+
+  /** This field and the following statistics are owned by the ensemble lane. */
+  private long establishedMs;
+
+  private String name = "unidentified learner";
+
+  private long received;
+  private long sent;
+  private long requests;
+  private long lastZxid;
+
+  /** The direction and port of a connection. */
+  enum Kind {
+    /** Opened by this learner to its leader. */
+    TO_LEADER,
+    /** Accepted on the quorum port. */
+    FROM_LEARNER,
+    /** Accepted on the observer master port. */
+    FROM_OBSERVER
+  }
+
+  /** Receives the connection's events on its event loop. */
+  interface Listener {
+    /** Called with the messages decoded from one read. */
+    void onMessages(ZabConnection connection, List<ZabMessage> messages);
+
+    /** Called when the connection has closed. */
+    void onClosed(ZabConnection connection);
+  }
+
+  /**
+   * Creates the connection handler.
+   *
+   * @param id a unique connection ID
+   * @param maxBytes the packet size limit
+   */
+  ZabConnection(
+      long id, Channel channel, Kind kind, DataTreeOptions rules, int maxBytes, Listener listener) {
+    this.id = id;
+    this.channel = channel;
+    this.kind = kind;
+    this.rules = rules;
+    this.maxBytes = maxBytes;
+    this.listener = listener;
+    this.identified = kind == Kind.TO_LEADER;
+    this.upToDate = identified;
+  }
+
+  long id() {
+    return id;
+  }
+
+  boolean isForObservers() {
+    return kind == Kind.FROM_OBSERVER;
+  }
+
+  private boolean isToLeader() {
+    return kind == Kind.TO_LEADER;
+  }
+
+  @Override
+  public void channelActive(ChannelHandlerContext context) {
+    if (!isToLeader()) {
+      context
+          .executor()
+          .schedule(this::closeIfUnidentified, LEARNER_INFO_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void closeIfUnidentified() {
+    if (!identified && channel.isActive()) {
+      reject("no FOLLOWERINFO or OBSERVERINFO within " + LEARNER_INFO_TIMEOUT_MS + " ms");
+    }
+  }
+
+  @Override
+  protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+    if (rejected) {
+      in.skipBytes(in.readableBytes()); // the rejection was already logged
+      return;
+    }
+    SnapshotStreamDecoder decoder = snapshotDecoder;
+    if (decoder != null) {
+      progressed = true;
+      SnapshotImage image = decoder.decode(in);
+      if (image != null) {
+        snapshotDecoder = null;
+        receivedBatch.add(new ZabMessage.Snap(image));
+      }
+      return;
+    }
+    int bytes = QuorumPacketBoundary.find(in, maxPacketBytes());
+    if (bytes == QuorumPacketBoundary.INCOMPLETE) {
+      progressed = true;
+      return;
+    }
+    QuorumPacket packet = QuorumPacket.read(new JuteReader(in.readSlice(bytes), maxBytes));
+    if (isToLeader() && packet.packetType() == PacketType.SNAP) {
+      snapshotDecoder = new SnapshotStreamDecoder(packet.zxid(), rules, maxBytes);
+      return;
+    }
+    ZabMessage message =
+        isToLeader()
+            ? ZabMessageDecoder.fromLeader(packet, maxBytes)
+            : ZabMessageDecoder.fromLearner(packet, maxBytes);
+    if (message instanceof ZabMessage.LearnerInfo) {
+      identified = true;
+    } else if (!identified) {
+      throw JuteException.of(
+          "packet type", packet.type(), "11 or 16, FOLLOWERINFO or OBSERVERINFO");
+    }
+    if (message != null) {
+      receivedBatch.add(message);
+    }
+  }
+
+  private int maxPacketBytes() {
+    if (upToDate) {
+      return maxBytes;
+    }
+    return identified ? MAX_SYNCING_PACKET_BYTES : MAX_FIRST_PACKET_BYTES;
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) throws Exception {
+    super.channelReadComplete(context);
+    deliverBatch();
+  }
+
+  private void deliverBatch() {
+    if (!receivedBatch.isEmpty()) {
+      List<ZabMessage> messages = receivedBatch;
+      receivedBatch = new ArrayList<>();
+      listener.onMessages(this, messages);
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) throws Exception {
+    super.channelInactive(context);
+    deliverBatch();
+    listener.onClosed(this);
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    if (cause instanceof DecoderException && cause.getCause() instanceof JuteException bad) {
+      reject(String.valueOf(bad.getMessage()));
+    } else if (cause instanceof IOException) {
+      log.debug("Lost a quorum connection peer={} reason={}", peer(), cause.toString());
+    } else {
+      log.error("Closing a quorum connection after an unexpected error peer={}", peer(), cause);
+    }
+    context.close();
+  }
+
+  private void reject(String reason) {
+    if (rejected) {
+      return;
+    }
+    rejected = true;
+    log.warn("Closing a quorum connection: {} peer={}", reason, peer());
+    channel.close();
+  }
+
+  /** Returns the remote host without the port. */
+  String host() {
+    return channel.remoteAddress() instanceof InetSocketAddress address
+        ? address.getHostString()
+        : peer();
+  }
+
+  String peer() {
+    return String.valueOf(channel.remoteAddress());
+  }
+
+  /**
+   * Returns the learner's role and ID for log messages, once it has identified itself. Called on
+   * the ensemble lane.
+   */
+  String name() {
+    return name;
+  }
+
+  /** Updates the statistics for a received message. Called on the ensemble lane. */
+  void onReceived(ZabMessage message) {
+    received++;
+    if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
+      name = (learnerInfo.observer() ? "observer " : "follower ") + learnerInfo.serverId();
+      establishedMs = System.currentTimeMillis();
+    } else if (message instanceof ZabMessage.Request || message instanceof ZabMessage.SyncRequest) {
+      requests++;
+    } else if (message instanceof ZabMessage.Ack ack) {
+      lastZxid = ack.zxid();
+    } else if (message instanceof ZabMessage.PingResponse pingResponse) {
+      lastZxid = pingResponse.zxid();
+    }
+  }
+
+  /** Returns the statistics; the queue sizes are approximate. Called on the ensemble lane. */
+  LearnerConnectionStats stats() {
+    ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
+    return new LearnerConnectionStats(
+        establishedMs,
+        waiting == null ? 0 : waiting.size(),
+        waiting == null ? 0 : waiting.totalPendingWriteBytes(),
+        received,
+        sent,
+        requests,
+        lastZxid);
+  }
+
+  /**
+   * Queues a packet for the next {@link #flush}. The caller keeps ownership of the buffer. Called
+   * on the ensemble lane.
+   */
+  void send(ByteBuf packet) {
+    sent++;
+    int bytes = packet.readableBytes();
+    if (bytes > MAX_COALESCED_PACKET_BYTES) {
+      add(packet.retainedDuplicate());
+      return;
+    }
+    ByteBuf open = coalesceBuffer;
+    if (open == null || open.maxWritableBytes() < bytes) {
+      open =
+          PooledByteBufAllocator.DEFAULT.buffer(MAX_COALESCED_PACKET_BYTES, COALESCE_BUFFER_BYTES);
+      add(open);
+      coalesceBuffer = open;
+    }
+    open.writeBytes(packet, packet.readerIndex(), bytes);
+  }
+
+  private void add(Object part) {
+    coalesceBuffer = null;
+    outgoing.add(part);
+  }
+
+  /** Queues a snapshot to be streamed ahead of later packets. Called on the ensemble lane. */
+  void send(SnapshotImage image) {
+    add(new SnapshotChunkedInput(image));
+  }
+
+  /**
+   * Queues a range of the transaction log to be streamed ahead of later packets. Called on the
+   * ensemble lane.
+   */
+  void sendLogged(Lane reader, TxnLogSyncSource syncSource, long afterZxid, long untilZxid) {
+    add(new TxnLogChunkedInput(reader, syncSource, channel, afterZxid, untilZxid));
+  }
+
+  /** Marks the end of the learner's sync data. Called on the ensemble lane. */
+  void onNewLeaderSent() {
+    add(END_OF_SYNC);
+  }
+
+  /** Passes the queued data to the event loop. Called on the ensemble lane. */
+  void flush() {
+    if (outgoing.isEmpty()) {
+      return;
+    }
+    List<Object> parts = outgoing;
+    outgoing = new ArrayList<>();
+    coalesceBuffer = null;
+    try {
+      channel
+          .eventLoop()
+          .execute(
+              () -> {
+                for (Object part : parts) {
+                  write(part);
+                }
+                channel.flush();
+              });
+    } catch (RejectedExecutionException eventLoopEnded) {
+      parts.forEach(ReferenceCountUtil::release);
+    }
+  }
+
+  private void write(Object part) {
+    if (part == END_OF_SYNC) {
+      historyWritten = true;
+    } else if (upToDate) {
+      channel.write(part);
+    } else if (historyWritten) {
+      writeAfterNewLeader((ByteBuf) part);
+    } else {
+      channel.write(part, channel.newProgressivePromise().addListener(onWritten));
+    }
+  }
+
+  /**
+   * Writes packets that follow NEWLEADER, and limits the proposals that pile up during a long sync.
+   * These writes do not count as progress, because pings fit into the socket buffers long after a
+   * learner has hung.
+   */
+  private void writeAfterNewLeader(ByteBuf packets) {
+    int bytes = packets.readableBytes();
+    queuedBytes += bytes;
+    channel.write(packets).addListener(written -> queuedBytes -= bytes);
+    if (queuedBytes > MAX_QUEUED_BYTES) {
+      reject(
+          "%d bytes of proposals are queued behind the learner's sync, above the limit of %d; the learner cannot keep up with the write rate"
+              .formatted(queuedBytes, MAX_QUEUED_BYTES));
+    }
+  }
+
+  /** Lifts the packet size limit just before UPTODATE is sent. Called on the ensemble lane. */
+  void onUpToDate() {
+    upToDate = true;
+  }
+
+  /**
+   * Returns whether a large transfer made progress in either direction since the last call. Called
+   * on the ensemble lane.
+   */
+  boolean takeProgress() {
+    boolean taken = progressed;
+    if (taken) {
+      progressed = false;
+    }
+    return taken;
+  }
+
+  /** Flushes and closes the connection. Called on the ensemble lane. */
+  void close() {
+    flush();
+    try {
+      channel.eventLoop().execute(channel::close);
+    } catch (RejectedExecutionException eventLoopEnded) {
+      log.debug("Quorum connection was already closed by event loop shutdown peer={}", peer());
+    }
+  }
+}

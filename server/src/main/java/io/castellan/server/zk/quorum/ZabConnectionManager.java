@@ -1,0 +1,371 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.config.ZooRoles;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.zk.pipeline.LearnerConnectionStats;
+import io.castellan.server.zk.quorum.election.DuplicateServerIdDetector;
+import io.castellan.server.zk.store.TxnLogSyncSource;
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.zab.ZabMessage;
+import io.castellan.server.zk.zab.ZabRole;
+import io.castellan.server.zk.zab.ZabStep;
+import io.castellan.server.zk.zab.Zxid;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.PooledByteBufAllocator;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages a quorum peer's connection to its leader, or the connections from its learners. Owned by
+ * the ensemble lane.
+ */
+final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ZabConnectionManager.class);
+
+  private final Lane lane;
+  private final NetworkTransport transport;
+  private final QuorumConfigManager quorumConfig;
+  private final QuorumPeer peer;
+  private final QuorumPort port;
+  private final LeaderConnector connector;
+  private final Map<Long, ZabConnection> learners = new LinkedHashMap<>();
+
+  /** The first packet of each learner that is waiting for the local election to finish. */
+  private final Map<Long, ZabMessage> heldLearnerInfo = new LinkedHashMap<>();
+
+  private final List<ZabConnection> dirty = new ArrayList<>();
+  private final DuplicateServerIdDetector duplicateIdDetector = new DuplicateServerIdDetector();
+  private @Nullable ZabConnection leader;
+  private AcceptMode acceptMode = AcceptMode.HOLDING;
+  private boolean acceptsObservers;
+
+  /** Proposal packets held for batching, in order. */
+  private final List<HeldPacket> heldPackets = new ArrayList<>();
+
+  private record HeldPacket(ByteBuf packet, List<ZabConnection> receivers) {}
+
+  /** How incoming learner connections are treated. */
+  enum AcceptMode {
+    /** Learners wait until the election finishes. */
+    HOLDING,
+    /** Learners are passed to the leader role. */
+    ACCEPTING,
+    /** Learners are disconnected because another server is the leader. */
+    REFUSING
+  }
+
+  ZabConnectionManager(
+      Lane lane,
+      NetworkTransport transport,
+      QuorumPeerConfig config,
+      ZooRoles roleConfig,
+      QuorumConfigManager quorumConfig,
+      DataTreeOptions rules,
+      QuorumPeer peer) {
+    this.lane = lane;
+    this.transport = transport;
+    this.quorumConfig = quorumConfig;
+    this.peer = peer;
+    this.port =
+        new QuorumPort(
+            transport, rules, config.maxPacketBytes(), config.maxLearnerPacketBytes(), this);
+    int ticks = roleConfig.connectLimitTicks();
+    long limitMs =
+        ticks > 0 ? (long) ticks * config.timeouts().tickMs() : config.timeouts().initMs();
+    this.connector =
+        new LeaderConnector(
+            lane, port::connect, roleConfig.connectPauseMs(), config.addressTimeoutMs(), limitMs);
+  }
+
+  QuorumPort port() {
+    return port;
+  }
+
+  void setAcceptMode(AcceptMode next) {
+    acceptMode = next;
+    if (next == AcceptMode.ACCEPTING) {
+      Map<Long, ZabMessage> heldPackets = new LinkedHashMap<>(heldLearnerInfo);
+      heldLearnerInfo.clear();
+      heldPackets.forEach(peer::onMessage);
+    } else if (next == AcceptMode.REFUSING) {
+      List.copyOf(learners.keySet()).forEach(this::close);
+    }
+  }
+
+  /** Sets whether connections to the observer master port are accepted. */
+  void setAcceptsObservers(boolean accept) {
+    acceptsObservers = accept;
+  }
+
+  /** Connects to the first of the leader's addresses that is reachable. */
+  void connect(List<InetSocketAddress> addresses, Runnable connected, Runnable failed) {
+    connector.connect(
+        addresses,
+        connection -> {
+          leader = connection;
+          connected.run();
+        },
+        failed);
+  }
+
+  /** Reports each connection on which a large transfer made progress since the last call. */
+  void reportProgress(LongConsumer onProgress) {
+    if (leader != null && leader.takeProgress()) {
+      onProgress.accept(ZabRole.LEADER_CONNECTION);
+    }
+    for (ZabConnection learner : learners.values()) {
+      if (learner.takeProgress()) {
+        onProgress.accept(learner.id());
+      }
+    }
+  }
+
+  /** Returns a learner's role and ID for log messages. */
+  String nameOf(long id) {
+    ZabConnection connection = learners.get(id);
+    return connection == null ? "disconnected learner" : connection.name();
+  }
+
+  String addressOf(long id) {
+    ZabConnection connection = learners.get(id);
+    return connection == null ? "" : connection.peer();
+  }
+
+  /** Returns the statistics of a learner's connection, or null if it is closed. */
+  @Nullable LearnerConnectionStats learnerStats(long id) {
+    ZabConnection connection = learners.get(id);
+    return connection == null ? null : connection.stats();
+  }
+
+  /** Returns the address used for the last connection to a leader or an observer master. */
+  @Nullable InetSocketAddress connectedAddress() {
+    return connector.connectedAddress();
+  }
+
+  /** Returns the leader's address as {@code /address:port}, or an empty string if there is none. */
+  String leaderAddress() {
+    ZabConnection connection = leader;
+    return connection == null ? "" : connection.peer();
+  }
+
+  /**
+   * Queues a message.
+   *
+   * @param holdForBatching whether to hold it until a full {@link #flush}
+   * @return the packet size, or 0 if no recipient is connected
+   */
+  int send(List<Long> to, ZabMessage message, boolean holdForBatching) {
+    List<ZabConnection> receivers = new ArrayList<>(to.size());
+    for (long id : to) {
+      ZabConnection connection = id == ZabRole.LEADER_CONNECTION ? leader : learners.get(id);
+      if (connection != null) {
+        receivers.add(connection);
+        if (message instanceof ZabMessage.UpToDate) {
+          connection.onUpToDate();
+        }
+      }
+    }
+    if (receivers.isEmpty()) {
+      return 0;
+    }
+    // Encode once and share the bytes among all recipients.
+    ByteBuf packet = PooledByteBufAllocator.DEFAULT.buffer();
+    ZabMessageEncoder.write(message, packet);
+    int bytes = packet.readableBytes();
+    if (holdForBatching) {
+      heldPackets.add(new HeldPacket(packet, receivers));
+      return bytes;
+    }
+    for (ZabConnection connection : receivers) {
+      dirty.add(connection);
+      connection.send(packet);
+      if (message instanceof ZabMessage.Snap snap) {
+        connection.send(snap.image());
+      } else if (message instanceof ZabMessage.NewLeader) {
+        connection.onNewLeaderSent();
+      }
+    }
+    packet.release();
+    return bytes;
+  }
+
+  /** Streams a range of the transaction log to a learner, reading it on the given lane. */
+  void sendLogged(ZabStep.SendFromTxnLog part, Lane reader, TxnLogSyncSource syncSource) {
+    ZabConnection connection = learners.get(part.connection());
+    if (connection != null) {
+      dirty.add(connection);
+      connection.sendLogged(reader, syncSource, part.afterZxid(), part.untilZxid());
+    }
+  }
+
+  /**
+   * Sends the queued packets.
+   *
+   * @param all whether to include packets held for batching
+   */
+  void flush(boolean all) {
+    if (all) {
+      for (HeldPacket next : heldPackets) {
+        for (ZabConnection connection : next.receivers) {
+          dirty.add(connection);
+          connection.send(next.packet);
+        }
+        next.packet.release();
+      }
+      heldPackets.clear();
+    }
+    for (int i = 0; i < dirty.size(); i++) {
+      dirty.get(i).flush();
+    }
+    dirty.clear();
+  }
+
+  /** Runs a task on an event loop after a delay. May be called from any thread. */
+  void schedule(long nanos, Runnable task) {
+    try {
+      transport.eventLoops().schedule(task, nanos, TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException eventLoopEnded) {
+      log.debug("Skipping a delayed quorum flush because the event loop has shut down");
+    }
+  }
+
+  void close(long id) {
+    heldLearnerInfo.remove(id);
+    ZabConnection connection = learners.remove(id);
+    if (connection != null) {
+      connection.close();
+    }
+  }
+
+  void closeAll() {
+    connector.cancel();
+    // the held proposals are logged locally, so the learners should get them too
+    flush(true);
+    acceptsObservers = false;
+    List.copyOf(learners.keySet()).forEach(this::close);
+    ZabConnection open = leader;
+    leader = null;
+    if (open != null) {
+      open.close();
+    }
+  }
+
+  // Callbacks from the event loops.
+
+  @Override
+  public void onMessages(ZabConnection connection, List<ZabMessage> messages) {
+    lane.executeInline(() -> dispatch(connection, messages));
+  }
+
+  private void dispatch(ZabConnection connection, List<ZabMessage> messages) {
+    if (connection == leader) {
+      messages.forEach(message -> peer.onMessage(ZabRole.LEADER_CONNECTION, message));
+      return;
+    }
+    long id = connection.id();
+    for (int i = 0; i < messages.size(); i++) {
+      ZabMessage message = messages.get(i);
+      if (i + 1 < messages.size() && isSupersededAck(message, messages.get(i + 1))) {
+        continue;
+      }
+      if (message instanceof ZabMessage.LearnerInfo learnerInfo && !learners.containsKey(id)) {
+        if (!admits(connection, learnerInfo)) {
+          return;
+        }
+        learners.put(id, connection);
+      }
+      connection.onReceived(message);
+      if (!learners.containsKey(id)) {
+        return; // the learner was already dropped
+      }
+      switch (acceptModeFor(connection)) {
+        case ACCEPTING -> peer.onMessage(id, message);
+        case HOLDING -> hold(connection, message);
+        case REFUSING -> close(id);
+      }
+    }
+  }
+
+  /**
+   * Holds a learner's first packet. A real learner then waits for LEADERINFO, so a second packet
+   * closes the connection instead of consuming memory.
+   */
+  private void hold(ZabConnection connection, ZabMessage message) {
+    if (heldLearnerInfo.putIfAbsent(connection.id(), message) != null) {
+      log.warn(
+          "Disconnecting a learner that sent further packets without waiting for LEADERINFO"
+              + " peer={}",
+          connection.peer());
+      close(connection.id());
+    }
+  }
+
+  /**
+   * Returns whether an ACK can be skipped because the next ACK covers it. ACKs of proposals are
+   * cumulative.
+   */
+  private static boolean isSupersededAck(ZabMessage message, ZabMessage next) {
+    return message instanceof ZabMessage.Ack ack
+        && next instanceof ZabMessage.Ack later
+        && !Zxid.isFirst(ack.zxid())
+        && !Zxid.isFirst(later.zxid());
+  }
+
+  private AcceptMode acceptModeFor(ZabConnection connection) {
+    if (connection.isForObservers()) {
+      return acceptsObservers ? AcceptMode.ACCEPTING : AcceptMode.REFUSING;
+    }
+    return acceptMode;
+  }
+
+  private boolean admits(ZabConnection connection, ZabMessage.LearnerInfo learnerInfo) {
+    long serverId = learnerInfo.serverId();
+    if (acceptModeFor(connection) == AcceptMode.REFUSING) {
+      connection.close();
+      return false;
+    }
+    String rejection = quorumConfig.rejectionReason(serverId);
+    if (rejection != null) {
+      log.warn("Rejected a learner connection: {} peer={}", rejection, connection.peer());
+      connection.close();
+      return false;
+    }
+    String warning =
+        duplicateIdDetector.onConnected(serverId, connection.host(), lane.clock().monotonicMs());
+    if (warning != null) {
+      log.error("{}", warning);
+    }
+    return true;
+  }
+
+  @Override
+  public void onClosed(ZabConnection connection) {
+    lane.execute(
+        () -> {
+          if (connection == leader) {
+            leader = null;
+            log.debug("Lost the connection to the leader peer={}", connection.peer());
+            peer.onClosed(ZabRole.LEADER_CONNECTION);
+          } else if (learners.remove(connection.id()) != null) {
+            heldLearnerInfo.remove(connection.id());
+            log.info("Learner disconnected: {} peer={}", connection.name(), connection.peer());
+            peer.onClosed(connection.id());
+          }
+        });
+  }
+
+  @Override
+  public void close() {
+    port.close();
+  }
+}

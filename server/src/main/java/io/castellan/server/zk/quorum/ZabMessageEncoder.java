@@ -1,0 +1,168 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.server.zk.zab.ZabMessage;
+import io.castellan.server.zk.zab.Zxid;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.data.Id;
+import io.castellan.zk.protocol.jute.JuteWriter;
+import io.castellan.zk.protocol.quorum.LearnerIntroduction;
+import io.castellan.zk.protocol.quorum.PacketType;
+import io.netty.buffer.ByteBuf;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Encodes Zab messages as quorum packets that every Apache ZooKeeper release understands. */
+final class ZabMessageEncoder {
+  private static final int NO_LENGTH = -1;
+  private static final long NO_ZXID = -1;
+
+  private final JuteWriter writer;
+
+  private ZabMessageEncoder(ByteBuf out) {
+    this.writer = new JuteWriter(out);
+  }
+
+  /** Writes a message. For SNAP it writes only the packet that precedes the snapshot data. */
+  static void write(ZabMessage message, ByteBuf out) {
+    new ZabMessageEncoder(out).write(message);
+  }
+
+  private void write(ZabMessage message) {
+    if (message instanceof ZabMessage.Proposal proposal) {
+      packet(PacketType.PROPOSAL, proposal.txn().zxid(), proposal.txn()::write);
+    } else if (message instanceof ZabMessage.Commit commit) {
+      packet(PacketType.COMMIT, commit.zxid(), null);
+    } else if (message instanceof ZabMessage.Ack ack) {
+      packet(PacketType.ACK, ack.zxid(), null);
+    } else if (message instanceof ZabMessage.Request request) {
+      request(request.request());
+    } else if (message instanceof ZabMessage.Inform inform) {
+      packet(PacketType.INFORM, inform.txn().zxid(), inform.txn()::write);
+    } else if (message instanceof ZabMessage.Ping ping) {
+      packet(PacketType.PING, ping.zxid(), null);
+    } else if (message instanceof ZabMessage.PingResponse pingResponse) {
+      packet(PacketType.PING, pingResponse.zxid(), data -> sessions(pingResponse, data));
+    } else if (message instanceof ZabMessage.SyncRequest sync) {
+      head(PacketType.REQUEST, NO_ZXID);
+      int mark = writer.beginLength();
+      requestHead(sync.sessionId(), sync.cxid(), OpCode.SYNC);
+      writer.endLength(mark);
+      writer.writeInt(NO_LENGTH);
+    } else if (message instanceof ZabMessage.SyncResponse) {
+      packet(PacketType.SYNC, 0, null);
+    } else if (message instanceof ZabMessage.Revalidate revalidate) {
+      packet(
+          PacketType.REVALIDATE,
+          NO_ZXID,
+          data -> {
+            data.writeLong(revalidate.sessionId());
+            data.writeInt(revalidate.timeoutMs());
+          });
+    } else if (message instanceof ZabMessage.RevalidateResponse response) {
+      packet(
+          PacketType.REVALIDATE,
+          NO_ZXID,
+          data -> {
+            data.writeLong(response.sessionId());
+            data.writeBoolean(response.valid());
+          });
+    } else if (message instanceof ZabMessage.CommitAndActivate commit) {
+      packet(
+          PacketType.COMMIT_AND_ACTIVATE, commit.zxid(), data -> data.writeLong(commit.leader()));
+    } else if (message instanceof ZabMessage.InformAndActivate inform) {
+      packet(
+          PacketType.INFORM_AND_ACTIVATE,
+          inform.txn().zxid(),
+          data -> {
+            data.writeLong(inform.leader());
+            inform.txn().write(data);
+          });
+    } else {
+      writeSyncPhaseMessage(message);
+    }
+  }
+
+  /** Writes a message of the discovery or synchronization phase. */
+  private void writeSyncPhaseMessage(ZabMessage message) {
+    if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
+      packet(
+          learnerInfo.observer() ? PacketType.OBSERVER_INFO : PacketType.FOLLOWER_INFO,
+          Zxid.first(learnerInfo.acceptedEpoch()),
+          new LearnerIntroduction(
+                  learnerInfo.serverId(), LearnerIntroduction.ZAB_1_0, learnerInfo.configVersion())
+              ::write);
+    } else if (message instanceof ZabMessage.AckEpoch ackEpoch) {
+      packet(
+          PacketType.ACK_EPOCH,
+          ackEpoch.lastZxid(),
+          data -> data.writeInt((int) ackEpoch.currentEpoch()));
+    } else if (message instanceof ZabMessage.LeaderInfo epoch) {
+      packet(
+          PacketType.LEADER_INFO,
+          Zxid.first(epoch.epoch()),
+          data -> data.writeInt(LearnerIntroduction.ZAB_1_0));
+    } else if (message instanceof ZabMessage.Diff diff) {
+      packet(PacketType.DIFF, diff.zxid(), null);
+    } else if (message instanceof ZabMessage.Trunc truncate) {
+      packet(PacketType.TRUNC, truncate.zxid(), null);
+    } else if (message instanceof ZabMessage.Snap snap) {
+      packet(PacketType.SNAP, snap.image().zxid(), null);
+    } else if (message instanceof ZabMessage.NewLeader newLeader) {
+      byte[] config = newLeader.config().getBytes(StandardCharsets.UTF_8);
+      packet(
+          PacketType.NEW_LEADER,
+          Zxid.first(newLeader.epoch()),
+          data -> data.buffer().writeBytes(config));
+    } else if (message instanceof ZabMessage.UpToDate) {
+      packet(PacketType.UP_TO_DATE, NO_ZXID, null);
+    } else {
+      throw new IllegalStateException(
+          "Cannot encode message " + message.getClass() + ": unknown type");
+    }
+  }
+
+  private void request(WriteRequest request) {
+    head(PacketType.REQUEST, NO_ZXID);
+    int mark = writer.beginLength();
+    requestHead(request.sessionId(), request.cxid(), request.op());
+    ForwardedRequestCodec.write(request.body(), writer);
+    writer.endLength(mark);
+    writer.writeList(request.identities(), Id::write);
+  }
+
+  private void requestHead(long sessionId, int cxid, OpCode op) {
+    writer.writeLong(sessionId);
+    writer.writeInt(cxid);
+    writer.writeInt(op.code());
+  }
+
+  private static void sessions(ZabMessage.PingResponse pingResponse, JuteWriter data) {
+    pingResponse
+        .sessions()
+        .forEach(
+            (id, timeoutMs) -> {
+              data.writeLong(id);
+              data.writeInt(timeoutMs);
+            });
+  }
+
+  private void head(PacketType type, long zxid) {
+    writer.writeInt(type.code());
+    writer.writeLong(zxid);
+  }
+
+  private void packet(PacketType type, long zxid, @Nullable Consumer<JuteWriter> data) {
+    head(type, zxid);
+    if (data == null) {
+      writer.writeInt(NO_LENGTH);
+    } else {
+      int mark = writer.beginLength();
+      data.accept(writer);
+      writer.endLength(mark);
+    }
+    writer.writeList((List<Id>) null, Id::write);
+  }
+}

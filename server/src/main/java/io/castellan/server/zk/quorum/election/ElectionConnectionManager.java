@@ -1,0 +1,391 @@
+package io.castellan.server.zk.quorum.election;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.OffloadingDnsResolver;
+import io.castellan.server.net.RebindableListener;
+import io.castellan.zk.protocol.quorum.ElectionHello;
+import io.castellan.zk.protocol.quorum.ElectionMessage;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends and receives election notifications, like Apache ZooKeeper's QuorumCnxManager. Owned by the
+ * ensemble lane; the connections belong to event loops and report to it through tasks.
+ */
+public final class ElectionConnectionManager implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ElectionConnectionManager.class);
+  private static final int BIND_RETRY_MS = 1000;
+  private static final int RECONNECT_BACKOFF_MS = 1000;
+
+  /** How long a resent notification may go unanswered before the connection is replaced. */
+  private static final int RESPONSE_TIMEOUT_MS = 2000;
+
+  private final Lane lane;
+  private final NetworkTransport transport;
+  private final ElectionAddresses addresses;
+  private final Listener listener;
+  private final Map<Long, ChannelHandlerContext> connections = new HashMap<>();
+  private final Map<Long, ElectionMessage> lastSent = new HashMap<>();
+  private final Set<Long> connecting = new HashSet<>();
+
+  /** When each server was last reconnected to after a lost connection. */
+  private final Map<Long, Long> lastReconnectMs = new HashMap<>();
+
+  /** When the first unanswered resend went to each server. */
+  private final Map<Long, Long> unansweredSinceMs = new HashMap<>();
+
+  private final DuplicateServerIdDetector duplicateIdDetector = new DuplicateServerIdDetector();
+  private final MissingConnectBackDetector connectBackDetector;
+  private final RebindableListener port;
+  private boolean stopped;
+
+  /** Receives election events on the ensemble lane. */
+  public interface Listener {
+    /** Called for each notification from another server. */
+    void onMessage(long from, ElectionMessage message);
+
+    /** Called when a server could not be reached at any of its addresses. */
+    void onUnreachable(long serverId);
+  }
+
+  public ElectionConnectionManager(
+      Lane lane, NetworkTransport transport, ElectionAddresses addresses, Listener listener) {
+    this.lane = lane;
+    this.transport = transport;
+    this.addresses = addresses;
+    this.listener = listener;
+    this.connectBackDetector = new MissingConnectBackDetector(addresses.serverId());
+    this.port =
+        new RebindableListener(
+            transport,
+            new ChannelInitializer<Channel>() {
+              @Override
+              protected void initChannel(Channel channel) {
+                channel.pipeline().addLast(ElectionChannel.accepted(new ChannelEvents()));
+              }
+            });
+  }
+
+  /**
+   * Binds the election port, retrying if necessary. Called by the startup thread.
+   *
+   * @param addresses the addresses to bind; see {@link QuorumListenAddresses#toListen}
+   * @param retries the number of retries, one second apart ({@code electionPortBindRetry}); 0
+   *     retries forever, for example until a new container's host name resolves (ZOOKEEPER-3320)
+   * @throws IOException if the port cannot be bound
+   */
+  public void open(Set<InetSocketAddress> addresses, int retries) throws IOException {
+    for (int count = 0; ; count++) {
+      try {
+        port.rebind(addresses);
+        return;
+      } catch (IOException e) {
+        if (retries > 0 && count >= retries) {
+          throw e;
+        }
+        log.warn("Cannot bind the election port, retrying: {}", e.getMessage());
+        pause();
+      }
+    }
+  }
+
+  /**
+   * Rebinds the election port to new addresses. Called by a single thread that may block.
+   *
+   * @throws IOException if an address cannot be bound yet
+   */
+  public void moveTo(Set<InetSocketAddress> addresses) throws IOException {
+    port.rebind(addresses);
+  }
+
+  private static void pause() throws IOException {
+    try {
+      new CountDownLatch(1).await(BIND_RETRY_MS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("Interrupted while waiting to bind the election port", e);
+    }
+  }
+
+  /** Sends a notification, connecting first if necessary. Called on the ensemble lane. */
+  public void send(long to, ElectionMessage message) {
+    lastSent.put(to, message);
+    ChannelHandlerContext connection = connections.get(to);
+    if (connection != null) {
+      write(connection, message);
+    } else {
+      connect(to);
+    }
+  }
+
+  /**
+   * Resends an unanswered notification, and reconnects if the peer has been silent since an earlier
+   * resend. After a network outage the peer may have dropped the connection, which TCP would take
+   * minutes to report. As in Apache ZooKeeper, both sides then use the new connection opened by the
+   * higher server ID. Called on the ensemble lane.
+   */
+  public void resend(long to, ElectionMessage message) {
+    long nowMs = nowMs();
+    Long sinceMs = unansweredSinceMs.putIfAbsent(to, nowMs);
+    if (sinceMs != null && nowMs - sinceMs >= RESPONSE_TIMEOUT_MS) {
+      unansweredSinceMs.remove(to);
+      ChannelHandlerContext stale = connections.remove(to);
+      if (stale != null) {
+        stale.close();
+      }
+    }
+    send(to, message);
+  }
+
+  /** Bounds the memory that unknown server IDs can consume. */
+  private void forgetUnknownServer(long id) {
+    if (!addresses.isMember(id) && !connections.containsKey(id)) {
+      lastSent.remove(id);
+    }
+  }
+
+  /** Stops opening connections before the event loops shut down. Called on the ensemble lane. */
+  public void stop() {
+    stopped = true;
+  }
+
+  private static void write(ChannelHandlerContext connection, ElectionMessage message) {
+    ElectionChannel channel = (ElectionChannel) connection.handler();
+    connection.executor().execute(() -> channel.send(connection, message));
+  }
+
+  private void connect(long to) {
+    InetSocketAddress address = stopped ? null : addresses.find(to);
+    if (address == null) {
+      forgetUnknownServer(to);
+      return;
+    }
+    if (!connecting.add(to)) {
+      return;
+    }
+    boolean keepConnection = addresses.serverId() > to;
+    new Bootstrap()
+        .group(transport.eventLoops())
+        .channel(transport.clientChannel())
+        .resolver(OffloadingDnsResolver.INSTANCE)
+        .option(ChannelOption.TCP_NODELAY, true)
+        .option(ChannelOption.SO_KEEPALIVE, true)
+        .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, addresses.timeoutMs(to))
+        .handler(
+            new ChannelInitializer<Channel>() {
+              @Override
+              protected void initChannel(Channel channel) {
+                transport.security().onConnecting(channel, address);
+                channel.pipeline().addLast(ElectionChannel.outbound(new ChannelEvents(), to));
+              }
+            })
+        .connect(InetSocketAddress.createUnresolved(address.getHostString(), address.getPort()))
+        .addListener((ChannelFuture future) -> onConnectCompleted(to, keepConnection, future));
+  }
+
+  /** Runs on the event loop. */
+  private void onConnectCompleted(long to, boolean keepConnection, ChannelFuture future) {
+    if (!future.isSuccess()) {
+      log.debug(
+          "Cannot connect to the election port of server {}: {}", to, future.cause().toString());
+      lane.execute(
+          () -> {
+            connecting.remove(to);
+            connectBackDetector.clear(to);
+            forgetUnknownServer(to);
+            if (addresses.onUnreachable(to)) {
+              listener.onUnreachable(to);
+            }
+          });
+      return;
+    }
+    Channel channel = future.channel();
+    ChannelHandlerContext context = channel.pipeline().context(ElectionChannel.class);
+    if (context == null) {
+      lane.execute(() -> connecting.remove(to)); // the channel has already closed
+      return;
+    }
+    ChannelFuture helloWritten = context.writeAndFlush(ElectionChannel.encode(context, hello()));
+    if (!keepConnection) {
+      // the server with the higher ID connects back
+      helloWritten.addListener(ChannelFutureListener.CLOSE);
+    }
+    lane.execute(
+        () -> {
+          connecting.remove(to);
+          if (keepConnection) {
+            onConnected(to, context);
+          } else {
+            onConnectBackRequested(to);
+          }
+        });
+  }
+
+  /** Logs an error if a server with a higher ID repeatedly fails to connect back. */
+  private void onConnectBackRequested(long to) {
+    String warning =
+        connections.containsKey(to)
+            ? null
+            : connectBackDetector.onConnectBackRequested(to, nowMs());
+    if (warning != null) {
+      log.error("{}", warning);
+    }
+    forgetUnknownServer(to);
+  }
+
+  private long nowMs() {
+    return lane.clock().monotonicMs();
+  }
+
+  /**
+   * Builds the hello. Releases before 3.6 understand only one address, so several are sent only
+   * with multi-address enabled.
+   */
+  private ElectionHello hello() {
+    List<String> own =
+        addresses.localAddresses().stream().map(QuorumListenAddresses::format).toList();
+    return addresses.isMultiAddress()
+        ? new ElectionHello(ElectionHello.Version.V2, addresses.serverId(), own)
+        : new ElectionHello(ElectionHello.Version.V1, addresses.serverId(), own.subList(0, 1));
+  }
+
+  private void onConnected(long peer, ChannelHandlerContext context) {
+    connectBackDetector.clear(peer);
+    unansweredSinceMs.remove(peer);
+    ChannelHandlerContext before = connections.put(peer, context);
+    if (before != null && before != context) {
+      before.close();
+    }
+    ElectionMessage last = lastSent.get(peer);
+    if (last != null && !stopped) {
+      write(context, last); // it may have been lost with the previous connection
+    }
+  }
+
+  /** Forwards connection events from the event loops to the ensemble lane. */
+  private final class ChannelEvents implements ElectionChannel.Listener {
+    @Override
+    public @Nullable String onHello(ChannelHandlerContext context, ElectionHello hello) {
+      long peer = hello.serverId();
+      if (!addresses.admits(peer)) {
+        return "server " + peer + " is not in the ensemble config";
+      } else if (peer == addresses.serverId()) {
+        return "the peer's myid duplicates this server's ID " + peer;
+      } else if (peer < addresses.serverId()) {
+        InetSocketAddress address;
+        try {
+          address = advertisedAddress(hello, context);
+        } catch (ConfigException e) {
+          return String.valueOf(e.getMessage());
+        }
+        context.close();
+        lane.execute(
+            () -> {
+              addresses.onHello(peer, address);
+              connect(peer);
+            });
+      } else {
+        lane.execute(() -> onAccepted(peer, context));
+      }
+      return null;
+    }
+
+    private void onAccepted(long peer, ChannelHandlerContext context) {
+      InetSocketAddress remote = (InetSocketAddress) context.channel().remoteAddress();
+      String warning = duplicateIdDetector.onConnected(peer, remote.getHostString(), nowMs());
+      if (warning != null) {
+        log.error("{}", warning);
+      }
+      onConnected(peer, context);
+    }
+
+    /**
+     * Returns the election address in the hello, or the remote address if the hello has none or a
+     * wildcard.
+     */
+    private InetSocketAddress advertisedAddress(
+        ElectionHello hello, ChannelHandlerContext context) {
+      InetSocketAddress remote = (InetSocketAddress) context.channel().remoteAddress();
+      if (hello.addresses().isEmpty()) {
+        return remote;
+      }
+      HostPort advertised = HostPort.parse("election address", hello.addresses().get(0), 0);
+      boolean wildcard = advertised.host().equals("0.0.0.0") || advertised.host().equals("::");
+      return InetSocketAddress.createUnresolved(
+          wildcard ? remote.getHostString() : advertised.host(), advertised.port());
+    }
+
+    @Override
+    public void onMessage(long from, ElectionMessage message) {
+      lane.execute(
+          () -> {
+            unansweredSinceMs.remove(from);
+            listener.onMessage(from, message);
+          });
+    }
+
+    @Override
+    public void afterMessages(Runnable task) {
+      lane.execute(
+          () -> {
+            if (!stopped) {
+              // after a stop the event loops may be gone, so reading must not resume
+              task.run();
+            }
+          });
+    }
+
+    @Override
+    public void onClosed(long peer, ChannelHandlerContext context) {
+      lane.execute(
+          () -> {
+            if (!connections.remove(peer, context)) {
+              return;
+            }
+            if (addresses.isMember(peer)) {
+              reconnect(peer);
+            } else {
+              lastSent.remove(peer);
+            }
+          });
+    }
+
+    /**
+     * Reconnects at once to detect a dead peer, with a backoff in case the peer keeps closing the
+     * connection.
+     */
+    private void reconnect(long peer) {
+      long nowMs = nowMs();
+      Long before = lastReconnectMs.get(peer);
+      if (before == null || nowMs - before > RECONNECT_BACKOFF_MS) {
+        lastReconnectMs.put(peer, nowMs);
+        connect(peer);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    port.close();
+  }
+}

@@ -1,0 +1,37 @@
+package io.castellan.server.zk.request.handler;
+
+import io.castellan.server.zk.request.ReadHandler;
+import io.castellan.server.zk.request.ResponseBody;
+import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.jute.JuteReader;
+import io.castellan.zk.protocol.message.AddWatch;
+
+/** Handles addWatch (106), which adds a persistent or persistent recursive watch. */
+final class AddWatchHandler implements ReadHandler<AddWatch.Request> {
+  private static final int PERSISTENT = 0;
+  private static final int PERSISTENT_RECURSIVE = 1;
+
+  @Override
+  public AddWatch.Request decode(JuteReader reader) {
+    return AddWatch.Request.read(reader);
+  }
+
+  @Override
+  public String shortName() {
+    return "ADDW";
+  }
+
+  @Override
+  public ResponseBody handle(AddWatch.Request request, ZkClientState client) {
+    switch (request.mode()) {
+      case PERSISTENT -> client.watches().addPersistent(request.path(), client);
+      case PERSISTENT_RECURSIVE -> client.watches().addRecursive(request.path(), client);
+      default -> {
+        // Apache ZooKeeper fails to decode an unknown mode, so the error is not BADARGUMENTS.
+        return ResponseBody.error(KeeperError.MARSHALLING_ERROR);
+      }
+    }
+    return new AddWatch.Response(KeeperError.OK.code())::write;
+  }
+}

@@ -1,0 +1,30 @@
+package io.castellan.server.zk.request.handler;
+
+import io.castellan.server.zk.request.ReadHandler;
+import io.castellan.server.zk.request.ResponseBody;
+import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.jute.JuteReader;
+import io.castellan.zk.protocol.message.CheckWatches;
+
+/** Handles checkWatches (17), which tests whether the connection has a given watch. */
+final class CheckWatchesHandler implements ReadHandler<CheckWatches.Request> {
+  @Override
+  public CheckWatches.Request decode(JuteReader reader) {
+    CheckWatches.Request request = CheckWatches.Request.read(reader);
+    RequestedWatcherType.fromCode(request.type()); // an unknown watcher type is a decoding error
+    return request;
+  }
+
+  @Override
+  public String shortName() {
+    return "CHKW";
+  }
+
+  @Override
+  public ResponseBody handle(CheckWatches.Request request, ZkClientState client) {
+    return RequestedWatcherType.fromCode(request.type()).isHeld(request.path(), client)
+        ? ResponseBody.EMPTY
+        : ResponseBody.error(KeeperError.NO_WATCHER);
+  }
+}

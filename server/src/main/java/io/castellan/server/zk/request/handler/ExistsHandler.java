@@ -1,0 +1,44 @@
+package io.castellan.server.zk.request.handler;
+
+import io.castellan.server.zk.request.ReadHandler;
+import io.castellan.server.zk.request.ResponseBody;
+import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.tree.Znode;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.jute.JuteReader;
+import io.castellan.zk.protocol.message.Exists;
+
+/**
+ * Handles exists (3), which returns a znode's stat and can set a data watch, even on a znode that
+ * does not exist. Since ZooKeeper 3.9.2 it requires READ permission on an existing znode
+ * (ZOOKEEPER-4799).
+ */
+final class ExistsHandler implements ReadHandler<Exists.Request> {
+  @Override
+  public Exists.Request decode(JuteReader reader) {
+    return Exists.Request.read(reader);
+  }
+
+  @Override
+  public String shortName() {
+    return "EXIS";
+  }
+
+  @Override
+  public ResponseBody handle(Exists.Request request, ZkClientState client) {
+    String path = request.path();
+    if (path.indexOf('\0') >= 0) {
+      return ResponseBody.error(KeeperError.BAD_ARGUMENTS);
+    }
+    Znode node = client.image().find(path);
+    if (node != null && !client.canRead(node)) {
+      return ResponseBody.error(KeeperError.NO_AUTH);
+    }
+    ReadHandlers.watchData(client, path, request.watch());
+    if (node == null) {
+      return ResponseBody.error(KeeperError.NO_NODE);
+    }
+    client.countRead(path, 0);
+    return node::writeStat;
+  }
+}

@@ -1,0 +1,150 @@
+package io.castellan.server.zk.request.handler;
+
+import io.castellan.server.config.ZooRequestLimits;
+import io.castellan.server.zk.request.ReadHandler;
+import io.castellan.server.zk.request.ResponseBody;
+import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.tree.Znode;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.data.Stat;
+import io.castellan.zk.protocol.jute.JuteReader;
+import io.castellan.zk.protocol.jute.JuteWriter;
+import io.castellan.zk.protocol.jute.NullString;
+import io.castellan.zk.protocol.message.ErrorResult;
+import io.castellan.zk.protocol.message.GetChildren;
+import io.castellan.zk.protocol.message.GetData;
+import io.castellan.zk.protocol.message.MultiRead;
+import io.castellan.zk.protocol.message.MultiReadOp;
+import io.castellan.zk.protocol.message.MultiResult;
+import java.util.AbstractList;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles multiRead (22), a batch of getData and getChildren operations that succeed or fail
+ * independently. Their watch flags are ignored, as in Apache ZooKeeper.
+ */
+final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
+  private static final Logger log = LoggerFactory.getLogger(MultiReadHandler.class);
+
+  /** Size of a result's header plus its error code or length field. */
+  private static final int RESULT_BYTES = 13;
+
+  @Override
+  public MultiRead.Request decode(JuteReader reader) {
+    return MultiRead.Request.read(reader);
+  }
+
+  @Override
+  public String shortName() {
+    return "MLTR";
+  }
+
+  @Override
+  public ResponseBody handle(MultiRead.Request request, ZkClientState client) {
+    List<MultiReadOp> ops = request.ops();
+    if (ops.size() > client.limits().maxMultiOps()) {
+      return reject(client, ZooRequestLimits.MULTI_OPS, client.limits().maxMultiOps(), ops);
+    }
+    List<Lookup> lookups = new ArrayList<>(ops.size());
+    IdentityHashMap<Znode, Long> childListBytes = new IdentityHashMap<>();
+    long responseBytes = 0;
+    for (MultiReadOp op : ops) {
+      if (NullString.is(pathOf(op))) {
+        return new Results(KeeperError.MARSHALLING_ERROR, lookups);
+      }
+      Lookup lookup = lookUp(op, client);
+      responseBytes += lookup.bytes(childListBytes);
+      if (responseBytes > client.limits().maxMultiReadBytes()) {
+        return reject(
+            client, ZooRequestLimits.MULTI_READ_BYTES, client.limits().maxMultiReadBytes(), ops);
+      }
+      lookups.add(lookup);
+    }
+    lookups.forEach(lookup -> lookup.count(client));
+    return new Results(KeeperError.OK, lookups);
+  }
+
+  private static ResponseBody reject(
+      ZkClientState client, String property, int limit, List<MultiReadOp> ops) {
+    log.warn(
+        "Rejected a multiRead that exceeds a limit; split it or raise -D{} limit={} operations={}"
+            + " session=0x{} client={}",
+        property,
+        limit,
+        ops.size(),
+        client.sessionIdHex(),
+        client.remoteAddress());
+    return ResponseBody.error(KeeperError.BAD_ARGUMENTS);
+  }
+
+  private static String pathOf(MultiReadOp op) {
+    return op instanceof GetData.Request get ? get.path() : ((GetChildren.Request) op).path();
+  }
+
+  private static Lookup lookUp(MultiReadOp op, ZkClientState client) {
+    Znode node = client.image().find(pathOf(op));
+    if (node == null) {
+      return new Lookup(op, null, KeeperError.NO_NODE);
+    }
+    return client.canRead(node)
+        ? new Lookup(op, node, KeeperError.OK)
+        : new Lookup(op, null, KeeperError.NO_AUTH);
+  }
+
+  /** One operation with its znode, or with an error and no znode. */
+  private record Lookup(MultiReadOp op, @Nullable Znode node, KeeperError error) {
+    long bytes(IdentityHashMap<Znode, Long> childListBytes) {
+      if (node == null) {
+        return RESULT_BYTES;
+      }
+      return RESULT_BYTES
+          + (op instanceof GetData.Request
+              ? node.dataBytes() + Stat.BYTES
+              : childListBytes.computeIfAbsent(node, parent -> parent.children().nameListBytes()));
+    }
+
+    void count(ZkClientState client) {
+      if (node != null) {
+        client.countRead(pathOf(op), op instanceof GetData.Request ? node.dataBytes() : 0);
+      }
+    }
+
+    MultiResult result() {
+      if (node == null) {
+        return new ErrorResult(error.code());
+      }
+      return op instanceof GetData.Request
+          ? new GetData.Response(node.data(), node.stat())
+          : new GetChildren.Response(node.children().names());
+    }
+  }
+
+  /**
+   * The response. Each result is built only while it is written, so a queued response holds nothing
+   * but references into the tree. As in Apache ZooKeeper, an error is followed by the results so
+   * far.
+   */
+  private record Results(KeeperError error, List<Lookup> lookups) implements ResponseBody {
+    @Override
+    public void write(JuteWriter writer) {
+      MultiResult.writeAll(
+          new AbstractList<>() {
+            @Override
+            public MultiResult get(int index) {
+              return lookups.get(index).result();
+            }
+
+            @Override
+            public int size() {
+              return lookups.size();
+            }
+          },
+          writer);
+    }
+  }
+}

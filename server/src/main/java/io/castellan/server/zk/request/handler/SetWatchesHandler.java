@@ -1,0 +1,94 @@
+package io.castellan.server.zk.request.handler;
+
+import io.castellan.server.zk.request.ReadHandler;
+import io.castellan.server.zk.request.ResponseBody;
+import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.jute.JuteReader;
+import io.castellan.zk.protocol.jute.NullString;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles setWatches (101) and setWatches2 (105), which restore watches after a reconnect and send
+ * the events that the client missed.
+ *
+ * <p>Apache ZooKeeper processes the request in order and stops with a marshalling error at a null
+ * vector or at a null path for a one-time watch. The watches before that point stay set.
+ */
+final class SetWatchesHandler implements ReadHandler<SetWatchesHandler.Request> {
+  /** The vectors of a request, in wire order. */
+  enum Vector {
+    DATA,
+    EXIST,
+    CHILD,
+    PERSISTENT,
+    PERSISTENT_RECURSIVE
+  }
+
+  /** The paths of one vector, or null for a null vector. */
+  record Watches(Vector vector, @Nullable List<String> paths) {}
+
+  /** A request of either version. */
+  record Request(long relativeZxid, List<Watches> watches) {}
+
+  /** The handler of setWatches. */
+  static final SetWatchesHandler V1 =
+      new SetWatchesHandler("SETW", List.of(Vector.DATA, Vector.EXIST, Vector.CHILD));
+
+  /** The handler of setWatches2. */
+  static final SetWatchesHandler V2 = new SetWatchesHandler("STW2", List.of(Vector.values()));
+
+  private final String shortName;
+  private final List<Vector> vectors;
+
+  private SetWatchesHandler(String shortName, List<Vector> vectors) {
+    this.shortName = shortName;
+    this.vectors = vectors;
+  }
+
+  @Override
+  public Request decode(JuteReader reader) {
+    long relativeZxid = reader.readLong("relativeZxid");
+    List<Watches> watches = new ArrayList<>(vectors.size());
+    for (Vector vector : vectors) {
+      watches.add(
+          new Watches(
+              vector,
+              reader.readNullableList(
+                  "watches", Integer.BYTES, in -> in.readStringOrMarker("path"))));
+    }
+    return new Request(relativeZxid, watches);
+  }
+
+  @Override
+  public String shortName() {
+    return shortName;
+  }
+
+  @Override
+  public ResponseBody handle(Request request, ZkClientState client) {
+    WatchRestorer restorer = new WatchRestorer(client, request.relativeZxid());
+    for (Watches watches : request.watches()) {
+      List<String> paths = watches.paths();
+      if (paths == null) {
+        return ResponseBody.error(KeeperError.MARSHALLING_ERROR);
+      }
+      int firstNull = paths.indexOf(NullString.MARKER);
+      List<String> beforeNull = firstNull < 0 ? paths : paths.subList(0, firstNull);
+      switch (watches.vector()) {
+        case DATA -> restorer.watchData(beforeNull);
+        case EXIST -> restorer.watchExists(beforeNull);
+        case CHILD -> restorer.watchChildren(beforeNull);
+        case PERSISTENT -> paths.forEach(path -> client.watches().addPersistent(path, client));
+        case PERSISTENT_RECURSIVE ->
+            paths.forEach(path -> client.watches().addRecursive(path, client));
+      }
+      if (firstNull >= 0 && V1.vectors.contains(watches.vector())) {
+        return ResponseBody.error(KeeperError.MARSHALLING_ERROR);
+      }
+    }
+    return ResponseBody.EMPTY;
+  }
+}

@@ -1,0 +1,58 @@
+package io.castellan.server.zk.request.handler;
+
+import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.tree.WatchEvent;
+import io.castellan.server.zk.tree.Znode;
+import io.castellan.zk.protocol.EventType;
+import io.castellan.zk.protocol.data.Acl;
+import java.util.List;
+
+/**
+ * Restores the watches of a reconnected client. If the data tree shows that a watched znode changed
+ * after {@code relativeZxid}, the event is sent immediately instead.
+ */
+record WatchRestorer(ZkClientState client, long relativeZxid) {
+  /** The zxid of a missed event, which no current transaction triggers. */
+  private static final long NO_ZXID = -1;
+
+  void watchData(List<String> paths) {
+    for (String path : paths) {
+      Znode node = client.image().find(path);
+      if (node == null) {
+        sendEvent(EventType.NODE_DELETED, path, List.of());
+      } else if (node.mzxid() > relativeZxid) {
+        sendEvent(EventType.NODE_DATA_CHANGED, path, node.acl());
+      } else {
+        client.watches().addData(path, client);
+      }
+    }
+  }
+
+  void watchExists(List<String> paths) {
+    for (String path : paths) {
+      Znode node = client.image().find(path);
+      if (node != null) {
+        sendEvent(EventType.NODE_CREATED, path, node.acl());
+      } else {
+        client.watches().addData(path, client);
+      }
+    }
+  }
+
+  void watchChildren(List<String> paths) {
+    for (String path : paths) {
+      Znode node = client.image().find(path);
+      if (node == null) {
+        sendEvent(EventType.NODE_DELETED, path, List.of());
+      } else if (node.pzxid() > relativeZxid) {
+        sendEvent(EventType.NODE_CHILDREN_CHANGED, path, node.acl());
+      } else {
+        client.watches().addChild(path, client);
+      }
+    }
+  }
+
+  private void sendEvent(EventType type, String path, List<Acl> acl) {
+    client.onEvent(new WatchEvent(type, path, NO_ZXID), acl);
+  }
+}

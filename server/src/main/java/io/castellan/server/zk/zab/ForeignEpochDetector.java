@@ -1,0 +1,37 @@
+package io.castellan.server.zk.zab;
+
+/**
+ * Detects that this server's data belongs to another ensemble, for example after a data directory
+ * was swapped. The symptom is a leader whose epoch is lower than this server's currentEpoch. A
+ * deposed leader that has not yet noticed shows the same symptom, so it must persist for longer
+ * than such a leader can last. Owned by the ensemble lane.
+ */
+public final class ForeignEpochDetector {
+  private final long limitMs;
+  private long firstSeenMs;
+  private long lastSeenMs;
+  private boolean suspected;
+
+  public ForeignEpochDetector(QuorumTimeouts timeouts) {
+    this.limitMs = timeouts.initMs() + timeouts.syncMs();
+  }
+
+  /**
+   * Records that a leader proposed an epoch lower than this server's currentEpoch.
+   *
+   * @return whether the symptom has lasted long enough to be conclusive
+   */
+  public boolean onStaleLeaderEpoch(long nowMs) {
+    if (!suspected || nowMs - lastSeenMs > limitMs) {
+      suspected = true;
+      firstSeenMs = nowMs;
+    }
+    lastSeenMs = nowMs;
+    return nowMs - firstSeenMs > limitMs;
+  }
+
+  /** Clears the suspicion once this server has joined a leader. */
+  public void reset() {
+    suspected = false;
+  }
+}

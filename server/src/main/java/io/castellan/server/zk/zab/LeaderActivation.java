@@ -1,0 +1,323 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.tree.ZnodeTree;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongUnaryOperator;
+
+/**
+ * Takes an elected leader through Zab's discovery and synchronization phases: a quorum agrees on a
+ * new epoch and then syncs to the leader's history. Learners that connect later go through the same
+ * exchange. Owned by the ensemble lane.
+ */
+final class LeaderActivation {
+  /**
+   * Limit on how far a learner's acceptedEpoch may exceed the leader's. Each epoch in between must
+   * have been chosen by a quorum, so a larger gap is implausible.
+   */
+  private static final long MAX_EPOCHS_AHEAD = 1 << 20;
+
+  /** Highest epoch that fits in the upper 32 bits of a non-negative zxid. */
+  private static final long MAX_EPOCH = Integer.MAX_VALUE;
+
+  private final PeerDiskState diskState;
+  private final ZabLeaderConfig config;
+  private final ZnodeTree tree;
+  private final EpochNegotiator epochNegotiator;
+  private final LearnerTable learners;
+  private final LeaderReconfigHandler quorumConfig;
+  private final OutstandingProposals proposals;
+  private final LearnerSyncSender syncSender;
+  private final LeaderBroadcast broadcast;
+  private final Set<Long> synced = new HashSet<>();
+
+  private LongUnaryOperator historyEpochs = serverId -> -1;
+  private LeaderRole.LookingCheck lookingCheck = (serverId, sinceMs) -> false;
+  private ZabPhase phase = ZabPhase.DISCOVERY;
+  private long phaseStartMs;
+  private long lastProgressMs;
+
+  LeaderActivation(
+      PeerDiskState diskState,
+      ZabLeaderConfig config,
+      ZnodeTree tree,
+      LearnerTable learners,
+      LeaderReconfigHandler quorumConfig,
+      OutstandingProposals proposals,
+      LearnerSyncSender syncSender,
+      LeaderBroadcast broadcast,
+      long nowMs) {
+    this.diskState = diskState;
+    this.config = config;
+    this.tree = tree;
+    this.epochNegotiator = new EpochNegotiator(quorumConfig.quorumVerifier());
+    this.learners = learners;
+    this.quorumConfig = quorumConfig;
+    this.proposals = proposals;
+    this.syncSender = syncSender;
+    this.broadcast = broadcast;
+    this.phaseStartMs = nowMs;
+    this.lastProgressMs = nowMs;
+  }
+
+  void begin(long nowMs, List<ZabStep> steps) {
+    recordAcceptedEpoch(diskState.serverId(), diskState.acceptedEpoch(), nowMs, steps);
+  }
+
+  /**
+   * Supplies what leader election knows about each voter: its currentEpoch (-1 if unknown) and
+   * whether it was recently LOOKING.
+   */
+  void setElectionView(LongUnaryOperator epochs, LeaderRole.LookingCheck recentlyLooking) {
+    historyEpochs = epochs;
+    lookingCheck = recentlyLooking;
+  }
+
+  ZabPhase phase() {
+    return phase;
+  }
+
+  boolean isEstablished() {
+    return phase == ZabPhase.BROADCAST;
+  }
+
+  long phaseStartMs() {
+    return phaseStartMs;
+  }
+
+  /**
+   * Returns the new epoch once a quorum has determined it, and the leader's previous acceptedEpoch
+   * until then.
+   */
+  long epoch() {
+    return epochNegotiator.epoch().orElse(diskState.acceptedEpoch());
+  }
+
+  /** Handles FOLLOWERINFO or OBSERVERINFO, the first packet from a learner. */
+  void onLearnerInfo(
+      long connection, ZabMessage.LearnerInfo learnerInfo, long nowMs, List<ZabStep> steps) {
+    if (learners.find(connection) != null) {
+      drop(connection, "the learner sent FOLLOWERINFO or OBSERVERINFO twice", steps);
+      return;
+    }
+    if (learnerInfo.configVersion() > quorumConfig.active().version()) {
+      String reason =
+          "the learner has a newer config than the leader, version "
+              + Zxid.hex(learnerInfo.configVersion())
+              + " (expected: <= "
+              + Zxid.hex(quorumConfig.active().version())
+              + ")";
+      drop(connection, reason, steps);
+      return;
+    }
+    long maxEpoch = Math.min(diskState.acceptedEpoch() + MAX_EPOCHS_AHEAD, MAX_EPOCH - 1);
+    if (learnerInfo.acceptedEpoch() > maxEpoch) {
+      String reason = "the learner's acceptedEpoch %d is implausibly high (expected: <= %d)";
+      drop(connection, reason.formatted(learnerInfo.acceptedEpoch(), maxEpoch), steps);
+      return;
+    }
+    long serverId = learnerInfo.serverId();
+    ConnectedLearner previous = learners.findServer(serverId);
+    if (previous != null) {
+      drop(previous.connection, "server " + serverId + " reconnected", steps);
+    }
+    ConnectedLearner learner =
+        new ConnectedLearner(connection, serverId, learnerInfo.observer(), nowMs);
+    learners.add(learner);
+    boolean isVoter = quorumConfig.isVoter(learner);
+    if (epochNegotiator.epoch().isPresent()) {
+      if (isVoter && hasForeignHistory(serverId)) {
+        steps.add(new ZabStep.Send(List.of(connection), new ZabMessage.LeaderInfo(epoch())));
+        String reason =
+            "server "
+                + serverId
+                + " has currentEpoch "
+                + historyEpochs.applyAsLong(serverId)
+                + ", but this ensemble has only reached epoch "
+                + epoch()
+                + ": its data directory belongs to another ensemble, or the other servers have lost"
+                + " their data";
+        drop(connection, reason, steps);
+        return;
+      }
+      boolean recentlyLooking =
+          lookingCheck.wasLookingSince(serverId, nowMs - config.timeouts().initMs());
+      if (isVoter && recentlyLooking && learnerInfo.acceptedEpoch() > epoch()) {
+        // This voter accepted a later epoch while it was partitioned with another prospective
+        // leader, so it can never follow in this epoch. Apache ZooKeeper's leader continues without
+        // it permanently; stepping down starts a new epoch that includes it. Any connection can
+        // claim a later epoch, so the voter must also have been seen LOOKING recently. If its
+        // notification was missed, it will start another election.
+        steps.add(
+            new ZabStep.LeaveRole(
+                "server "
+                    + serverId
+                    + " has acceptedEpoch "
+                    + learnerInfo.acceptedEpoch()
+                    + ", which is later than the leader's epoch "
+                    + epoch()));
+        return;
+      }
+      steps.add(new ZabStep.Send(List.of(connection), new ZabMessage.LeaderInfo(epoch())));
+    } else if (isVoter) {
+      recordAcceptedEpoch(serverId, learnerInfo.acceptedEpoch(), nowMs, steps);
+    }
+  }
+
+  /**
+   * Returns whether a server's history must come from another ensemble. A server only reaches a
+   * currentEpoch that a quorum has accepted, and the quorum that follows this leader has accepted
+   * no later one. Such a server's history would win the next election and replace all of this
+   * ensemble's data.
+   */
+  private boolean hasForeignHistory(long serverId) {
+    if (!isEstablished() || historyEpochs.applyAsLong(serverId) <= epoch()) {
+      return false;
+    }
+    Set<Long> following = learners.syncedIds(Long.MIN_VALUE);
+    following.add(diskState.serverId());
+    return quorumConfig.quorumVerifier().isQuorum(following);
+  }
+
+  private void recordAcceptedEpoch(
+      long serverId, long acceptedEpoch, long nowMs, List<ZabStep> steps) {
+    if (!epochNegotiator.onAcceptedEpoch(serverId, acceptedEpoch)) {
+      return;
+    }
+    quorumConfig.onEpoch(epoch(), steps);
+    steps.add(new ZabStep.WriteAcceptedEpoch(epoch()));
+    List<Long> all = learners.connections(ConnectedLearner.Stage.CONNECTED);
+    if (!all.isEmpty()) {
+      steps.add(new ZabStep.Send(all, new ZabMessage.LeaderInfo(epoch())));
+    }
+    phaseStartMs = nowMs;
+    if (epochNegotiator.onAckEpoch(diskState.serverId())) {
+      startSynchronization(nowMs, steps);
+    }
+  }
+
+  void onAckEpoch(
+      ConnectedLearner learner, ZabMessage.AckEpoch ackEpoch, long nowMs, List<ZabStep> steps) {
+    if (learner.stage != ConnectedLearner.Stage.CONNECTED || epochNegotiator.epoch().isEmpty()) {
+      drop(learner.connection, "the learner sent an unexpected ACKEPOCH", steps);
+      return;
+    }
+    boolean countsTowardQuorum = ackEpoch.currentEpoch() != ZabMessage.AckEpoch.ALREADY_ACCEPTED;
+    if (phase == ZabPhase.DISCOVERY
+        && countsTowardQuorum
+        && diskState.isBehind(ackEpoch.currentEpoch(), ackEpoch.lastZxid())) {
+      drop(learner.connection, learner + diskState.describeLearnerAhead(ackEpoch), steps);
+      return;
+    }
+    learner.stage = ConnectedLearner.Stage.EPOCH_ACKED;
+    learner.lastZxid = ackEpoch.lastZxid();
+    if (phase != ZabPhase.DISCOVERY) {
+      syncSender.begin(learner, epoch(), steps);
+    } else if (quorumConfig.isVoter(learner)
+        && countsTowardQuorum
+        && epochNegotiator.onAckEpoch(learner.serverId)) {
+      startSynchronization(nowMs, steps);
+    }
+  }
+
+  private void startSynchronization(long nowMs, List<ZabStep> steps) {
+    phase = ZabPhase.SYNCHRONIZATION;
+    phaseStartMs = nowMs;
+    // Persist currentEpoch before any learner is synced. Otherwise a learner could reach a
+    // currentEpoch that this server lacks after a crash, and this server could still become leader
+    // again.
+    steps.add(new ZabStep.WriteCurrentEpoch(epoch()));
+    for (ConnectedLearner learner : learners.at(ConnectedLearner.Stage.EPOCH_ACKED)) {
+      syncSender.begin(learner, epoch(), steps);
+    }
+    synced.add(diskState.serverId());
+    establishIfSynced(nowMs, steps);
+  }
+
+  /** Handles the result of searching the transaction log for a learner's last zxid. */
+  void onLogSearched(long connection, boolean found, List<ZabStep> steps) {
+    ConnectedLearner learner = learners.find(connection);
+    if (learner != null) {
+      syncSender.onLogSearched(learner, found, epoch(), steps);
+    }
+  }
+
+  /**
+   * Handles the ACK of NEWLEADER: the learner has fsynced the history. The learner repeats this ACK
+   * when it starts serving.
+   */
+  void onNewLeaderAck(ConnectedLearner learner, long zxid, long nowMs, List<ZabStep> steps) {
+    if (learner.stage != ConnectedLearner.Stage.SYNCING || Zxid.epoch(zxid) != epoch()) {
+      return;
+    }
+    learner.stage = ConnectedLearner.Stage.SYNCED;
+    learner.syncedMs = nowMs;
+    if (isEstablished()) {
+      steps.add(new ZabStep.Send(List.of(learner.connection), new ZabMessage.UpToDate()));
+    } else if (quorumConfig.isVoter(learner)) {
+      synced.add(learner.serverId);
+      establishIfSynced(nowMs, steps);
+    }
+  }
+
+  private void establishIfSynced(long nowMs, List<ZabStep> steps) {
+    if (!quorumConfig.quorumVerifier().isQuorum(synced)) {
+      return;
+    }
+    boolean remainsLeader = quorumConfig.activate(steps);
+    quorumConfig.publishConfig(tree);
+    phase = ZabPhase.BROADCAST;
+    phaseStartMs = nowMs;
+    broadcast.begin(Zxid.first(epoch()));
+    steps.add(new ZabStep.StartServing(epoch(), Zxid.first(epoch())));
+    List<Long> upToDate = learners.connections(ConnectedLearner.Stage.SYNCED);
+    if (!upToDate.isEmpty()) {
+      steps.add(new ZabStep.Send(upToDate, new ZabMessage.UpToDate()));
+    }
+    if (!remainsLeader) {
+      steps.add(
+          new ZabStep.LeaveRole(
+              "the new config removes this server or changes its role or address"));
+    }
+  }
+
+  /** Records sync progress. Progress by a voter restarts the timeout for forming a quorum. */
+  void onTransferProgress(ConnectedLearner learner, long nowMs) {
+    if (learner.stage == ConnectedLearner.Stage.SYNCING && quorumConfig.isVoter(learner)) {
+      lastProgressMs = nowMs;
+    }
+  }
+
+  /** Leaves the leader role if the current phase has not reached a quorum within its time limit. */
+  void checkQuorumTimeout(long nowMs, List<ZabStep> steps) {
+    long limitMs =
+        phase == ZabPhase.DISCOVERY ? config.discoveryTimeoutMs() : config.timeouts().initMs();
+    if (!isEstablished() && nowMs - Math.max(phaseStartMs, lastProgressMs) > limitMs) {
+      steps.add(
+          new ZabStep.LeaveRole(
+              "timed out waiting for a quorum after "
+                  + limitMs
+                  + " ms, connected learners "
+                  + learners.serverIds()
+                  + ", phase "
+                  + phase));
+    }
+  }
+
+  void removeLearner(long connection) {
+    ConnectedLearner removed = learners.remove(connection);
+    if (removed != null) {
+      proposals.clearAcks(removed.serverId);
+      if (!isEstablished()) {
+        synced.remove(removed.serverId);
+      }
+    }
+  }
+
+  /** Removes a learner and closes its connection. */
+  void drop(long connection, String reason, List<ZabStep> steps) {
+    removeLearner(connection);
+    steps.add(new ZabStep.DropLearner(connection, reason));
+  }
+}

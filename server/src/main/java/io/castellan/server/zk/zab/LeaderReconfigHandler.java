@@ -1,0 +1,202 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.config.Membership;
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.txn.ReconfigValidator;
+import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
+import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.server.zk.zab.quorum.ReconfigResult;
+import io.castellan.server.zk.zab.quorum.ZabQuorumVerifier;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.message.Reconfig;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The leader's side of dynamic reconfiguration (ZOOKEEPER-107). One config change at a time is
+ * proposed like a write and committed by a quorum of both the old and the new config.
+ */
+final class LeaderReconfigHandler implements ReconfigValidator {
+  private static final long ANY_VERSION = -1;
+  private static final long NO_SERVER = -1;
+
+  private final QuorumConfigState quorumConfig;
+  private final long serverId;
+  private final ZabLeaderConfig config;
+  private final LearnerTable learners;
+  private long successor = NO_SERVER;
+  private long resignedMs;
+  private long wallClockMs;
+
+  LeaderReconfigHandler(
+      QuorumConfigState quorumConfig,
+      long serverId,
+      ZabLeaderConfig config,
+      LearnerTable learners) {
+    this.quorumConfig = quorumConfig;
+    this.serverId = serverId;
+    this.config = config;
+    this.learners = learners;
+  }
+
+  JointQuorumVerifier quorumVerifier() {
+    return quorumConfig.quorumVerifier();
+  }
+
+  Membership active() {
+    return quorumConfig.active();
+  }
+
+  /**
+   * Returns whether a learner counts toward a quorum. This includes an observer that becomes a
+   * voter in the proposed config: it persists epochs and history like any other learner, and
+   * without it a new leader might never complete a half-finished reconfig.
+   */
+  boolean isVoter(ConnectedLearner learner) {
+    return quorumConfig.quorumVerifier().isVoter(learner.serverId);
+  }
+
+  /**
+   * Sets the time used for the config znode.
+   *
+   * @param nowMs milliseconds since the Unix epoch
+   */
+  void setWallClock(long nowMs) {
+    wallClockMs = nowMs;
+  }
+
+  /** Publishes the active config to clients in {@code /zookeeper/config}. */
+  void publishConfig(ZnodeTree tree) {
+    Membership active = quorumConfig.active();
+    tree.updateConfigZnode(
+        active.text().getBytes(StandardCharsets.UTF_8), active.version(), wallClockMs);
+  }
+
+  /** Returns the config text sent with NEWLEADER. */
+  String configText() {
+    return quorumConfig.lastSeen().text();
+  }
+
+  /** Gives an unversioned config its first version, which is the first zxid of the new epoch. */
+  void onEpoch(long epoch, List<ZabStep> steps) {
+    if (quorumConfig.lastSeen().version() == 0) {
+      propose(quorumConfig.active().at(Zxid.first(epoch)), steps);
+    }
+  }
+
+  @Override
+  public ReconfigPlan validate(Reconfig.Request request, long zxid) {
+    if (quorumConfig.isReconfigPending()) {
+      return new ReconfigPlan(KeeperError.RECONFIG_IN_PROGRESS, "");
+    }
+    Membership last = quorumConfig.lastSeen();
+    if (request.curConfigId() != ANY_VERSION && request.curConfigId() != last.version()) {
+      return new ReconfigPlan(KeeperError.BAD_VERSION, "");
+    }
+    ReconfigResult next =
+        ReconfigResult.of(
+            last, request, zxid, config.standaloneEnabled(), config.multiAddressEnabled());
+    Membership membership = next.membership();
+    if (membership == null) {
+      return new ReconfigPlan(next.error(), "");
+    }
+    return ZabQuorumVerifier.of(membership).isQuorum(followers())
+        ? new ReconfigPlan(KeeperError.OK, membership.text())
+        : new ReconfigPlan(KeeperError.NEW_CONFIG_NO_QUORUM, "");
+  }
+
+  /**
+   * Returns the servers that will acknowledge the next proposal. A follower that was just demoted
+   * to observer is about to disconnect and is excluded.
+   */
+  private Set<Long> followers() {
+    Set<Long> followers = new HashSet<>(Set.of(serverId));
+    for (ConnectedLearner learner : learners.at(ConnectedLearner.Stage.SYNCED)) {
+      ServerLine line = quorumConfig.active().find(learner.serverId);
+      if (!learner.observer && (line == null || !line.observer())) {
+        followers.add(learner.serverId);
+      }
+    }
+    return followers;
+  }
+
+  /**
+   * Records the new config if the transaction is a reconfig. Called before the transaction is
+   * proposed.
+   */
+  void onPlanned(LoggedTxn txn, List<ZabStep> steps) {
+    if (LearnerReconfigHandler.isReconfig(txn)) {
+      propose(LearnerReconfigHandler.membershipOf(txn), steps);
+    }
+  }
+
+  private void propose(Membership next, List<ZabStep> steps) {
+    if (quorumConfig.propose(next)) {
+      steps.add(new ZabStep.WriteNextConfig(next));
+    }
+  }
+
+  /**
+   * Activates a committed reconfig. If this server cannot lead in the new config, it designates the
+   * voter that has acknowledged the most as its successor and stops committing.
+   */
+  void onCommitted(LoggedTxn txn, OutstandingProposals proposals, long nowMs, List<ZabStep> steps) {
+    long leader = serverId;
+    boolean remainsLeader = activate(steps);
+    proposals.setQuorumVerifier(quorumConfig.quorumVerifier());
+    if (!remainsLeader) {
+      Set<Long> others = new TreeSet<>(quorumConfig.active().voters());
+      others.remove(serverId);
+      long other = proposals.mostAdvanced(others);
+      // A sole voter whose address changed designates itself and restarts at the new address.
+      leader = other == NO_SERVER ? serverId : other;
+      successor = leader;
+      resignedMs = nowMs;
+    }
+    if (!learners.followers().isEmpty()) {
+      ZabMessage message = new ZabMessage.CommitAndActivate(txn.zxid(), leader);
+      steps.add(new ZabStep.Send(learners.followers(), message));
+    }
+    if (!learners.observers().isEmpty()) {
+      ZabMessage message = new ZabMessage.InformAndActivate(txn, leader);
+      steps.add(new ZabStep.Send(learners.observers(), message));
+    }
+  }
+
+  /** Returns whether a reconfig has designated a successor to this leader. */
+  boolean hasResigned() {
+    return successor != NO_SERVER;
+  }
+
+  /**
+   * Switches to the successor once all learners have disconnected. Closing their connections first
+   * could discard a COMMITANDACTIVATE that is still in flight.
+   *
+   * @param timeoutMs how long to wait for the remaining learners
+   */
+  void switchLeaderIfDrained(long nowMs, long timeoutMs, List<ZabStep> steps) {
+    if (hasResigned() && (learners.count() == 0 || nowMs - resignedMs > timeoutMs)) {
+      steps.add(new ZabStep.SwitchLeader(successor));
+    }
+  }
+
+  /**
+   * Activates the last proposed config.
+   *
+   * @return whether this server can remain leader, that is, it is still a voter at the same address
+   */
+  boolean activate(List<ZabStep> steps) {
+    ServerLine before = quorumConfig.active().find(serverId);
+    Membership next = quorumConfig.lastSeen();
+    if (quorumConfig.activate(next)) {
+      steps.add(new ZabStep.ActivateConfig(next));
+    }
+    ServerLine now = next.find(serverId);
+    return before != null && now != null && !now.observer() && now.leadsWhere(before);
+  }
+}

@@ -1,0 +1,171 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.Membership;
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import io.castellan.zk.protocol.txn.SetDataTxn;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The learner's side of dynamic reconfiguration. Each config from the leader is persisted before it
+ * is acknowledged. The learner leaves its role when an activated config changes the leader or this
+ * server's role.
+ */
+public final class LearnerReconfigHandler {
+  private final QuorumConfigState quorumConfig;
+  private final long serverId;
+  private final long leader;
+  private @Nullable Membership leaderConfig;
+
+  public LearnerReconfigHandler(QuorumConfigState quorumConfig, long serverId, long leader) {
+    this.quorumConfig = quorumConfig;
+    this.serverId = serverId;
+    this.leader = leader;
+  }
+
+  /** Returns the version of the active config. */
+  long version() {
+    return quorumConfig.active().version();
+  }
+
+  /** Returns the text of the active config, which an observer master sends with NEWLEADER. */
+  String configText() {
+    return quorumConfig.active().text();
+  }
+
+  static boolean isReconfig(LoggedTxn txn) {
+    return txn.header().type() == OpCode.RECONFIG.code() && txn.txn() instanceof SetDataTxn;
+  }
+
+  /**
+   * Returns the config that a reconfig transaction installs.
+   *
+   * @throws ConfigException if the transaction's data is not a valid config
+   */
+  static Membership membershipOf(LoggedTxn txn) {
+    byte[] text = txn.txn() instanceof SetDataTxn set ? set.data() : null;
+    return Membership.parse(text == null ? "" : new String(text, StandardCharsets.UTF_8));
+  }
+
+  /**
+   * Persists the proposed config if the transaction is a reconfig. Called before the proposal is
+   * logged.
+   */
+  void onProposal(LoggedTxn txn, List<ZabStep> steps) {
+    if (quorumConfig.isReconfigEnabled() && isReconfig(txn)) {
+      Membership next = parseOrLeave(() -> membershipOf(txn), steps);
+      if (next != null && quorumConfig.propose(next)) {
+        steps.add(new ZabStep.WriteNextConfig(next));
+      }
+    }
+  }
+
+  /**
+   * Adopts the config sent with NEWLEADER. It replaces any proposed config seen earlier, which may
+   * have been lost with its leader.
+   *
+   * @param text the config, empty from a 3.4 leader
+   * @return false if this server leaves its role
+   */
+  boolean onNewLeader(String text, List<ZabStep> steps) {
+    if (!quorumConfig.isReconfigEnabled() || text.isBlank()) {
+      return true;
+    }
+    leaderConfig = parseOrLeave(() -> Membership.parse(text), steps);
+    if (leaderConfig != null && quorumConfig.replaceProposed(leaderConfig)) {
+      steps.add(new ZabStep.WriteNextConfig(leaderConfig));
+    }
+    return leaderConfig != null;
+  }
+
+  private static @Nullable Membership parseOrLeave(Supplier<Membership> text, List<ZabStep> steps) {
+    try {
+      Membership parsed = text.get();
+      if (parsed.canDecide()) {
+        return parsed;
+      }
+      throw new ConfigException("no quorum is possible with these voters");
+    } catch (ConfigException e) {
+      steps.add(new ZabStep.LeaveRole("invalid config from the leader: " + e.getMessage()));
+      return null;
+    }
+  }
+
+  /**
+   * Activates the config sent with NEWLEADER once the leader is established.
+   *
+   * @param uncommitted the uncommitted proposals; a config proposed by one of them is not activated
+   *     yet
+   * @return false if this server leaves its role
+   */
+  boolean onEstablished(Collection<LoggedTxn> uncommitted, List<ZabStep> steps) {
+    Membership next = leaderConfig;
+    if (next == null || uncommitted.stream().anyMatch(txn -> txn.zxid() == next.version())) {
+      return true;
+    }
+    Membership before = quorumConfig.active();
+    if (activate(next, steps) && !next.isLike(before)) {
+      ServerLine leaderLine = next.find(leader);
+      if (roleChanges(before)
+          || leaderLine == null
+          || leaderLine.observer()
+          || hasLeaderMoved(before, leaderLine)) {
+        steps.add(new ZabStep.LeaveRole("a new config changed the leader or this server's role"));
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Activates a committed reconfig.
+   *
+   * @param next the designated leader
+   * @param applied the steps that apply the transaction
+   * @return all steps to execute, in order
+   */
+  List<ZabStep> onCommitted(LoggedTxn txn, long next, List<ZabStep> applied) {
+    List<ZabStep> steps = new ArrayList<>();
+    Membership before = quorumConfig.active();
+    Membership active =
+        quorumConfig.isReconfigEnabled() && isReconfig(txn)
+            ? parseOrLeave(() -> membershipOf(txn), steps)
+            : null;
+    boolean changed = active != null && activate(active, steps);
+    steps.addAll(applied);
+    if (changed && (next != leader || roleChanges(before))) {
+      steps.add(new ZabStep.SwitchLeader(next));
+    }
+    return steps;
+  }
+
+  private boolean activate(Membership active, List<ZabStep> steps) {
+    boolean changed = quorumConfig.activate(active);
+    if (changed) {
+      steps.add(new ZabStep.ActivateConfig(active));
+    }
+    return changed;
+  }
+
+  private boolean hasLeaderMoved(Membership before, ServerLine leaderLine) {
+    ServerLine previousLine = before.find(leader);
+    return previousLine == null || !previousLine.leadsWhere(leaderLine);
+  }
+
+  private boolean roleChanges(Membership before) {
+    return isObserver(before.find(serverId)) != isObserver(quorumConfig.active().find(serverId));
+  }
+
+  /** A server that is absent from the config is a non-voting follower, not an observer. */
+  private static boolean isObserver(@Nullable ServerLine line) {
+    return line != null && line.observer();
+  }
+}

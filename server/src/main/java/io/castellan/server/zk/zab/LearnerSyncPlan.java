@@ -1,0 +1,105 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.util.List;
+
+/**
+ * The choice between DIFF, TRUNC and SNAP for one learner. It follows the rules of Apache ZooKeeper
+ * 3.5 and later, so that mixed ensembles behave consistently.
+ *
+ * @param kind the sync mode
+ * @param zxid for DIFF, the leader's last zxid, or the learner's if it lacks nothing; for TRUNC,
+ *     the last zxid to keep; for SNAP, the last zxid in the leader's tree
+ * @param txns the transactions sent after the DIFF, TRUNC or SNAP packet
+ * @param startsFromTxnLog whether earlier transactions are first sent from the transaction log
+ */
+record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean startsFromTxnLog) {
+  enum Kind {
+    DIFF,
+    TRUNC,
+    SNAP
+  }
+
+  private LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns) {
+    this(kind, zxid, txns, false);
+  }
+
+  /**
+   * Returns whether the learner's last zxid precedes the committed log and so may be in the
+   * transaction log.
+   */
+  static boolean mayBeOnDisk(long learnerZxid, CommittedLog log) {
+    return learnerZxid > 0 && !log.isEmpty() && learnerZxid < log.firstZxid();
+  }
+
+  /** Returns the plan for a learner whose last zxid was found in the transaction log. */
+  static LearnerSyncPlan fromDisk(CommittedLog log) {
+    return new LearnerSyncPlan(Kind.DIFF, log.lastZxid(), log.from(log.firstZxid()), true);
+  }
+
+  /**
+   * Chooses a plan from the in-memory committed log alone.
+   *
+   * @param learnerZxid the last zxid in the learner's log
+   * @param lastZxid the leader's last committed zxid, or the zxid that its tree started from
+   * @param log the leader's recently committed transactions
+   * @param forceSnapshotSync whether every learner is synced with SNAP ({@code
+   *     zookeeper.forceSnapshotSync})
+   */
+  static LearnerSyncPlan of(
+      long learnerZxid, long lastZxid, CommittedLog log, boolean forceSnapshotSync) {
+    if (forceSnapshotSync) {
+      return snap(lastZxid);
+    }
+    if (learnerZxid == lastZxid) {
+      return new LearnerSyncPlan(Kind.DIFF, learnerZxid, List.of());
+    }
+    if (!log.isEmpty() && log.lastZxid() != lastZxid && !Zxid.isFirst(lastZxid)) {
+      // the committed log ends before the tree does, so it cannot be used
+      return snap(lastZxid);
+    }
+    long first = log.isEmpty() ? lastZxid : log.firstZxid();
+    long last = log.isEmpty() ? lastZxid : log.lastZxid();
+    if (learnerZxid > last && !Zxid.isFirst(learnerZxid)) {
+      // No log contains the first zxid of an epoch. Given a TRUNC to that zxid, an Apache ZooKeeper
+      // learner would keep the transaction after it.
+      return Zxid.isFirst(last) ? snap(lastZxid) : new LearnerSyncPlan(Kind.TRUNC, last, List.of());
+    }
+    if (learnerZxid < first || learnerZxid > last) {
+      return snap(lastZxid);
+    }
+    return withinCommittedLog(learnerZxid, lastZxid, log);
+  }
+
+  /** Chooses a plan for a learner whose last zxid lies within the range of the committed log. */
+  private static LearnerSyncPlan withinCommittedLog(
+      long learnerZxid, long lastZxid, CommittedLog log) {
+    List<LoggedTxn> from = log.from(learnerZxid);
+    if (from.isEmpty()) {
+      return snap(lastZxid);
+    }
+    long next = from.get(0).zxid();
+    if (next == learnerZxid) {
+      return new LearnerSyncPlan(Kind.DIFF, log.lastZxid(), from.subList(1, from.size()));
+    }
+    if (Zxid.isFirst(learnerZxid)) {
+      // The learner took part in an epoch without writes, so it has nothing to truncate.
+      return new LearnerSyncPlan(Kind.DIFF, log.lastZxid(), from);
+    }
+    long before = log.lastBefore(learnerZxid);
+    if (before < 0 || Zxid.epoch(next) != Zxid.epoch(learnerZxid)) {
+      // Never truncate across an epoch boundary: the histories may have diverged much earlier.
+      return snap(lastZxid);
+    }
+    return new LearnerSyncPlan(Kind.TRUNC, before, from);
+  }
+
+  /** Returns a SNAP plan that also sends the committed transactions not yet applied to the tree. */
+  static LearnerSyncPlan snap(long treeZxid, CommittedLog log) {
+    return new LearnerSyncPlan(Kind.SNAP, treeZxid, log.from(treeZxid + 1));
+  }
+
+  private static LearnerSyncPlan snap(long lastZxid) {
+    return new LearnerSyncPlan(Kind.SNAP, lastZxid, List.of());
+  }
+}

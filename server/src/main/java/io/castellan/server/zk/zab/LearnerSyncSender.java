@@ -1,0 +1,148 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.txn.PlannedTxn;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * Sends learners the history that they lack (Zab 1.0, synchronization): from the committed log in
+ * memory, from the transaction log followed by the committed log, or as a snapshot. Owned by the
+ * ensemble lane.
+ *
+ * <p>The transaction log is searched asynchronously. The leader keeps serving, and transactions
+ * committed in the meantime are sent from memory.
+ *
+ * <p>The tree may lag behind the last commit, because a {@link ZabStep.ActivateConfig} that waits
+ * for the disk blocks the steps that apply transactions. The other learners already have those
+ * commits and they are never resent, so a learner that connects at that moment must receive them as
+ * part of its sync.
+ */
+final class LearnerSyncSender {
+  private final boolean forceSnapshotSync;
+  private final ObserverSyncLimits limits;
+  private final Supplier<String> configText;
+  private final ZnodeTree tree;
+  private final CommittedLog committedLog;
+  private final OutstandingProposals proposals;
+  private final LearnerTable learners;
+
+  /**
+   * Creates a sender.
+   *
+   * @param forceSnapshotSync whether every learner is synced with SNAP
+   * @param configText supplies the config text sent with NEWLEADER
+   */
+  LearnerSyncSender(
+      boolean forceSnapshotSync,
+      ObserverSyncLimits limits,
+      Supplier<String> configText,
+      ZnodeTree tree,
+      CommittedLog committedLog,
+      OutstandingProposals proposals,
+      LearnerTable learners) {
+    this.forceSnapshotSync = forceSnapshotSync;
+    this.limits = limits;
+    this.configText = configText;
+    this.tree = tree;
+    this.committedLog = committedLog;
+    this.proposals = proposals;
+    this.learners = learners;
+  }
+
+  /**
+   * Starts syncing a learner that has sent ACKEPOCH. The leader's own history must already be
+   * fsynced.
+   */
+  void begin(ConnectedLearner learner, long epoch, List<ZabStep> steps) {
+    if (!forceSnapshotSync && LearnerSyncPlan.mayBeOnDisk(learner.lastZxid, committedLog)) {
+      steps.add(new ZabStep.SearchTxnLog(learner.connection, learner.lastZxid));
+    } else {
+      sendHistory(learner, planFromMemory(learner), epoch, steps);
+    }
+  }
+
+  /**
+   * Continues the sync after the transaction log was searched for the learner's last zxid.
+   *
+   * @param found whether all later transactions can be read from the log
+   */
+  void onLogSearched(ConnectedLearner learner, boolean found, long epoch, List<ZabStep> steps) {
+    sendHistory(
+        learner,
+        found ? LearnerSyncPlan.fromDisk(committedLog) : planFromMemory(learner),
+        epoch,
+        steps);
+  }
+
+  private LearnerSyncPlan planFromMemory(ConnectedLearner learner) {
+    long treeZxid = tree.lastZxid();
+    long lastZxid = committedLog.committedZxid(treeZxid);
+    LearnerSyncPlan plan =
+        LearnerSyncPlan.of(learner.lastZxid, lastZxid, committedLog, forceSnapshotSync);
+    return plan.kind() == LearnerSyncPlan.Kind.SNAP
+        ? LearnerSyncPlan.snap(treeZxid, committedLog)
+        : plan;
+  }
+
+  private void sendHistory(
+      ConnectedLearner learner, LearnerSyncPlan plan, long epoch, List<ZabStep> steps) {
+    List<Long> to = List.of(learner.connection);
+    if (learner.observer
+        && learners.observersSyncing(plan.kind()) >= limits.limitFor(plan.kind())) {
+      learners.remove(learner.connection);
+      steps.add(
+          new ZabStep.DropLearner(
+              learner.connection,
+              "too many concurrent observer syncs (leader.maxConcurrentSnapSyncs,"
+                  + " leader.maxConcurrentDiffSyncs)"));
+      return;
+    }
+    if (plan.kind() == LearnerSyncPlan.Kind.SNAP && !committedLog.hasAllAfter(plan.zxid())) {
+      learners.remove(learner.connection);
+      steps.add(
+          new ZabStep.DropLearner(
+              learner.connection,
+              learner
+                  + " must reconnect: cannot send a snapshot yet because the tree is only at zxid "
+                  + Zxid.hex(plan.zxid())
+                  + " and later commits are waiting for the disk"));
+      return;
+    }
+    steps.add(
+        new ZabStep.Send(
+            to,
+            switch (plan.kind()) {
+              case DIFF -> new ZabMessage.Diff(plan.zxid());
+              case TRUNC -> new ZabMessage.Trunc(plan.zxid());
+              case SNAP ->
+                  new ZabMessage.Snap(
+                      new SnapshotImage(plan.zxid(), Map.copyOf(tree.sessions()), tree.image()));
+            }));
+    if (plan.startsFromTxnLog()) {
+      steps.add(
+          new ZabStep.SendFromTxnLog(
+              learner.connection, learner.lastZxid, committedLog.firstZxid()));
+    }
+    for (LoggedTxn txn : plan.txns()) {
+      steps.add(new ZabStep.Send(to, new ZabMessage.Proposal(txn)));
+      steps.add(new ZabStep.Send(to, new ZabMessage.Commit(txn.zxid())));
+    }
+    steps.add(new ZabStep.Send(to, new ZabMessage.NewLeader(epoch, configText.get())));
+    // From here on the learner receives all new traffic, which continues from what was just sent.
+    // Observers receive only committed transactions. Outstanding proposals are sent after NEWLEADER
+    // because a 3.6 follower discards uncommitted proposals on NEWLEADER and then fails on their
+    // COMMIT (ZOOKEEPER-4394).
+    if (!learner.observer) {
+      for (PlannedTxn txn : proposals.all()) {
+        steps.add(new ZabStep.Send(to, new ZabMessage.Proposal(txn.txn())));
+      }
+    }
+    learner.stage = ConnectedLearner.Stage.SYNCING;
+    learner.syncKind = plan.kind();
+    learners.onChanged();
+  }
+}

@@ -1,0 +1,64 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.txn.WriteRequest;
+import java.util.List;
+
+/**
+ * Behavior shared by followers and observers: forwards client requests to the leader, responds to
+ * pings, and detects a leader timeout.
+ */
+final class LearnerToLeaderLink {
+  private final QuorumTimeouts timeouts;
+  private final TouchedSessionSource clients;
+  private long lastHeardMs;
+
+  LearnerToLeaderLink(QuorumTimeouts timeouts, TouchedSessionSource clients, long nowMs) {
+    this.timeouts = timeouts;
+    this.clients = clients;
+    this.lastHeardMs = nowMs;
+  }
+
+  void onHeard(long nowMs) {
+    lastHeardMs = nowMs;
+  }
+
+  List<ZabStep> onTick(boolean hasHistory, long nowMs) {
+    long limitMs = hasHistory ? timeouts.syncMs() : timeouts.initMs();
+    return nowMs - lastHeardMs > limitMs
+        ? List.of(
+            new ZabStep.LeaveRole("no packet from the leader for " + (nowMs - lastHeardMs) + " ms"))
+        : List.of();
+  }
+
+  static List<ZabStep> request(WriteRequest request) {
+    return toLeader(new ZabMessage.Request(request));
+  }
+
+  static List<ZabStep> sync(long sessionId, int cxid) {
+    return toLeader(new ZabMessage.SyncRequest(sessionId, cxid));
+  }
+
+  static List<ZabStep> revalidate(long sessionId, int timeoutMs) {
+    return toLeader(new ZabMessage.Revalidate(sessionId, timeoutMs));
+  }
+
+  /** Handles the leader's messages that carry no transaction. */
+  List<ZabStep> onMessage(ZabMessage message) {
+    if (message instanceof ZabMessage.Ping ping) {
+      return toLeader(new ZabMessage.PingResponse(ping.zxid(), clients.takeTouchedSessions()));
+    } else if (message instanceof ZabMessage.SyncResponse) {
+      return List.of(new ZabStep.SyncDone());
+    } else if (message instanceof ZabMessage.RevalidateResponse response) {
+      return List.of(new ZabStep.SessionRevalidated(response.sessionId(), response.valid()));
+    } else if (message instanceof ZabMessage.UpToDate) {
+      return List.of(); // Apache ZooKeeper's learners also ignore a duplicate UPTODATE
+    }
+    return List.of(
+        new ZabStep.LeaveRole(
+            "unexpected message from the leader: " + message.getClass().getSimpleName()));
+  }
+
+  private static List<ZabStep> toLeader(ZabMessage message) {
+    return List.of(LearnerSync.toLeader(message));
+  }
+}

@@ -1,0 +1,215 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.tree.ZnodeTree;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * Lets a follower serve observers in the leader's place ({@code observerMasterPort}, since 3.6). It
+ * syncs them from its own history, sends INFORM for each commit, and forwards their requests to the
+ * leader. Owned by the ensemble lane.
+ *
+ * <p>The leader responds to each kind of request in order, so one FIFO queue per kind is enough to
+ * route the responses.
+ */
+final class ObserverMaster {
+  private final LearnerTable observers = new LearnerTable();
+  private final LearnerSyncSender syncSender;
+  private final QuorumTimeouts timeouts;
+  private final Deque<Long> syncs = new ArrayDeque<>();
+  private final Deque<Long> revalidations = new ArrayDeque<>();
+  private final Map<Long, Integer> touchedSessions = new HashMap<>();
+
+  /**
+   * Creates an observer master.
+   *
+   * @param configText supplies the config text sent with NEWLEADER
+   */
+  ObserverMaster(
+      QuorumTimeouts timeouts,
+      Supplier<String> configText,
+      ZnodeTree tree,
+      CommittedLog committedLog) {
+    this.timeouts = timeouts;
+    this.syncSender =
+        new LearnerSyncSender(
+            false,
+            ObserverSyncLimits.DEFAULT,
+            configText,
+            tree,
+            committedLog,
+            new OutstandingProposals(),
+            observers);
+  }
+
+  /** Returns the connected observers, for monitoring. */
+  LearnerTable observers() {
+    return observers;
+  }
+
+  /** Handles a message from an observer. */
+  List<ZabStep> onMessage(long connection, ZabMessage message, long epoch, long nowMs) {
+    List<ZabStep> steps = new ArrayList<>(2);
+    if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
+      onObserverInfo(connection, learnerInfo, epoch, nowMs, steps);
+      return steps;
+    }
+    ConnectedLearner observer = observers.find(connection);
+    if (observer == null) {
+      return drop(connection, "the observer did not send OBSERVERINFO first");
+    }
+    observer.lastHeardMs = nowMs;
+    if (message instanceof ZabMessage.Request) {
+      steps.add(LearnerSync.toLeader(message));
+    } else if (message instanceof ZabMessage.PingResponse pingResponse) {
+      touchedSessions.putAll(pingResponse.sessions());
+    } else if (message instanceof ZabMessage.SyncRequest) {
+      syncs.add(connection);
+      steps.add(LearnerSync.toLeader(message));
+    } else if (message instanceof ZabMessage.Revalidate) {
+      revalidations.add(connection);
+      steps.add(LearnerSync.toLeader(message));
+    } else if (message instanceof ZabMessage.AckEpoch ackEpoch
+        && observer.stage == ConnectedLearner.Stage.CONNECTED) {
+      observer.stage = ConnectedLearner.Stage.EPOCH_ACKED;
+      observer.lastZxid = ackEpoch.lastZxid();
+      syncSender.begin(observer, epoch, steps);
+    } else if (message instanceof ZabMessage.Ack) {
+      onAck(observer, steps);
+    } else {
+      return drop(
+          connection,
+          "unexpected message from the observer: " + message.getClass().getSimpleName());
+    }
+    return steps;
+  }
+
+  private void onObserverInfo(
+      long connection,
+      ZabMessage.LearnerInfo learnerInfo,
+      long epoch,
+      long nowMs,
+      List<ZabStep> steps) {
+    if (!learnerInfo.observer() || observers.find(connection) != null) {
+      steps.addAll(
+          drop(
+              connection,
+              "this server is a follower and accepts only observers, each with a single"
+                  + " OBSERVERINFO"));
+      return;
+    }
+    ConnectedLearner previous = observers.findServer(learnerInfo.serverId());
+    if (previous != null) {
+      steps.addAll(drop(previous.connection, previous + " reconnected"));
+    }
+    observers.add(new ConnectedLearner(connection, learnerInfo.serverId(), true, nowMs));
+    send(connection, new ZabMessage.LeaderInfo(epoch), steps);
+  }
+
+  private static void onAck(ConnectedLearner observer, List<ZabStep> steps) {
+    if (observer.stage == ConnectedLearner.Stage.SYNCING) {
+      observer.stage = ConnectedLearner.Stage.SYNCED;
+      send(observer.connection, new ZabMessage.UpToDate(), steps);
+    }
+  }
+
+  /** Handles the result of searching the transaction log for an observer's last zxid. */
+  List<ZabStep> onLogSearched(long connection, boolean found, long epoch) {
+    List<ZabStep> steps = new ArrayList<>();
+    ConnectedLearner observer = observers.find(connection);
+    if (observer != null) {
+      syncSender.onLogSearched(observer, found, epoch, steps);
+    }
+    return steps;
+  }
+
+  /**
+   * Forwards a commit to all observers.
+   *
+   * @param inform the INFORM or INFORMANDACTIVATE message
+   */
+  void onCommitted(ZabMessage inform, List<ZabStep> steps) {
+    if (!observers.observers().isEmpty()) {
+      steps.add(new ZabStep.Send(observers.observers(), inform));
+    }
+  }
+
+  /** Records that a local client is waiting for a SYNC response. */
+  void onLocalSync() {
+    syncs.add(ZabRole.LEADER_CONNECTION);
+  }
+
+  /** Records that a local client is waiting for a REVALIDATE response. */
+  void onLocalRevalidate() {
+    revalidations.add(ZabRole.LEADER_CONNECTION);
+  }
+
+  /**
+   * Forwards a response from the leader to the observer that is waiting for it.
+   *
+   * @return false if the message is for this server
+   */
+  boolean forwardResponse(ZabMessage response, List<ZabStep> steps) {
+    Deque<Long> waiting =
+        response instanceof ZabMessage.SyncResponse
+            ? syncs
+            : response instanceof ZabMessage.RevalidateResponse
+                ? revalidations
+                : new ArrayDeque<>(0);
+    Long connection = waiting.poll();
+    if (connection == null || connection == ZabRole.LEADER_CONNECTION) {
+      return false;
+    }
+    if (observers.find(connection) != null) {
+      send(connection, response, steps);
+    }
+    return true;
+  }
+
+  /** Returns the sessions that observers have reported as touched since the last call. */
+  Map<Long, Integer> takeTouchedSessions() {
+    Map<Long, Integer> taken = new HashMap<>(touchedSessions);
+    touchedSessions.clear();
+    return taken;
+  }
+
+  /** Counts sync progress as a heartbeat from the observer. */
+  void onTransferProgress(long connection, long nowMs) {
+    ConnectedLearner observer = observers.find(connection);
+    if (observer != null) {
+      observer.lastHeardMs = nowMs;
+    }
+  }
+
+  void onClosed(long connection) {
+    observers.remove(connection);
+  }
+
+  /** Pings observers and drops those that have timed out. Called twice per tick. */
+  void onTick(long lastZxid, long nowMs, List<ZabStep> steps) {
+    for (ConnectedLearner observer : observers.all()) {
+      boolean synced = observer.stage == ConnectedLearner.Stage.SYNCED;
+      long timeoutMs = synced ? timeouts.syncMs() : timeouts.initMs() + timeouts.syncMs();
+      if (nowMs - observer.lastHeardMs > timeoutMs) {
+        steps.addAll(
+            drop(observer.connection, observer + " sent no packet for " + timeoutMs + " ms"));
+      } else if (observer.stage.compareTo(ConnectedLearner.Stage.SYNCING) >= 0) {
+        send(observer.connection, new ZabMessage.Ping(lastZxid), steps);
+      }
+    }
+  }
+
+  private List<ZabStep> drop(long connection, String reason) {
+    onClosed(connection);
+    return List.of(new ZabStep.DropLearner(connection, reason));
+  }
+
+  private static void send(long connection, ZabMessage message, List<ZabStep> steps) {
+    steps.add(new ZabStep.Send(List.of(connection), message));
+  }
+}

@@ -1,0 +1,146 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.util.List;
+
+/**
+ * The observer role: logs and applies committed transactions, and acknowledges only NEWLEADER.
+ * Owned by the ensemble lane.
+ */
+public final class ObserverRole implements ZabRole {
+  private final LearnerSync sync;
+  private final LearnerToLeaderLink link;
+  private final LearnerReconfigHandler reconfigHandler;
+  private final CommittedLog committedLog;
+  private boolean txnLogEnabled = true;
+  private long lastZxid;
+
+  /**
+   * Creates the role.
+   *
+   * @param clients supplies the local sessions to report in ping responses
+   * @param nowMs the monotonic clock
+   */
+  public ObserverRole(
+      PeerDiskState diskState,
+      QuorumTimeouts timeouts,
+      CommittedLog committedLog,
+      DataTreeOptions rules,
+      LearnerReconfigHandler reconfigHandler,
+      TouchedSessionSource clients,
+      long nowMs) {
+    this.sync = new LearnerSync(diskState, true, committedLog, rules, reconfigHandler);
+    this.reconfigHandler = reconfigHandler;
+    this.link = new LearnerToLeaderLink(timeouts, clients, nowMs);
+    this.committedLog = committedLog;
+  }
+
+  /**
+   * Persists only snapshots ({@code syncEnabled=false}), at the cost of a longer sync after a
+   * restart. Must be called before the role starts.
+   */
+  public void disableTxnLog() {
+    txnLogEnabled = false;
+    sync.disableTxnLog();
+  }
+
+  /** Starts discovery once the connection to the leader is open. */
+  public List<ZabStep> begin() {
+    return sync.begin();
+  }
+
+  @Override
+  public List<ZabStep> onMessage(
+      long connection, ZabMessage message, long nowMs, long wallClockMs) {
+    link.onHeard(nowMs);
+    if (message instanceof ZabMessage.Ping) {
+      return link.onMessage(message);
+    }
+    if (!sync.isUpToDate()) {
+      List<ZabStep> steps = sync.onMessage(message);
+      lastZxid = sync.lastZxid();
+      return steps;
+    }
+    if (message instanceof ZabMessage.Inform inform) {
+      return onInform(inform.txn());
+    } else if (message instanceof ZabMessage.InformAndActivate inform) {
+      return reconfigHandler.onCommitted(inform.txn(), inform.leader(), onInform(inform.txn()));
+    }
+    return link.onMessage(message);
+  }
+
+  private List<ZabStep> onInform(LoggedTxn txn) {
+    if (txn.zxid() != lastZxid + 1) { // ZOOKEEPER-4925
+      return List.of(
+          new ZabStep.LeaveRole(
+              "zxid out of sequence: transaction "
+                  + Zxid.hex(txn.zxid())
+                  + " was received after "
+                  + Zxid.hex(lastZxid)));
+    }
+    lastZxid = txn.zxid();
+    committedLog.add(txn);
+    ZabStep apply = new ZabStep.Apply(txn);
+    return txnLogEnabled ? List.of(new ZabStep.Log(txn), apply) : List.of(apply);
+  }
+
+  @Override
+  public List<ZabStep> onRequest(WriteRequest request, long wallClockMs) {
+    return LearnerToLeaderLink.request(request);
+  }
+
+  @Override
+  public List<ZabStep> onSync(long sessionId, int cxid) {
+    return LearnerToLeaderLink.sync(sessionId, cxid);
+  }
+
+  @Override
+  public List<ZabStep> onRevalidate(long sessionId, int timeoutMs) {
+    return LearnerToLeaderLink.revalidate(sessionId, timeoutMs);
+  }
+
+  @Override
+  public List<ZabStep> onFsynced(long zxid) {
+    return List.of();
+  }
+
+  @Override
+  public void onTransferProgress(long connection, long nowMs) {
+    link.onHeard(nowMs);
+  }
+
+  @Override
+  public List<ZabStep> onClosed(long connection) {
+    return List.of(new ZabStep.LeaveRole("lost the connection to the leader"));
+  }
+
+  @Override
+  public List<ZabStep> onTick(long nowMs) {
+    return link.onTick(sync.isSynced(), nowMs);
+  }
+
+  @Override
+  public List<ZabStep> onRoleEnded() {
+    return List.of();
+  }
+
+  @Override
+  public void onTreeReplaced() {}
+
+  @Override
+  public int outstanding() {
+    return 0;
+  }
+
+  @Override
+  public ZabPhase phase() {
+    return sync.phase();
+  }
+
+  @Override
+  public String mode() {
+    return "observer";
+  }
+}

@@ -1,0 +1,155 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.txn.PlannedTxn;
+import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The proposals that a leader has not yet committed. Servers acknowledge in zxid order, so one zxid
+ * per server describes everything that it has fsynced.
+ */
+final class OutstandingProposals {
+  private final Deque<Pending> pending = new ArrayDeque<>();
+  private final Map<Long, Long> ackedUpTo = new HashMap<>();
+
+  private record Pending(PlannedTxn txn, JointQuorumVerifier quorumVerifier, long proposedMs) {}
+
+  /**
+   * Adds a proposal.
+   *
+   * @param quorumVerifier the quorum that must acknowledge it
+   */
+  void add(PlannedTxn txn, JointQuorumVerifier quorumVerifier, long nowMs) {
+    pending.add(new Pending(txn, quorumVerifier, nowMs));
+  }
+
+  /**
+   * Moves all outstanding proposals to the quorum of a newly committed config. Voters of the old
+   * config may no longer respond. This is safe because any later leader has the reconfig, which
+   * precedes these proposals, and so also needs a quorum of the new config.
+   */
+  void setQuorumVerifier(JointQuorumVerifier quorumVerifier) {
+    List<Pending> all = List.copyOf(pending);
+    pending.clear();
+    all.forEach(
+        proposal -> pending.add(new Pending(proposal.txn, quorumVerifier, proposal.proposedMs)));
+  }
+
+  int count() {
+    return pending.size();
+  }
+
+  /** Returns all outstanding proposals in zxid order. */
+  List<PlannedTxn> all() {
+    return pending.stream().map(Pending::txn).toList();
+  }
+
+  /** Removes and returns all outstanding proposals. */
+  List<PlannedTxn> drain() {
+    List<PlannedTxn> all = all();
+    pending.clear();
+    return all;
+  }
+
+  /** Discards the ACKs of a disconnected server, which acknowledges again after it reconnects. */
+  void clearAcks(long serverId) {
+    ackedUpTo.remove(serverId);
+  }
+
+  /**
+   * Records that a server has fsynced all proposals up to {@code zxid}.
+   *
+   * @return the newly committed proposals, as for {@link #takeCommitted}
+   */
+  List<PlannedTxn> onAck(long serverId, long zxid) {
+    ackedUpTo.merge(serverId, zxid, Math::max);
+    boolean mayCommit = !pending.isEmpty() && pending.element().txn().zxid() <= zxid;
+    return mayCommit ? takeCommitted() : List.of();
+  }
+
+  /**
+   * Removes and returns the proposals that a quorum has acknowledged, in zxid order. It stops after
+   * a reconfig, which determines whether this server may commit the rest.
+   */
+  List<PlannedTxn> takeCommitted() {
+    List<PlannedTxn> committed = new ArrayList<>();
+    JointQuorumVerifier lastVerifier = null;
+    long ackedZxid = -1;
+    while (!pending.isEmpty()) {
+      Pending first = pending.element();
+      if (first.quorumVerifier != lastVerifier) {
+        lastVerifier = first.quorumVerifier;
+        ackedZxid = ackedByQuorum(lastVerifier);
+      }
+      if (first.txn.zxid() > ackedZxid) {
+        break;
+      }
+      committed.add(pending.remove().txn);
+      if (LearnerReconfigHandler.isReconfig(first.txn.txn())) {
+        break;
+      }
+    }
+    return committed;
+  }
+
+  /**
+   * Returns when the oldest proposal that the server has not acknowledged was made, or the default
+   * if there is none.
+   */
+  long waitingSinceMs(long serverId, long defaultMs) {
+    long acked = ackedUpTo.getOrDefault(serverId, -1L);
+    for (Pending next : pending) {
+      if (next.txn().zxid() > acked) {
+        return next.proposedMs();
+      }
+    }
+    return defaultMs;
+  }
+
+  /**
+   * Returns the server with the highest acknowledged zxid, which loses the fewest proposals as the
+   * next leader, or -1 if none has acknowledged anything.
+   */
+  long mostAdvanced(Collection<Long> serverIds) {
+    long best = -1;
+    long bestZxid = -1;
+    for (long id : serverIds) {
+      long acked = ackedUpTo.getOrDefault(id, -1L);
+      if (acked > bestZxid) {
+        best = id;
+        bestZxid = acked;
+      }
+    }
+    return best;
+  }
+
+  /** Returns the highest zxid that a quorum has acknowledged. */
+  private long ackedByQuorum(JointQuorumVerifier quorumVerifier) {
+    long best = -1;
+    for (long candidate : ackedUpTo.values()) {
+      if (candidate > best && quorumVerifier.isQuorum(serversWith(candidate))) {
+        best = candidate;
+      }
+    }
+    return best;
+  }
+
+  private Set<Long> serversWith(long zxid) {
+    Set<Long> servers = new HashSet<>();
+    ackedUpTo.forEach(
+        (server, acked) -> {
+          if (acked >= zxid) {
+            servers.add(server);
+          }
+        });
+    return servers;
+  }
+}

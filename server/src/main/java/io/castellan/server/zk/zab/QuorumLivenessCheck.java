@@ -1,0 +1,61 @@
+package io.castellan.server.zk.zab;
+
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that a leader still has a live quorum, and finds learners that have timed out. Owned by
+ * the ensemble lane.
+ */
+final class QuorumLivenessCheck {
+  private final long serverId;
+  private final QuorumTimeouts timeouts;
+  private final LeaderReconfigHandler quorumConfig;
+  private final LearnerTable learners;
+  private final OutstandingProposals proposals;
+  private boolean checkThisHeartbeat;
+
+  QuorumLivenessCheck(
+      long serverId,
+      QuorumTimeouts timeouts,
+      LeaderReconfigHandler quorumConfig,
+      LearnerTable learners,
+      OutstandingProposals proposals) {
+    this.serverId = serverId;
+    this.timeouts = timeouts;
+    this.quorumConfig = quorumConfig;
+    this.learners = learners;
+    this.proposals = proposals;
+  }
+
+  /** Returns the reason to drop a learner, or null if it is healthy. */
+  @Nullable String dropReason(ConnectedLearner learner, long nowMs) {
+    boolean synced = learner.stage == ConnectedLearner.Stage.SYNCED;
+    long timeoutMs = synced ? timeouts.syncMs() : timeouts.initMs() + timeouts.syncMs();
+    if (nowMs - learner.lastHeardMs > timeoutMs) {
+      return learner + " sent no packet for " + timeoutMs + " ms";
+    }
+    // For proposals made before the learner synced, the timeout starts when it synced.
+    long waitingSinceMs =
+        Math.max(learner.syncedMs, proposals.waitingSinceMs(learner.serverId, nowMs));
+    if (synced && !learner.observer && nowMs - waitingSinceMs > timeouts.syncMs()) {
+      return learner + " did not acknowledge a proposal within " + timeoutMs + " ms";
+    }
+    return null;
+  }
+
+  /** Called on every heartbeat. Checks the quorum on every second call, which is once per tick. */
+  void check(long nowMs, List<ZabStep> steps) {
+    checkThisHeartbeat = !checkThisHeartbeat;
+    if (checkThisHeartbeat) {
+      Set<Long> alive = learners.syncedIds(nowMs - timeouts.syncMs());
+      alive.add(serverId);
+      if (!quorumConfig.quorumVerifier().isQuorum(alive)) {
+        steps.add(
+            new ZabStep.LeaveRole(
+                "lost the quorum, servers heard from within syncLimit: " + alive));
+      }
+    }
+  }
+}

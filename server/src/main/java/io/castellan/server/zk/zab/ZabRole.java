@@ -1,0 +1,99 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.txn.WriteRequest;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A server's current role in the ensemble, as a state machine that turns events into steps. Owned
+ * by the ensemble lane.
+ */
+public sealed interface ZabRole
+    permits StandaloneRole, LookingRole, LeaderRole, FollowerRole, ObserverRole {
+  /** The ID of a learner's connection to its leader. */
+  long LEADER_CONNECTION = 0;
+
+  /**
+   * Handles a write from a local client.
+   *
+   * @param wallClockMs milliseconds since the Unix epoch
+   */
+  List<ZabStep> onRequest(WriteRequest request, long wallClockMs);
+
+  /** Handles a sync request from a local client. */
+  List<ZabStep> onSync(long sessionId, int cxid);
+
+  /**
+   * Revalidates the session of a reconnecting client. {@link ZabStep.SessionRevalidated} reports
+   * the result.
+   */
+  List<ZabStep> onRevalidate(long sessionId, int timeoutMs);
+
+  /**
+   * Handles a completed fsync of the local transaction log.
+   *
+   * @param zxid the last transaction that is now durable
+   */
+  List<ZabStep> onFsynced(long zxid);
+
+  /**
+   * Handles a message from a peer.
+   *
+   * @param connection the connection it arrived on; {@link #LEADER_CONNECTION} for a message from
+   *     the leader
+   * @param nowMs the monotonic clock
+   * @param wallClockMs milliseconds since the Unix epoch
+   */
+  List<ZabStep> onMessage(long connection, ZabMessage message, long nowMs, long wallClockMs);
+
+  /**
+   * Handles the result of searching the transaction log for a learner's last zxid.
+   *
+   * @param found whether the zxid is in the log and all later transactions can be read
+   */
+  default List<ZabStep> onLogSearched(long connection, boolean found) {
+    return List.of();
+  }
+
+  /**
+   * Records progress in the transfer of a large message, which counts as a heartbeat.
+   *
+   * @param connection as for {@link #onMessage}
+   */
+  default void onTransferProgress(long connection, long nowMs) {}
+
+  /** Handles a closed peer connection. */
+  List<ZabStep> onClosed(long connection);
+
+  /** Checks timeouts and sends pings. Called twice per tick. */
+  List<ZabStep> onTick(long nowMs);
+
+  /**
+   * Returns the steps that bring the tree up to the end of the log, because a vote carries the last
+   * logged zxid (Zab 1.0). Called after the role has ended and the log is fsynced.
+   */
+  List<ZabStep> onRoleEnded();
+
+  /** Continues from the zxid of a replaced tree. No proposal may be outstanding. */
+  void onTreeReplaced();
+
+  /** Returns whether this server is responsible for expiring sessions. */
+  default boolean expiresSessions() {
+    return false;
+  }
+
+  default ZabPhase phase() {
+    return ZabPhase.BROADCAST;
+  }
+
+  /** Returns the connected learners for monitoring, or null if this role has none. */
+  default @Nullable LearnerTable learners() {
+    return null;
+  }
+
+  /** Returns the number of transactions that are logged or being logged but not yet committed. */
+  int outstanding();
+
+  /** Returns the role's name as the four-letter words report it. */
+  String mode();
+}

@@ -1,0 +1,406 @@
+package io.castellan.server.zk.zab.election;
+
+import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
+import io.castellan.zk.protocol.quorum.ElectionMessage;
+import io.castellan.zk.protocol.quorum.PeerState;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One server's side of fast leader election, as a state machine that is reused for successive
+ * elections. {@link #lookForLeader} starts an election and must be called first; a step with a
+ * result ends it. Owned by the ensemble lane.
+ *
+ * <p>Outgoing notifications are returned as values. The driver calls {@link #onTimer} at {@link
+ * #deadlineMs}. The driver also compares the configs carried by notifications, and restarts the
+ * election with a new {@link ElectionCandidateState} when a newer config lists different servers.
+ */
+public final class FastLeaderElection {
+  /** The deadline value when no timer is pending. */
+  public static final long NO_DEADLINE = Long.MAX_VALUE;
+
+  private final long serverId;
+  private final ElectionTimeouts timeouts;
+  private final ReceivedVotes roundVotes = new ReceivedVotes();
+
+  /** Votes of servers that are FOLLOWING or LEADING, from any round. */
+  private final ReceivedVotes outOfElectionVotes = new ReceivedVotes();
+
+  private final NonVoterResponseThrottle nonVoterThrottle = new NonVoterResponseThrottle();
+
+  /** Voters that could not be reached in this election. */
+  private final Set<Long> unreachable = new HashSet<>();
+
+  /**
+   * Reachable servers that have no vote in their own config but do in a proposed config that they
+   * have not seen. They follow any leader and their ACKs then count, so the election does not wait
+   * for a vote that will never arrive.
+   */
+  private final Set<Long> nonVoting = new HashSet<>();
+
+  /** The currentEpoch that each voter reported when it last voted for itself. */
+  private final Map<Long, Long> historyEpochs = new HashMap<>();
+
+  /** When each voter last sent a LOOKING notification. */
+  private final Map<Long, Long> lastLookingMs = new HashMap<>();
+
+  private ElectionCandidateState candidateState;
+  private Vote ownVote = Vote.NONE;
+  private PeerState state = PeerState.LOOKING;
+  private Vote vote = Vote.NONE;
+
+  /** Whether the leader was chosen by this round's votes and is not yet established. */
+  private boolean awaitingEstablishment;
+
+  private long round;
+  private long resendMs;
+  private long resendAtMs = NO_DEADLINE;
+  private long finalizeAtMs = NO_DEADLINE;
+
+  /**
+   * Creates the state machine without starting an election.
+   *
+   * @param candidateState the same state as for the first {@link #lookForLeader}
+   */
+  public FastLeaderElection(
+      long serverId, ElectionCandidateState candidateState, ElectionTimeouts timeouts) {
+    this.serverId = serverId;
+    this.candidateState = candidateState;
+    this.timeouts = timeouts;
+  }
+
+  public PeerState state() {
+    return state;
+  }
+
+  /** Returns the best vote seen so far while LOOKING, and the winning vote afterwards. */
+  public Vote vote() {
+    return vote;
+  }
+
+  /** Returns the current round, or the round in which the election was decided. */
+  public long round() {
+    return round;
+  }
+
+  /** Returns when {@link #onTimer} is due, or {@link #NO_DEADLINE}. */
+  public long deadlineMs() {
+    return Math.min(resendAtMs, finalizeAtMs);
+  }
+
+  /** Starts an election. */
+  public ElectionStep lookForLeader(ElectionCandidateState newState, long nowMs) {
+    candidateState = newState;
+    boolean votes = !newState.observer() && newState.quorumVerifier().mayLead(serverId);
+    ownVote = votes ? new Vote(serverId, newState.lastZxid(), newState.currentEpoch()) : Vote.NONE;
+    state = PeerState.LOOKING;
+    round++;
+    roundVotes.clear();
+    outOfElectionVotes.clear();
+    unreachable.clear();
+    nonVoting.clear();
+    resendMs = timeouts.minResendMs();
+    resendAtMs = nowMs + resendMs;
+    List<OutboundNotification> notifications = propose(ownVote);
+    updateFinalizeDeadline(nowMs);
+    return step(notifications, null);
+  }
+
+  /**
+   * Updates the vote with the established leader's epoch, so that late servers receive the same
+   * result from every member of the quorum.
+   */
+  public void onEpochEstablished(long epoch) {
+    if (state != PeerState.LOOKING) {
+      awaitingEstablishment = false;
+      vote = new Vote(vote.leader(), vote.zxid(), epoch);
+    }
+  }
+
+  /**
+   * Returns whether this server was elected but its voters changed their votes before it was
+   * established, for example because a server with a higher ID just started. They now follow
+   * another leader, so waiting for them would waste all of {@code initLimit}.
+   */
+  public boolean isAbandoned() {
+    return state == PeerState.LEADING && awaitingEstablishment && !hasQuorum();
+  }
+
+  /** Updates the quorum verifier and the config sent in notifications after a reconfig. */
+  public void onReconfigured(JointQuorumVerifier quorumVerifier, String config) {
+    candidateState =
+        new ElectionCandidateState(
+            quorumVerifier,
+            candidateState.lastZxid(),
+            candidateState.currentEpoch(),
+            candidateState.observer(),
+            config);
+  }
+
+  /**
+   * Accepts a leader without an election, because the previous leader designated it in a committed
+   * reconfig.
+   *
+   * @param newState this server's current state
+   */
+  public ElectionStep designateLeader(ElectionCandidateState newState, long leader) {
+    candidateState = newState;
+    ownVote = Vote.NONE;
+    return step(List.of(), finish(new Vote(leader, newState.lastZxid(), newState.currentEpoch())));
+  }
+
+  /**
+   * Handles a notification from another server.
+   *
+   * @param from the sender's server ID, as identified by the connection
+   */
+  public ElectionStep onMessage(long from, ElectionMessage message, long nowMs) {
+    unreachable.remove(from);
+    if (!candidateState.quorumVerifier().isVoter(from)) {
+      // An observer or a joining server gets a response, but its vote does not count.
+      OutboundNotification response = notificationTo(from);
+      return nonVoterThrottle.tryAcquire(response, nowMs)
+          ? step(List.of(response), null)
+          : ElectionStep.NONE;
+    }
+    if (message.state() == PeerState.LOOKING) {
+      lastLookingMs.put(from, nowMs);
+      if (message.leader() == from) {
+        historyEpochs.put(from, message.peerEpoch());
+      }
+    }
+    if (state != PeerState.LOOKING) {
+      return message.state() == PeerState.LOOKING
+          ? respondToLookingServer(from, message)
+          : ElectionStep.NONE;
+    }
+    if (!candidateState.quorumVerifier().isVoter(message.leader())) {
+      return message.state() == PeerState.LOOKING ? onNonVoting(from, nowMs) : ElectionStep.NONE;
+    }
+    if (!isBehind(message)) {
+      resendAtMs = nowMs + resendMs;
+    }
+    return switch (message.state()) {
+      case LOOKING -> onLooking(from, message, nowMs);
+      case FOLLOWING, LEADING -> step(List.of(), onDecidedVote(from, message));
+      case OBSERVING -> ElectionStep.NONE;
+    };
+  }
+
+  /**
+   * Returns whether the sender has not yet received this server's vote, which it would otherwise
+   * have adopted. Its notifications must not postpone the resend timer, or a sender that resends
+   * equally often would never receive the better vote.
+   */
+  private boolean isBehind(ElectionMessage message) {
+    return message.state() == PeerState.LOOKING
+        && message.round() == round
+        && beats(vote, voteOf(message));
+  }
+
+  /**
+   * Records that a voter is unreachable and so will not send a better vote. If all voters that do
+   * not agree yet are unreachable, the finalize wait is skipped.
+   */
+  public ElectionStep onUnreachable(long serverId, long nowMs) {
+    if (!candidateState.quorumVerifier().isVoter(serverId)) {
+      return ElectionStep.NONE; // a non-voter that has disconnected
+    }
+    unreachable.add(serverId);
+    if (state != PeerState.LOOKING || finalizeAtMs == NO_DEADLINE) {
+      return ElectionStep.NONE;
+    }
+    finalizeAtMs = Math.min(finalizeAtMs, finalizeDeadlineMs(nowMs));
+    return step(List.of(), null);
+  }
+
+  /** Finalizes the election or resends the vote, whichever is due. */
+  public ElectionStep onTimer(long nowMs) {
+    if (nowMs >= finalizeAtMs) {
+      ZabElectionResult result = finish(vote);
+      awaitingEstablishment = true;
+      return step(List.of(), result);
+    }
+    if (nowMs < resendAtMs) {
+      return ElectionStep.NONE;
+    }
+    resendMs = Math.min(2 * resendMs, timeouts.maxResendMs());
+    resendAtMs = nowMs + resendMs;
+    return step(notifyAllVoters(), null);
+  }
+
+  /**
+   * Returns the currentEpoch that a voter reported when it last voted for itself, or -1 if it never
+   * has.
+   */
+  public long historyEpoch(long serverId) {
+    return historyEpochs.getOrDefault(serverId, -1L);
+  }
+
+  /** Returns whether the voter sent a LOOKING notification at or after {@code sinceMs}. */
+  public boolean wasLookingSince(long serverId, long sinceMs) {
+    return lastLookingMs.getOrDefault(serverId, Long.MIN_VALUE) >= sinceMs;
+  }
+
+  static Vote voteOf(ElectionMessage message) {
+    return new Vote(message.leader(), message.zxid(), message.peerEpoch());
+  }
+
+  /** Sends the election result to a server that is still LOOKING, or LOOKING again. */
+  private ElectionStep respondToLookingServer(long from, ElectionMessage message) {
+    if (message.round() == round) {
+      roundVotes.put(from, message);
+    }
+    return step(List.of(notificationTo(from)), null);
+  }
+
+  private ElectionStep onLooking(long from, ElectionMessage message, long nowMs) {
+    if (message.round() < round) {
+      // The sender is in an earlier round, so its vote does not count until it catches up.
+      return step(List.of(notificationTo(from)), null);
+    }
+    if (ownVote.zxid() == -1 || message.zxid() == -1) {
+      return ElectionStep.NONE;
+    }
+    Vote received = voteOf(message);
+    List<OutboundNotification> notifications = List.of();
+    if (message.round() > round) {
+      round = message.round();
+      roundVotes.clear();
+      notifications = propose(beats(received, ownVote) ? received : ownVote);
+    } else if (beats(received, vote)) {
+      notifications = propose(received);
+    }
+    roundVotes.put(from, message);
+    updateFinalizeDeadline(nowMs);
+    return step(notifications, null);
+  }
+
+  private ElectionStep onNonVoting(long from, long nowMs) {
+    if (candidateState.quorumVerifier().mayLead(from) || !nonVoting.add(from)) {
+      return ElectionStep.NONE;
+    }
+    updateFinalizeDeadline(nowMs);
+    return step(List.of(), null);
+  }
+
+  /**
+   * Handles a vote from a FOLLOWING or LEADING server. The leader is accepted once a quorum follows
+   * it and it confirms that it is LEADING.
+   */
+  private @Nullable ZabElectionResult onDecidedVote(long from, ElectionMessage message) {
+    if (message.round() == round) {
+      roundVotes.put(from, message);
+      if (isEstablished(roundVotes, message)) {
+        return finish(voteOf(message));
+      }
+    }
+    outOfElectionVotes.put(from, message);
+    if (isEstablished(outOfElectionVotes, message)) {
+      round = message.round();
+      return finish(voteOf(message));
+    }
+    return null;
+  }
+
+  private boolean isEstablished(ReceivedVotes votes, ElectionMessage message) {
+    boolean leaderConfirmed =
+        message.leader() == serverId
+            ? message.round() == round
+            : votes.hasLeading(message.leader());
+    return leaderConfirmed
+        && candidateState.quorumVerifier().isCurrentQuorum(votes.agreeing(message));
+  }
+
+  /** Adopts a vote and sends it to all voters. */
+  private List<OutboundNotification> propose(Vote proposed) {
+    vote = proposed;
+    finalizeAtMs = NO_DEADLINE;
+    if (candidateState.quorumVerifier().isVoter(serverId)
+        && !candidateState.observer()
+        && ownVote.zxid() != -1) {
+      roundVotes.put(serverId, vote, round);
+    }
+    return notifyAllVoters();
+  }
+
+  /**
+   * Starts the wait for a better vote when a quorum agrees, and cancels it when the quorum is lost.
+   */
+  private void updateFinalizeDeadline(long nowMs) {
+    if (!hasQuorum()) {
+      finalizeAtMs = NO_DEADLINE;
+    } else {
+      finalizeAtMs = Math.min(finalizeAtMs, finalizeDeadlineMs(nowMs));
+    }
+  }
+
+  private boolean hasQuorum() {
+    Set<Long> agreeing = new HashSet<>(roundVotes.agreeing(vote, round));
+    agreeing.addAll(nonVoting);
+    return candidateState.quorumVerifier().isQuorum(agreeing);
+  }
+
+  /**
+   * Skips the finalize wait if every voter agrees or is unreachable. Apache ZooKeeper always waits.
+   */
+  private long finalizeDeadlineMs(long nowMs) {
+    Set<Long> accountedFor = new HashSet<>(roundVotes.agreeing(vote, round));
+    accountedFor.addAll(unreachable);
+    boolean all = accountedFor.containsAll(candidateState.quorumVerifier().voters());
+    return all ? nowMs : nowMs + timeouts.finalizeWaitMs();
+  }
+
+  private ZabElectionResult finish(Vote winner) {
+    vote = winner;
+    awaitingEstablishment = false;
+    resendAtMs = NO_DEADLINE;
+    finalizeAtMs = NO_DEADLINE;
+    if (winner.leader() == serverId) {
+      state = PeerState.LEADING;
+    } else {
+      // A server that is not yet in the config becomes a non-voting follower.
+      state = candidateState.observer() ? PeerState.OBSERVING : PeerState.FOLLOWING;
+    }
+    return new ZabElectionResult(state, vote, round);
+  }
+
+  /** Compares two votes. A server of weight 0 votes but is never voted for. */
+  private boolean beats(Vote challenger, Vote current) {
+    return candidateState.quorumVerifier().weight(challenger.leader()) != 0
+        && challenger.beats(current);
+  }
+
+  private List<OutboundNotification> notifyAllVoters() {
+    List<OutboundNotification> notifications = new ArrayList<>();
+    for (long voter : candidateState.quorumVerifier().voters()) {
+      if (voter != serverId) {
+        notifications.add(notificationTo(voter));
+      }
+    }
+    return notifications;
+  }
+
+  private OutboundNotification notificationTo(long to) {
+    return new OutboundNotification(
+        to,
+        new ElectionMessage(
+            state,
+            vote.leader(),
+            vote.zxid(),
+            round,
+            vote.peerEpoch(),
+            ElectionMessage.VERSION,
+            candidateState.config()));
+  }
+
+  private static ElectionStep step(
+      List<OutboundNotification> notifications, @Nullable ZabElectionResult result) {
+    return new ElectionStep(notifications, result);
+  }
+}

@@ -1,0 +1,24 @@
+package io.castellan.server.zk.zab.election;
+
+/**
+ * A vote in leader election.
+ *
+ * @param leader the proposed leader's server ID
+ * @param zxid the last zxid in the proposed leader's log
+ * @param peerEpoch the proposed leader's currentEpoch
+ */
+public record Vote(long leader, long zxid, long peerEpoch) {
+  /** The initial vote of a server that cannot vote for itself. Every other vote beats it. */
+  public static final Vote NONE = new Vote(Long.MIN_VALUE, Long.MIN_VALUE, Long.MIN_VALUE);
+
+  /** Returns whether this vote wins, comparing the epoch, then the zxid, then the server ID. */
+  public boolean beats(Vote other) {
+    if (peerEpoch != other.peerEpoch) {
+      return peerEpoch > other.peerEpoch;
+    }
+    if (zxid != other.zxid) {
+      return zxid > other.zxid;
+    }
+    return leader > other.leader;
+  }
+}

@@ -1,0 +1,81 @@
+package io.castellan.server.zk.zab.quorum;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Checks for a quorum of the active config and, while a reconfig is pending, of the proposed config
+ * as well. Immutable.
+ */
+public final class JointQuorumVerifier {
+  private final List<ZabQuorumVerifier> verifiers;
+  private final Set<Long> voters;
+
+  private JointQuorumVerifier(List<ZabQuorumVerifier> verifiers) {
+    this.verifiers = verifiers;
+    Set<Long> all = new TreeSet<>(); // sorted, to keep simulations deterministic
+    verifiers.forEach(verifier -> all.addAll(verifier.voters()));
+    this.voters = Collections.unmodifiableSet(all);
+  }
+
+  /** Returns a verifier for a single config. */
+  public static JointQuorumVerifier of(ZabQuorumVerifier current) {
+    return new JointQuorumVerifier(List.of(current));
+  }
+
+  /** Returns a verifier that requires a quorum of both configs. */
+  public static JointQuorumVerifier between(ZabQuorumVerifier current, ZabQuorumVerifier next) {
+    return new JointQuorumVerifier(List.of(current, next));
+  }
+
+  /** Returns the servers that vote in either config. */
+  public Set<Long> voters() {
+    return voters;
+  }
+
+  /** Returns whether the server votes in either config. */
+  public boolean isVoter(long serverId) {
+    return voters.contains(serverId);
+  }
+
+  /**
+   * Returns whether the server may be elected. A server that votes only in the proposed config
+   * cannot vote for itself, because the other servers could never agree on it.
+   */
+  public boolean mayLead(long serverId) {
+    return verifiers.get(0).voters().contains(serverId);
+  }
+
+  /**
+   * Returns the server's highest weight in either config, or 0 if it may not be elected. A server
+   * that gains weight only in the proposed config may have the most recent log of the transactions
+   * committed under that config.
+   */
+  public long weight(long serverId) {
+    return mayLead(serverId)
+        ? verifiers.stream().mapToLong(verifier -> verifier.weight(serverId)).max().orElse(0)
+        : 0;
+  }
+
+  /**
+   * Returns whether the servers are a quorum of the active config. This suffices to join an
+   * established leader: had the proposed config been committed, a quorum of the active config would
+   * know it and would have elected no leader without it. Otherwise the only server that saw a
+   * proposed config would wait forever for the others to vote under it.
+   */
+  public boolean isCurrentQuorum(Set<Long> serverIds) {
+    return verifiers.get(0).isQuorum(serverIds);
+  }
+
+  /** Returns whether the servers are a quorum of every config. */
+  public boolean isQuorum(Set<Long> serverIds) {
+    for (ZabQuorumVerifier verifier : verifiers) {
+      if (!verifier.isQuorum(serverIds)) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

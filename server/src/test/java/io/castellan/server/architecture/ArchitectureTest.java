@@ -1,0 +1,328 @@
+package io.castellan.server.architecture;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.lang.ArchCondition;
+import com.tngtech.archunit.lang.ArchRule;
+import io.castellan.server.Castellan;
+import io.castellan.server.kafka.log.PartitionLog;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Timer;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.spi.ToolProvider;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Enforces the dependency rules between packages.
+ *
+ * <p>A rule must not pass merely because it matches nothing. Every package that a rule names must
+ * exist, and every rule comes with a violating class that it must reject.
+ */
+class ArchitectureTest {
+  private static final String ROOT = "io.castellan.";
+
+  private static final JavaClasses PRODUCTION =
+      new ClassFileImporter()
+          .withImportOption(new ImportOption.DoNotIncludeTests())
+          .importPackages("io.castellan");
+
+  /**
+   * An architecture rule and an example that violates it.
+   *
+   * @param violation the classes that break the rule, each given as its package and body
+   */
+  record Rule(String reason, ArchRule check, List<Example> violation) {
+    Rule(String reason, ArchRule check, String examplePackage, String exampleBody) {
+      this(reason, check, List.of(new Example(examplePackage, exampleBody)));
+    }
+
+    @Override
+    public String toString() {
+      return reason;
+    }
+  }
+
+  /** A class named {@code Example} in a package below {@code io.castellan}. */
+  record Example(String packageName, String body) {}
+
+  @ParameterizedTest
+  @MethodSource("rules")
+  void productionCodeFollowsRule(Rule rule) {
+    rule.check().because(rule.reason()).check(PRODUCTION);
+  }
+
+  @ParameterizedTest
+  @MethodSource("rules")
+  void ruleRejectsViolation(Rule rule, @TempDir Path directory) throws IOException {
+    assertTrue(rule.check().evaluate(compile(rule.violation(), directory)).hasViolation());
+  }
+
+  static Stream<Rule> rules() {
+    return Stream.of(layers(), cores(), threads()).flatMap(List::stream);
+  }
+
+  private static List<Rule> layers() {
+    return List.of(
+        new Rule(
+            "the protocol modules only convert between bytes and records",
+            classes()
+                .that(in("zk.protocol", "kafka.protocol"))
+                .and()
+                .resideOutsideOfPackage("..protocol.net..")
+                .should()
+                .onlyDependOnClassesThat(
+                    in("zk.protocol", "kafka.protocol")
+                        .or(
+                            resideInAnyPackage(
+                                "java..",
+                                "io.netty.buffer..",
+                                "io.netty.util..",
+                                "org.jspecify..",
+                                "com.github.luben.zstd..",
+                                "org.xerial.snappy..",
+                                "net.jpountz.."))),
+            "zk.protocol",
+            "io.netty.channel.Channel channel;"),
+        forbid("the protocol modules are independent", "zk.protocol", "kafka.protocol"),
+        forbid("the protocol modules are independent", "kafka.protocol", "zk.protocol"),
+        forbid("the ZooKeeper server is independent of the broker", "server.zk", "server.kafka"),
+        forbid("the broker works with any ZooKeeper server", "server.kafka", "server.zk"),
+        new Rule(
+            "the packages that both servers share depend on neither",
+            noClasses()
+                .that(
+                    in(
+                        "server.auth",
+                        "server.config",
+                        "server.derived",
+                        "server.http",
+                        "server.lane",
+                        "server.lifecycle",
+                        "server.logging",
+                        "server.metrics",
+                        "server.net",
+                        "server.storage",
+                        "server.tls",
+                        "server.zkclient"))
+                .should()
+                .dependOnClassesThat(in("server.zk", "server.kafka")),
+            dependency("server.net", "server.kafka")),
+        forbid(
+            "the log layer is independent of replication",
+            "server.kafka.log",
+            "server.kafka.partition"),
+        new Rule(
+            "a log belongs to its storage lane, so handlers on event loops read its LogView",
+            noClasses()
+                .that(in("server.kafka.handler"))
+                .should()
+                .dependOnClassesThat(belongToAnyOf(PartitionLog.class)),
+            "server.kafka.handler",
+            PartitionLog.class.getName() + " log;"),
+        new Rule(
+            "a Kafka message only declares its fields and versions",
+            classes()
+                .that(in("kafka.protocol.message"))
+                .and()
+                .areTopLevelClasses()
+                .should(
+                    ArchCondition.from(
+                        describe("hold records only", ArchitectureTest::holdsRecordsOnly))),
+            "kafka.protocol.message",
+            "void send() {}"),
+        new Rule(
+            "packages have no cycles",
+            slices().matching(ROOT + "(**)").should().beFreeOfCycles(),
+            List.of(
+                new Example("server.net", ROOT + "server.lane.Example lane;"),
+                new Example("server.lane", ROOT + "server.net.Example net;"))),
+        new Rule(
+            "Apache Kafka and ZooKeeper are test dependencies only",
+            noClasses().should().dependOnClassesThat().resideInAPackage("org.apache.."),
+            "server.zkclient",
+            "org.apache.kafka.common.Uuid id;"),
+        new Rule(
+            "MapDB holds derived state only",
+            noClasses()
+                .that(not(in("server.derived")))
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("org.mapdb.."),
+            "server.kafka.log",
+            "org.mapdb.DB store;"));
+  }
+
+  /** The core packages are pure state machines, which makes the seeded simulations repeatable. */
+  private static List<Rule> cores() {
+    DescribedPredicate<JavaClass> cores =
+        in(
+            "server.zk.tree",
+            "server.zk.txn",
+            "server.zk.zab",
+            "server.kafka.replication.core",
+            "server.kafka.controller.core",
+            "server.kafka.metadata",
+            "server.kafka.group",
+            "server.kafka.share.partition",
+            "server.kafka.share.coordinator",
+            "server.kafka.txn.core");
+    DescribedPredicate<JavaClass> harmless =
+        describe(
+            "are plain values or exceptions",
+            type ->
+                type.isEquivalentTo(java.io.Serializable.class)
+                    || type.isEquivalentTo(TimeUnit.class)
+                    || type.isAssignableTo(IOException.class)
+                    || type.isAssignableTo(UncheckedIOException.class));
+    return List.of(
+        new Rule(
+            "core state machines do no I/O and use no executors",
+            noClasses()
+                .that(cores)
+                .should()
+                .dependOnClassesThat(
+                    resideInAnyPackage(
+                            "io.netty.channel..",
+                            "java.io..",
+                            "java.nio.file..",
+                            "java.nio.channels..",
+                            "java.util.concurrent..")
+                        .or(in("server.lane", "server.net", "server.storage"))
+                        .and(not(harmless))),
+            "server.zk.tree",
+            "java.nio.file.Path file;"),
+        new Rule(
+            "core state machines have no thread, clock or random generator of their own",
+            noClasses()
+                .that(cores)
+                .should()
+                .dependOnClassesThat(
+                    belongToAnyOf(Thread.class, Random.class, SecureRandom.class, Clock.class)),
+            "server.kafka.group",
+            "java.util.Random random;"),
+        new Rule(
+            "core state machines receive time and randomness as arguments",
+            noClasses()
+                .that(cores)
+                .should()
+                .callMethod(System.class, "currentTimeMillis")
+                .orShould()
+                .callMethod(System.class, "nanoTime")
+                .orShould()
+                .callMethod(Math.class, "random"),
+            "server.zk.txn",
+            "long now = System.nanoTime();"));
+  }
+
+  /** Every mutable object belongs to one lane or event loop, and only those have threads. */
+  private static List<Rule> threads() {
+    // Castellan registers the JVM's shutdown hook, which has to be a Thread.
+    DescribedPredicate<JavaClass> others =
+        not(in("server.lane", "server.net").or(belongToAnyOf(Castellan.class)));
+    return List.of(
+        new Rule(
+            "only lanes and event loops create threads",
+            noClasses()
+                .that(others)
+                .should()
+                .callConstructorWhere(
+                    describe(
+                        "the target is a Thread",
+                        call -> call.getTargetOwner().isAssignableTo(Thread.class))),
+            "server.kafka.log",
+            "Object thread = new Thread(null, null, \"name\");"),
+        new Rule(
+            "only lanes and event loops use thread pools",
+            noClasses()
+                .that(others)
+                .should()
+                .dependOnClassesThat(
+                    belongToAnyOf(
+                        Executors.class,
+                        ThreadPoolExecutor.class,
+                        ForkJoinPool.class,
+                        Timer.class)),
+            "server.kafka.log",
+            "Object pool = java.util.concurrent.Executors.newCachedThreadPool();"),
+        new Rule(
+            "threads exchange messages instead of sharing locks",
+            noClasses()
+                .that(others)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("java.util.concurrent.locks.."),
+            "server.kafka.log",
+            "java.util.concurrent.locks.Lock lock;"));
+  }
+
+  private static Rule forbid(String reason, String from, String to) {
+    return new Rule(
+        reason + " (" + from + " must not use " + to + ")",
+        noClasses().that(in(from)).should().dependOnClassesThat(in(to)),
+        dependency(from, to));
+  }
+
+  private static List<Example> dependency(String from, String to) {
+    return List.of(new Example(from, ROOT + to + ".Example used;"), new Example(to, ""));
+  }
+
+  /** Matches these packages below {@code io.castellan} and their subpackages, which must exist. */
+  private static DescribedPredicate<JavaClass> in(String... packages) {
+    List<String> patterns = Stream.of(packages).map(name -> ROOT + name + "..").toList();
+    for (String pattern : patterns) {
+      assertFalse(PRODUCTION.that(resideInAnyPackage(pattern)).isEmpty(), "no package " + pattern);
+    }
+    return resideInAnyPackage(patterns.toArray(String[]::new));
+  }
+
+  private static boolean holdsRecordsOnly(JavaClass type) {
+    return type.isRecord()
+        || type.isEnum()
+        || type.getMethods().stream().allMatch(method -> method.getName().startsWith("lambda"));
+  }
+
+  private static JavaClasses compile(List<Example> examples, Path directory) throws IOException {
+    Path classes = directory.resolve("classes");
+    List<String> arguments = new ArrayList<>(List.of("-proc:none", "-d", classes.toString()));
+    for (Example example : examples) {
+      Path source =
+          Files.createDirectory(directory.resolve(example.packageName())).resolve("Example.java");
+      Files.writeString(
+          source,
+          "package %s%s; public class Example { %s }"
+              .formatted(ROOT, example.packageName(), example.body()));
+      arguments.add(source.toString());
+    }
+    ToolProvider javac = ToolProvider.findFirst("javac").orElseThrow();
+    assertEquals(0, javac.run(System.out, System.err, arguments.toArray(String[]::new)));
+    return new ClassFileImporter().importPath(classes);
+  }
+}

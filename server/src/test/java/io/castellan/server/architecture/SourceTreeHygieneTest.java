@@ -1,0 +1,199 @@
+package io.castellan.server.architecture;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Source tree checks that the compiler cannot make. The search patterns are split into pieces so
+ * that this file does not match them.
+ */
+class SourceTreeHygieneTest {
+  private static final Path ROOT = root();
+  private static final Set<String> TOP_LEVEL =
+      Set.of(
+          "LICENSE",
+          "README.md",
+          "bin",
+          "compat-tests",
+          "config",
+          "docs",
+          "kafka-protocol",
+          "pom.xml",
+          "server",
+          "testkit",
+          "zk-protocol");
+  private static final Set<String> GENERATED_DIRS = Set.of("target", "conf", "data", "logs");
+
+  @Test
+  void topLevelHasNoUnexpectedEntries() throws IOException {
+    Set<String> found = new TreeSet<>();
+    try (Stream<Path> entries = Files.list(ROOT)) {
+      entries
+          .map(entry -> String.valueOf(entry.getFileName()))
+          .filter(name -> !name.startsWith(".") && !GENERATED_DIRS.contains(name))
+          .forEach(found::add);
+    }
+
+    found.removeAll(TOP_LEVEL);
+    assertEquals(Set.of(), found);
+  }
+
+  @Test
+  void hasNoLeftoverMarkersDisabledTestsOrSleeps() {
+    Pattern leftover =
+        Pattern.compile(
+            "\\b(TO" + "DO|FIX" + "ME|XX" + "X)\\b|@Dis" + "abled|Thread\\.sl" + "eep\\(");
+
+    assertEquals(List.of(), linesWith(leftover, file -> true));
+  }
+
+  @Test
+  void onlyCommandLineCodePrintsToConsole() {
+    Pattern print = Pattern.compile("System\\.(out|err)\\b|\\.printStackTrace\\(\\)");
+
+    assertEquals(
+        List.of(),
+        linesWith(
+            print,
+            file ->
+                isMainCode(file)
+                    && !file.endsWith("server/Castellan.java")
+                    && !file.endsWith("main/ZooKeeperTools.java")
+                    && !file.startsWith(ROOT.resolve("compat-tests"))));
+  }
+
+  @Test
+  void hasNoMachineSpecificPaths() {
+    Pattern machinePath =
+        Pattern.compile("/wo" + "rk/|\\.\\./sha" + "red/|/ro" + "ot/|bri" + "ef\\.md");
+
+    assertEquals(List.of(), linesWith(machinePath, file -> true));
+  }
+
+  @Test
+  void everyPackageHasDocumentedPackageInfo() {
+    Set<Path> undocumented = new TreeSet<>();
+    for (Path file : files()) {
+      Path sibling = file.resolveSibling("package-info.java");
+      if (isMainCode(file)
+          && (!Files.exists(sibling) || !text(sibling).matches("(?s)/\\*\\*.*@NullMarked.*"))) {
+        undocumented.add(relative(file).getParent());
+      }
+    }
+
+    assertEquals(Set.of(), undocumented);
+  }
+
+  @Test
+  void filesHaveUnixLineEndings() {
+    assertEquals(
+        List.of(),
+        files().stream()
+            .filter(file -> text(file).contains("\r\n"))
+            .map(SourceTreeHygieneTest::relative)
+            .toList());
+  }
+
+  @Test
+  void scanFindsSourceFilesAndScripts() {
+    assertTrue(files().stream().anyMatch(file -> file.endsWith("SourceTreeHygieneTest.java")));
+    assertTrue(files().stream().anyMatch(file -> file.endsWith("bin/castellan")));
+  }
+
+  private static List<String> linesWith(Pattern pattern, Predicate<Path> where) {
+    List<String> found = new ArrayList<>();
+    for (Path file : files()) {
+      if (where.test(file)) {
+        List<String> lines = text(file).lines().toList();
+        for (int i = 0; i < lines.size(); i++) {
+          if (pattern.matcher(lines.get(i)).find()) {
+            found.add(relative(file) + ":" + (i + 1) + ": " + lines.get(i).strip());
+          }
+        }
+      }
+    }
+    return found;
+  }
+
+  private static boolean isMainCode(Path file) {
+    return file.toString().contains("/src/main/java/");
+  }
+
+  /** Returns the project's text files, excluding build output and hidden tool directories. */
+  private static List<Path> files() {
+    List<Path> files = new ArrayList<>();
+    try {
+      Files.walkFileTree(
+          ROOT,
+          new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path dir, BasicFileAttributes attributes) {
+              String name = String.valueOf(dir.getFileName());
+              boolean skipped =
+                  !dir.equals(ROOT)
+                      && ((name.startsWith(".") && !name.equals(".ci"))
+                          || name.equals("target")
+                          || (ROOT.equals(dir.getParent()) && GENERATED_DIRS.contains(name)));
+              return skipped ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+              if (isText(file)) {
+                files.add(file);
+              }
+              return FileVisitResult.CONTINUE;
+            }
+          });
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return files;
+  }
+
+  private static boolean isText(Path file) {
+    String name = String.valueOf(file.getFileName());
+    return name.matches(".*\\.(java|xml|sh|md|cfg|properties|keys|txt|json|html|js|css)")
+        || relative(file).startsWith("bin")
+        || relative(file).startsWith(".ci");
+  }
+
+  private static String text(Path file) {
+    try {
+      return Files.readString(file);
+    } catch (IOException e) {
+      throw new UncheckedIOException(file.toString(), e);
+    }
+  }
+
+  private static Path relative(Path file) {
+    return ROOT.relativize(file);
+  }
+
+  private static Path root() {
+    Path dir = Path.of("").toAbsolutePath();
+    while (!Files.exists(dir.resolve("LICENSE"))) {
+      dir = dir.getParent();
+      if (dir == null) {
+        throw new IllegalStateException("not inside the project: " + Path.of("").toAbsolutePath());
+      }
+    }
+    return dir;
+  }
+}

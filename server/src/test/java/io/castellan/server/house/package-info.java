@@ -1,7 +1,0 @@
-/**
- * Project-wide checks: the dependency rules between packages, and the hygiene of the source tree.
- */
-@NullMarked
-package io.castellan.server.house;
-
-import org.jspecify.annotations.NullMarked;

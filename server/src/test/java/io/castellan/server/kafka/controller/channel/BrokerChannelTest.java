@@ -1,0 +1,96 @@
+package io.castellan.server.kafka.controller.channel;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.FreePorts;
+import io.castellan.server.config.InterBrokerVersion;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.BrokerRequestQueue;
+import io.castellan.server.kafka.controller.core.ControllerOutput;
+import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
+import io.castellan.server.kafka.interbroker.ControlRequestVersions;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.net.NetworkTransport;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** Tests the liveness reports for a broker that changes its address. */
+class BrokerChannelTest {
+  private static final BrokerImage BROKER = new BrokerImage(2, 1, List.of(), null);
+
+  private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
+
+  private final class RecordingListener implements ControllerChannelManager.ResponseListener {
+    @Override
+    public void onLeaderAndIsrResponse(
+        int brokerId, List<LeaderAndIsrUpdate> updates, Map<TopicPartition, ErrorCode> errors) {}
+
+    @Override
+    public void onStopReplicaResponse(
+        int brokerId,
+        List<ControllerOutput.StopReplica> stops,
+        Map<TopicPartition, ErrorCode> errors) {}
+
+    @Override
+    public void onLivenessChanged(int brokerId, boolean gone) {
+      events.add(brokerId + (gone ? " gone" : " back"));
+    }
+  }
+
+  @Test
+  void reportsRecoveryWhenEndpointChanges() throws Exception {
+    Lane lane = new Lane("peer", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
+    lane.start();
+    try (NetworkTransport transport = NetworkTransport.open("peer-test", 1);
+        ServerSocket newEndpoint =
+            new ServerSocket(FreePorts.free(), 5, InetAddress.getLoopbackAddress())) {
+      InterBrokerClient unreachable = newClient(transport, FreePorts.free());
+      InterBrokerClient moved = newClient(transport, newEndpoint.getLocalPort());
+      ControlRequestBuilder requests =
+          new ControlRequestBuilder(
+              1, 1, ControlRequestVersions.of(InterBrokerVersion.of("3.9")), "PLAINTEXT");
+      CompletableFuture<BrokerChannel> created = new CompletableFuture<>();
+      lane.execute(
+          () ->
+              created.complete(
+                  new BrokerChannel(
+                      BROKER,
+                      new BrokerRequestQueue(),
+                      unreachable,
+                      requests,
+                      Map::of,
+                      new RecordingListener(),
+                      lane,
+                      0)));
+      BrokerChannel channel = created.get(60, TimeUnit.SECONDS);
+      assertEquals("2 gone", events.poll(60, TimeUnit.SECONDS));
+      lane.execute(() -> channel.onEndpointChanged(BROKER, moved));
+      assertEquals("2 back", events.poll(60, TimeUnit.SECONDS));
+      lane.execute(channel::close);
+      lane.close();
+    }
+  }
+
+  private static InterBrokerClient newClient(NetworkTransport transport, int port) {
+    return new InterBrokerClient(
+        transport.eventLoops().next(),
+        transport,
+        Codecs.interpreted(),
+        "127.0.0.1",
+        port,
+        new InterBrokerClientConfig("test", 2_000, 60_000, 1 << 20));
+  }
+}

@@ -1,0 +1,79 @@
+package io.castellan.server.kafka.controller.core;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Tests the leader election rules over all states of a partition with three replicas. */
+final class PartitionLeaderElectionTest {
+  private static final List<Integer> REPLICAS = List.of(2, 0, 1);
+
+  @Test
+  void noRuleChangesAStableState() {
+    int stableCount = 0;
+    for (List<Integer> online : subsets()) {
+      for (List<Integer> notShuttingDown : subsets()) {
+        PartitionLeaderElection election =
+            new PartitionLeaderElection(REPLICAS, online::contains, notShuttingDown::contains, 5);
+        for (PartitionStateZnode state : states()) {
+          if (election.isStable(state)) {
+            stableCount++;
+            for (int minIsr = 1; minIsr <= 4; minIsr++) {
+              assertEquals(
+                  state, applyAllRules(election, state, minIsr), online + " " + notShuttingDown);
+            }
+          }
+        }
+      }
+    }
+    assertTrue(stableCount > 0);
+  }
+
+  @Test
+  void stateWithFullLiveIsrIsStableForAnyLeader() {
+    PartitionLeaderElection election =
+        new PartitionLeaderElection(REPLICAS, id -> true, id -> true, 5);
+    for (int leader : REPLICAS) {
+      assertTrue(election.isStable(new PartitionStateZnode(1, leader, 3, List.of(0, 1, 2), true)));
+    }
+  }
+
+  /** Returns the result of reconciling a state when no election or epoch bump is pending. */
+  private static PartitionStateZnode applyAllRules(
+      PartitionLeaderElection election, PartitionStateZnode state, int minIsr) {
+    PartitionStateZnode withCurrentElr =
+        state.withEligible(election.eligibleLeaderReplicas(state, state, minIsr, Set.of()));
+    PartitionStateZnode next =
+        election.removeOfflineReplicas(
+            election.excludeDataLossSuspects(withCurrentElr, Set.of()), true);
+    return next.withEligible(
+        election.eligibleLeaderReplicas(withCurrentElr, next, minIsr, Set.of()));
+  }
+
+  private static List<PartitionStateZnode> states() {
+    List<PartitionStateZnode> states = new ArrayList<>();
+    for (List<Integer> isr : subsets()) {
+      for (List<Integer> eligible : subsets()) {
+        for (int leader = -1; leader < REPLICAS.size(); leader++) {
+          states.add(new PartitionStateZnode(1, leader, 3, isr, false, eligible));
+          states.add(new PartitionStateZnode(1, leader, 3, isr, true, eligible));
+        }
+      }
+    }
+    return states;
+  }
+
+  private static List<List<Integer>> subsets() {
+    List<List<Integer>> subsets = new ArrayList<>();
+    for (int members = 0; members < 1 << REPLICAS.size(); members++) {
+      int chosen = members;
+      subsets.add(REPLICAS.stream().filter(id -> (chosen & 1 << id) != 0).toList());
+    }
+    return subsets;
+  }
+}

@@ -1,0 +1,21 @@
+package io.castellan.server.kafka.coordinator;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.Test;
+
+class CoordinatorRouterTest {
+
+  @Test
+  void partitionForKeyMatchesApacheKafka() {
+    // The last two keys have a negative hash and a hash of Integer.MIN_VALUE.
+    for (String key : List.of("", "group", "console-consumer-12345", "polygenelubricants")) {
+      for (int count : new int[] {1, 3, 50}) {
+        assertEquals(
+            Utils.abs(key.hashCode()) % count, CoordinatorRouter.partitionOf(key, count), key);
+      }
+    }
+  }
+}

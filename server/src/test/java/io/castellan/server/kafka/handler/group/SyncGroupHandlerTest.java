@@ -1,0 +1,91 @@
+package io.castellan.server.kafka.handler.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.SyncGroup;
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.server.kafka.coordinator.CoordinatorCheckpointStore;
+import io.castellan.server.kafka.coordinator.CoordinatorLog;
+import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
+import io.castellan.server.kafka.coordinator.LogPrefix;
+import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.handler.HandlerTestHarness;
+import io.castellan.server.kafka.log.FetchIsolation;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.LaneGroup;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class SyncGroupHandlerTest {
+
+  /** A coordinator log that has not been loaded yet. */
+  private static final class UnloadedLog implements CoordinatorLog {
+    @Override
+    public void append(
+        int partition, int leaderEpoch, ByteBuf batch, BiConsumer<ErrorCode, Long> whenCommitted) {
+      throw new AssertionError("unexpected append before the log was loaded");
+    }
+
+    @Override
+    public ErrorCode read(int partition, long fromOffset, FetchIsolation until, BatchSink sink) {
+      throw new AssertionError("unexpected read");
+    }
+
+    @Override
+    public void awaitReplication(int partition, Consumer<ErrorCode> whenSettled) {
+      throw new AssertionError("unexpected call before the log was loaded");
+    }
+
+    @Override
+    public @Nullable LogPrefix prefix(int partition, long offset) {
+      return null;
+    }
+  }
+
+  /** Java clients throw an exception if SyncGroup returns COORDINATOR_LOAD_IN_PROGRESS. */
+  @Test
+  void returnsRebalanceInProgressWhileCoordinatorLoads() throws Exception {
+    LaneGroup lanes =
+        new LaneGroup(
+            "shard",
+            1,
+            100,
+            Clock.SYSTEM,
+            (lane, failure) -> {
+              throw new IllegalStateException(failure);
+            });
+    CoordinatorLog log = new UnloadedLog();
+    CoordinatorRuntime<GroupCoordinatorShard> runtime =
+        new CoordinatorRuntime<>(
+            "topic",
+            lanes,
+            load -> {},
+            () -> {
+              throw new AssertionError("unexpected shard creation");
+            },
+            log,
+            CoordinatorCheckpointStore.none("topic", log),
+            Compression.NONE);
+    try (HandlerTestHarness harness = new HandlerTestHarness()) {
+      lanes.start();
+      runtime.onElection(0, 1);
+      harness.table.register(
+          SyncGroup.Request.class, new SyncGroupHandler(new CoordinatorRouter<>(runtime, () -> 1)));
+      SyncGroup.Response response =
+          harness.call(
+              ApiKey.SYNC_GROUP,
+              5,
+              new SyncGroup.Request("g", 1, "m", null, "consumer", "range", List.of()));
+      assertEquals(ErrorCode.REBALANCE_IN_PROGRESS.code(), response.errorCode());
+    } finally {
+      lanes.close();
+    }
+  }
+}

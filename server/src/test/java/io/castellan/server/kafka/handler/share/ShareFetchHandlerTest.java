@@ -1,0 +1,313 @@
+package io.castellan.server.kafka.handler.share;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.RequestHeader;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.ShareFetch;
+import io.castellan.server.auth.Principal;
+import io.castellan.server.kafka.handler.BrokerTopicStats;
+import io.castellan.server.kafka.handler.ClusterLookup;
+import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.network.ConnectionIdentity;
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
+import io.castellan.server.kafka.share.partition.AcquireRequest;
+import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.partition.SharePartitionConfig;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.runtime.EmptyShareStatePersister;
+import io.castellan.server.kafka.share.runtime.LocalLeaderPartitions;
+import io.castellan.server.kafka.share.runtime.ShareFetchWaiter;
+import io.castellan.server.kafka.share.runtime.SharePartitionManager;
+import io.castellan.server.kafka.share.runtime.ShareSessionCache;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.local.LocalIoHandler;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests a share group member that fetches several partitions while other members compete for the
+ * records.
+ */
+class ShareFetchHandlerTest {
+  private static final String GROUP = "g";
+  private static final byte RELEASE = 2;
+
+  @TempDir Path dir;
+  private final EventLoopGroup loops =
+      new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory());
+  private final BlockingQueue<Runnable> delayedReads = new LinkedBlockingQueue<>();
+  private final BlockingQueue<ShareFetch.Response> responses = new LinkedBlockingQueue<>();
+  private LocalLeaderPartitions broker;
+  private SharePartitionManager sharePartitionManager;
+  private ShareFetchHandler handler;
+
+  /** Delays reading the state of the second partition. */
+  private final class DelayedStateStore extends EmptyShareStatePersister {
+    @Override
+    public void read(
+        SharePartitionKey key,
+        int leaderEpoch,
+        BiConsumer<ErrorCode, @Nullable PersistedShareState> callback) {
+      if (key.partition() == 0) {
+        super.read(key, leaderEpoch, callback);
+      } else {
+        delayedReads.add(() -> super.read(key, leaderEpoch, callback));
+      }
+    }
+  }
+
+  /** A cluster without other partitions. */
+  private static final class EmptyClusterLookup implements ClusterLookup {
+    @Override
+    public @Nullable String topicName(Uuid topicId) {
+      return null;
+    }
+
+    @Override
+    public boolean exists(String topic, int partition) {
+      return false;
+    }
+
+    @Override
+    public @Nullable Leader leader(String topic, int partition, String listenerName) {
+      return null;
+    }
+  }
+
+  @BeforeEach
+  void start() {
+    broker = new LocalLeaderPartitions(dir);
+    SharePartitionConfig settings =
+        new SharePartitionConfig(
+            60_000, 100, 5, true, false, new SharePartitionConfig.AutoOffsetReset.Earliest());
+    sharePartitionManager =
+        new SharePartitionManager(
+            LocalLeaderPartitions.lanes("share"),
+            new DelayedStateStore(),
+            (key, from, records, done) -> done.run(),
+            group -> settings);
+    handler =
+        new ShareFetchHandler(
+            broker.table(),
+            new EmptyClusterLookup(),
+            sharePartitionManager,
+            new ShareSessionCache(10),
+            1_000_000,
+            new BrokerTopicStats());
+  }
+
+  @AfterEach
+  void stop() {
+    loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    sharePartitionManager.close();
+    broker.close();
+  }
+
+  private static <T> T await(CompletionStage<T> stage) throws Exception {
+    return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
+  }
+
+  private static SharePartitionKey key(int partition) {
+    return new SharePartitionKey(GROUP, LocalLeaderPartitions.TOPIC_ID, partition);
+  }
+
+  /** Acquires records from one partition for a member and returns their count. */
+  private long fetch(String memberId, PartitionProxy partition) throws Exception {
+    CompletableFuture<Long> count = new CompletableFuture<>();
+    sharePartitionManager.fetch(
+        key(partition.topicPartition().partition()),
+        partition,
+        new AcquireRequest(memberId, 10, 10, true),
+        1000,
+        new ShareFetchWaiter(() -> {}),
+        reading -> {
+          LogSlice slice = reading.slice();
+          if (slice != null) {
+            slice.release();
+          }
+          count.complete(reading.count());
+        });
+    return await(count);
+  }
+
+  private void acknowledge(
+      String memberId, PartitionProxy partition, List<AcknowledgementBatch> acknowledgements)
+      throws Exception {
+    CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
+    sharePartitionManager.acknowledge(
+        key(partition.topicPartition().partition()),
+        partition,
+        memberId,
+        acknowledgements,
+        outcome::complete);
+    assertEquals(ErrorCode.NONE, await(outcome));
+  }
+
+  /** Sends a member's first ShareFetch, for both partitions. */
+  private void request(EventLoop loop) {
+    request(loop, 1, 1_000_000, 0, 1);
+  }
+
+  /** Sends a member's first ShareFetch, which may wait for ten minutes. */
+  private void request(EventLoop loop, int minBytes, int maxBytes, int... partitions) {
+    ShareFetch.Request request =
+        new ShareFetch.Request(
+            GROUP,
+            "slow",
+            0,
+            600_000,
+            minBytes,
+            maxBytes,
+            10,
+            10,
+            (byte) 1,
+            false,
+            List.of(
+                new ShareFetch.Request.FetchTopic(
+                    LocalLeaderPartitions.TOPIC_ID,
+                    Arrays.stream(partitions)
+                        .mapToObj(index -> new ShareFetch.Request.FetchPartition(index, List.of()))
+                        .toList())),
+            List.of());
+    RequestContext context =
+        RequestContext.withoutFrame(
+            new RequestHeader(ApiKey.SHARE_FETCH, (short) 2, 1, "test"),
+            new ConnectionIdentity(
+                "PLAINTEXT",
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 50000),
+                Principal.ANONYMOUS),
+            loop);
+    loop.execute(() -> handler.handle(context, request, new RecordingResponder()));
+  }
+
+  /** Records every response, including duplicates that a connection would ignore. */
+  private final class RecordingResponder implements KafkaResponder<ShareFetch.Response> {
+    @Override
+    public void send(ShareFetch.Response response) {
+      response
+          .responses()
+          .forEach(topic -> topic.partitions().forEach(partition -> partition.records().release()));
+      responses.add(response);
+    }
+
+    @Override
+    public void sendAndClose(ShareFetch.Response response) {
+      throw new AssertionError("closed");
+    }
+
+    @Override
+    public void sendNoResponse() {
+      throw new AssertionError("the handler sent no response");
+    }
+
+    @Override
+    public void close(String reason) {
+      throw new AssertionError(reason);
+    }
+  }
+
+  private long acquiredRecords() throws InterruptedException {
+    return Objects.requireNonNull(responses.poll(60, TimeUnit.SECONDS)).responses().stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .flatMap(partition -> partition.acquiredRecords().stream())
+        .mapToLong(range -> range.lastOffset() - range.firstOffset() + 1)
+        .sum();
+  }
+
+  /** Each row is what Apache Kafka 4.4 acquires, without waiting. A batch has 69 bytes. */
+  @ParameterizedTest
+  @CsvSource({
+    "2, 1, 0, 0",
+    "2, 1, -1, 0",
+    "2, 1, 1, 1",
+    "2, 1, 2147483647, 2",
+    "2, 100, 1000, 2",
+    "2, 10000, 10, 1",
+    "0, 0, 1000, 0",
+    "0, -1, 1000, 0"
+  })
+  void handlesExtremeByteLimitsLikeApacheKafka(
+      int records, int minBytes, int maxBytes, int acquired) throws Exception {
+    PartitionProxy partition = broker.lead(0, 1);
+    for (int i = 0; i < records; i++) {
+      LocalLeaderPartitions.append(partition);
+    }
+    request(loops.next(), minBytes, maxBytes, 0);
+    assertEquals(acquired, acquiredRecords());
+  }
+
+  @Test
+  void waitsForMinBytesWithoutLockingRecords() throws Exception {
+    PartitionProxy partition = broker.lead(0, 1);
+    LocalLeaderPartitions.append(partition);
+    EventLoop loop = loops.next();
+    request(loop, 100, 1000, 0);
+    drain(loop, partition);
+    assertEquals(1, fetch("quick", partition));
+    LocalLeaderPartitions.append(partition);
+    LocalLeaderPartitions.append(partition);
+    assertEquals(2, acquiredRecords());
+  }
+
+  @Test
+  void recordsReleasedDuringAcquisitionPassAreNotAcquiredTwice() throws Exception {
+    PartitionProxy first = broker.lead(0, 1);
+    PartitionProxy second = broker.lead(1, 1);
+    LocalLeaderPartitions.append(first);
+    LocalLeaderPartitions.append(second);
+    assertEquals(1, fetch("quick", first));
+    EventLoop loop = loops.next();
+    request(loop);
+    Runnable secondIsRead = delayedReads.poll(60, TimeUnit.SECONDS);
+
+    // The first partition had no records for the slow member; the release now wakes its request.
+    acknowledge("quick", first, List.of(new AcknowledgementBatch(0, 0, List.of(RELEASE))));
+    drain(loop, first);
+    secondIsRead.run();
+
+    ShareFetch.Response response = responses.poll(60, TimeUnit.SECONDS);
+    drain(loop, first);
+    assertEquals(0, responses.size());
+    assertEquals(
+        List.of(0, 1),
+        response.responses().get(0).partitions().stream()
+            .map(partition -> partition.acquiredRecords().size())
+            .sorted()
+            .toList());
+    // the record was not acquired without being sent
+    assertEquals(1, fetch("quick", first));
+  }
+
+  /** Waits until the lane and the event loop have run the tasks in flight between them. */
+  private void drain(EventLoop loop, PartitionProxy partition) throws Exception {
+    for (int i = 0; i < 4; i++) {
+      acknowledge("quick", partition, List.of());
+      loop.submit(() -> {}).get();
+    }
+  }
+}

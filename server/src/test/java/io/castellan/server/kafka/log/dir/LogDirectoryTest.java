@@ -1,0 +1,343 @@
+package io.castellan.server.kafka.log.dir;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.BootIdFile;
+import io.castellan.server.kafka.log.BrokerLogCapture;
+import io.castellan.server.kafka.log.FileDeletionQueue;
+import io.castellan.server.kafka.log.LogRecovery;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.TestLog;
+import io.castellan.server.kafka.log.TestLogConfigs;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.storage.StorageException;
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LogDirectoryTest {
+  private static final TopicPartition PARTITION = new TopicPartition("with-dashes-in.it", 12);
+
+  private final Path root;
+  private final FileDeletionQueue deletions = new FileDeletionQueue();
+
+  LogDirectoryTest(@TempDir Path root) {
+    this.root = root;
+  }
+
+  @Test
+  void restoresLogOffsetsAfterCleanShutdown() throws Exception {
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      assertFalse(directory.hadCleanShutdown());
+      assertNull(directory.meta());
+      directory.writeMeta(3, "JTTWsfOgSQCCsgFynvjQhQ", TestLog.NOW);
+      PartitionLog log = open(directory);
+      append(log);
+      log.advanceLogStartOffset(1, TestLog.NOW);
+      log.close();
+      directory.writeCheckpoints(List.of(log.checkpointOffsets()));
+      directory.writeHighWatermarks(List.of(log.checkpointOffsets()));
+      directory.markCleanShutdown();
+    }
+    assertEquals(
+        "0\n1\nwith-dashes-in.it 12 3\n",
+        Files.readString(root.resolve("recovery-point-offset-checkpoint")));
+    assertEquals(
+        "0\n1\nwith-dashes-in.it 12 1\n",
+        Files.readString(root.resolve("log-start-offset-checkpoint")));
+    assertEquals(
+        "0\n1\nwith-dashes-in.it 12 3\n",
+        Files.readString(root.resolve("replication-offset-checkpoint")));
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      assertTrue(directory.hadCleanShutdown());
+      assertEquals(new MetaProperties(3, "JTTWsfOgSQCCsgFynvjQhQ", Map.of()), directory.meta());
+      assertEquals(List.of(PARTITION), directory.partitions());
+      PartitionLog log = open(directory);
+      assertEquals(1, log.logStartOffset());
+      assertEquals(3, log.logEndOffset());
+      assertEquals(3, log.highWatermark());
+      log.closeWithoutFlush();
+    }
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      assertFalse(
+          directory.hadCleanShutdown(), "the clean shutdown file is removed once a log is opened");
+    }
+  }
+
+  /**
+   * The first segment ends before the second begins, because the power loss removed its last batch.
+   */
+  @Test
+  void logThatFailedToOpenAfterPowerLossGetsPowerLossRecoveryLater() throws Exception {
+    Path first = root.resolve(PARTITION.toString()).resolve("00000000000000000000.log");
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      PartitionLog log = open(directory);
+      append(log);
+      int bytes = (int) Files.size(first);
+      append(log);
+      log.roll(TestLog.NOW);
+      append(log);
+      log.closeWithoutFlush();
+      Files.write(first, Arrays.copyOf(Files.readAllBytes(first), bytes));
+    }
+    Files.writeString(root.resolve(BootIdFile.FILE), "another start");
+    flipLastByte(first);
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      assertThrows(StorageException.class, () -> open(directory));
+      directory.clearDataLossFlag();
+      directory.clearDataLossFlag();
+    }
+    flipLastByte(first);
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      assertFalse(directory.hadHostCrash());
+      PartitionLog log = open(directory);
+      assertEquals(3, log.logEndOffset());
+      log.closeWithoutFlush();
+      assertFalse(Files.exists(first.resolveSibling(BootIdFile.FILE)));
+    }
+  }
+
+  /** Operators sometimes delete the checkpoint files. */
+  @Test
+  void offsetGapIsNotTruncatedIfRecoveryPointCheckpointIsMissing() throws Exception {
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      PartitionLog log = open(directory);
+      append(log);
+      Path first = log.directory().resolve("00000000000000000000.log");
+      int bytes = (int) Files.size(first);
+      append(log);
+      log.roll(TestLog.NOW);
+      append(log);
+      log.closeWithoutFlush();
+      // leaves a gap, as compaction does
+      Files.write(first, Arrays.copyOf(Files.readAllBytes(first), bytes));
+    }
+    Files.writeString(root.resolve(BootIdFile.FILE), "another start");
+    Files.delete(root.resolve("recovery-point-offset-checkpoint"));
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      assertTrue(directory.hadHostCrash());
+      PartitionLog log = open(directory);
+      assertEquals(9, log.logEndOffset());
+      log.closeWithoutFlush();
+    }
+  }
+
+  private static void flipLastByte(Path file) throws IOException {
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[bytes.length - 1] ^= 1;
+    Files.write(file, bytes);
+  }
+
+  @Test
+  void lockPreventsOpeningDirectoryTwice() {
+    LogDirectory directory = LogDirectory.open(root);
+    StorageException e = assertThrows(StorageException.class, () -> LogDirectory.open(root));
+    assertTrue(String.valueOf(e.getMessage()).contains(root.toString()));
+    directory.close();
+    LogDirectory.open(root).close();
+  }
+
+  @Test
+  void deletedLogIsRenamedImmediatelyAndRemovedAfterDelay() throws Exception {
+    TopicPartition longest = new TopicPartition("t".repeat(249), 0);
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      PartitionLog log =
+          directory.openLog(
+              longest,
+              TestLogConfigs.DEFAULTS,
+              deletions,
+              () -> {},
+              LogRecovery.ProgressListener.NONE,
+              TestLog.NOW);
+      append(log);
+      directory.deleteLog(log, deletions, TestLog.NOW);
+      assertEquals(List.of(), directory.partitions());
+      assertEquals(1, names().size());
+      assertTrue(names().get(0).matches("t{213}-0\\.[0-9a-f]{32}-delete"), names().get(0));
+      PartitionLog again =
+          directory.openLog(
+              longest,
+              TestLogConfigs.DEFAULTS,
+              deletions,
+              () -> {},
+              LogRecovery.ProgressListener.NONE,
+              TestLog.NOW);
+      assertEquals(0, again.logEndOffset());
+      again.closeWithoutFlush();
+      assertEquals(0, deletions.deleteDue(TestLog.NOW + 59_999));
+      assertEquals(1, deletions.deleteDue(TestLog.NOW + 60_000));
+      assertEquals(List.of(longest.toString()), names());
+    }
+  }
+
+  @Test
+  void resumesPendingDeletionsAfterRestart() throws Exception {
+    Path deleted =
+        Files.createDirectories(root.resolve("topic-0.0123456789abcdef0123456789abcdef-delete"));
+    Files.writeString(deleted.resolve("00000000000000000000.log"), "x");
+    Files.createDirectories(root.resolve("topic-1.0123456789abcdef0123456789abcdef-stray"));
+    Files.createDirectories(root.resolve("remote-log-index-cache"));
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      assertEquals(List.of(), directory.partitions());
+      directory.resumeDeletions(deletions, 5);
+      assertEquals(1, deletions.deleteDue(5));
+      assertEquals(
+          List.of("remote-log-index-cache", "topic-1.0123456789abcdef0123456789abcdef-stray"),
+          names());
+    }
+  }
+
+  @Test
+  void corruptCheckpointIsLoggedAndDeleted() throws Exception {
+    for (String text : List.of("1\n0\n", "0\n2\nt 0 1\n", "0\n1\nt 0\n", "0\n1\nt 0 x\n", "zero")) {
+      Path file = root.resolve("recovery-point-offset-checkpoint");
+      Files.writeString(file, text);
+      try (BrokerLogCapture lines = new BrokerLogCapture();
+          LogDirectory directory = LogDirectory.open(root)) {
+        assertEquals(1, lines.containing("WARN Checkpoint is damaged", file.toString()).size());
+        assertFalse(directory.hasCheckpointEntry(new TopicPartition("t", 0)));
+        assertFalse(Files.exists(file));
+      }
+    }
+  }
+
+  @Test
+  void readsApacheMetaPropertiesAndPreservesUnknownKeys() throws Exception {
+    Files.writeString(
+        root.resolve("meta.properties"),
+        """
+        #
+        #Sat Nov 21 04:55:46 UTC 2026
+        broker.id=0
+        version=0
+        cluster.id=JTTWsfOgSQCCsgFynvjQhQ
+        x=y
+        """);
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      MetaProperties meta = directory.meta();
+      assertNotNull(meta);
+      assertEquals(0, meta.brokerId());
+      directory.writeMeta(1, "JTTWsfOgSQCCsgFynvjQhQ", TestLog.NOW);
+      assertEquals(
+          new MetaProperties(1, "JTTWsfOgSQCCsgFynvjQhQ", Map.of("x", "y")), directory.meta());
+      Files.writeString(root.resolve("meta.properties"), "version=1\nnode.id=0\n");
+      StorageException e = assertThrows(StorageException.class, () -> assertNull(directory.meta()));
+      assertTrue(String.valueOf(e.getMessage()).contains("meta.properties"));
+    }
+  }
+
+  @Test
+  void partitionMetadataMatchesApacheFormat() throws Exception {
+    Uuid id = Uuid.parse("RW069D9JSreJgYHRQvA9zQ");
+    PartitionMetadataFile.write(root, id);
+    assertEquals(
+        "version: 0\ntopic_id: RW069D9JSreJgYHRQvA9zQ",
+        Files.readString(root.resolve("partition.metadata")));
+    assertEquals(id, PartitionMetadataFile.read(root));
+    Files.writeString(root.resolve("partition.metadata"), "version: 7\n");
+    StorageException e =
+        assertThrows(StorageException.class, () -> assertNull(PartitionMetadataFile.read(root)));
+    assertTrue(String.valueOf(e.getMessage()).contains("partition.metadata"));
+  }
+
+  @Test
+  void capsCleanerOffsetAtLogEndOffset() throws Exception {
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      PartitionLog log = open(directory);
+      append(log);
+      log.closeWithoutFlush();
+    }
+    Files.writeString(root.resolve("cleaner-offset-checkpoint"), "0\n1\nwith-dashes-in.it 12 9\n");
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      PartitionLog log = open(directory);
+      assertEquals(3, log.view().cleanerOffset());
+      log.closeWithoutFlush();
+    }
+  }
+
+  @Test
+  void promotedFutureLogIsCompactedFromStart() throws Exception {
+    Files.writeString(root.resolve("cleaner-offset-checkpoint"), "0\n1\nwith-dashes-in.it 12 3\n");
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      PartitionLog future = openFuture(directory, null);
+      append(future);
+      PartitionLog promoted =
+          directory.promoteFuture(
+              future, 1, 2, TestLogConfigs.DEFAULTS, deletions, () -> {}, TestLog.NOW);
+      assertEquals(-1, promoted.view().cleanerOffset());
+      assertEquals(1, promoted.logStartOffset());
+      assertEquals(2, promoted.highWatermark());
+      assertEquals(3, promoted.logEndOffset());
+      promoted.closeWithoutFlush();
+    }
+  }
+
+  /**
+   * The rest is copied again. Otherwise the source log would be replaced by a future log with
+   * missing records.
+   */
+  @Test
+  void futureLogIsTruncatedAtGapLeftByPowerLoss() throws Exception {
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      PartitionLog futureLog = openFuture(directory, null);
+      append(futureLog);
+      Path first = futureLog.directory().resolve("00000000000000000000.log");
+      int bytes = (int) Files.size(first);
+      append(futureLog);
+      futureLog.roll(TestLog.NOW);
+      append(futureLog);
+      futureLog.closeWithoutFlush();
+      Files.write(first, Arrays.copyOf(Files.readAllBytes(first), bytes));
+      PartitionLog again = openFuture(directory, futureLog.directory());
+      assertEquals(3, again.logEndOffset());
+      again.closeWithoutFlush();
+    }
+  }
+
+  private PartitionLog openFuture(LogDirectory directory, @Nullable Path existingDirectory) {
+    return directory.openFuture(
+        PARTITION, existingDirectory, TestLogConfigs.DEFAULTS, deletions, () -> {}, TestLog.NOW);
+  }
+
+  private PartitionLog open(LogDirectory directory) {
+    directory.markInUse();
+    return directory.openLog(
+        PARTITION,
+        TestLogConfigs.DEFAULTS,
+        deletions,
+        () -> {},
+        LogRecovery.ProgressListener.NONE,
+        TestLog.NOW);
+  }
+
+  private static void append(PartitionLog log) {
+    ByteBuf batch = TestLog.batch(TestLog.NOW, "a", "b", "c");
+    assertTrue(log.append(batch, 0, TestLog.NOW, AppendOrigin.CLIENT).isAppended());
+    batch.release();
+    log.updateHighWatermark(3);
+  }
+
+  private List<String> names() throws IOException {
+    try (var files = Files.list(root)) {
+      return files
+          .filter(Files::isDirectory)
+          .map(file -> file.getFileName().toString())
+          .sorted()
+          .toList();
+    }
+  }
+}

@@ -1,0 +1,349 @@
+package io.castellan.server.kafka.membership;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.DynamicBrokerKeys;
+import io.castellan.server.kafka.controller.BrokerMembershipConfig;
+import io.castellan.server.kafka.controller.ClusterMemberTestBase;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.partition.LeaderAndIsrState;
+import io.castellan.server.kafka.txn.core.ProducerIdBlock;
+import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.server.zkclient.ZkWrite;
+import io.castellan.zk.protocol.CreateMode;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.data.Acl;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Tests cluster membership against Apache ZooKeeper. A second client acts as the admin tools. */
+final class BrokerLifecycleTest extends ClusterMemberTestBase {
+  @Test
+  void createsZnodesRegistersAndBecomesController() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    assertEquals(BROKER, member.metadataCache().image().controllerId());
+    assertTrue(member.metadataCache().isController());
+    assertEquals(
+        ENDPOINTS, requireNonNull(member.metadataCache().image().broker(BROKER)).endpoints());
+    assertEquals(
+        member.controllerClient().brokerEpoch(),
+        requireNonNull(member.metadataCache().image().broker(BROKER)).epoch());
+    for (String path : List.of("/consumers", "/config/ips", "/admin/delete_topics")) {
+      assertEquals(KeeperError.OK, exists(path), path);
+    }
+    assertTrue(
+        read("/brokers/ids/3")
+            .startsWith(
+                "{\"features\":{\"transaction.version\":{\"min_version\":1,\"max_version\":2}},"),
+        read("/brokers/ids/3"));
+    assertTrue(read("/controller").contains("\"brokerid\":3"));
+    assertEquals("1", read("/controller_epoch"));
+    assertEquals("{\"features\":{},\"version\":2,\"status\":1}", read("/feature"));
+    assertTrue(read("/cluster/id").contains(member.metadataCache().image().clusterId()));
+  }
+
+  @Test
+  void usesChroot() throws Exception {
+    joinedMember("/kafka/a");
+    assertEquals(KeeperError.OK, exists("/kafka/a/brokers/ids/3"));
+    assertEquals(KeeperError.NO_NODE, exists("/brokers"));
+  }
+
+  @Test
+  void servesTopicCreatedDirectlyInZooKeeper() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    put("/config/topics/t", "{\"version\":1,\"config\":{\"retention.ms\":\"5\"}}");
+    put("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"1\":[3],\"0\":[3]}}");
+    ClusterImage image =
+        awaitImage(member, current -> leads(current, "t", 0) && leads(current, "t", 1));
+    LeaderAndIsrState leaderAndIsr = host.nextLeaderAndIsr();
+    assertEquals(Map.of("retention.ms", "5"), leaderAndIsr.topicConfig());
+    assertEquals(requireNonNull(image.topic("t")).id(), leaderAndIsr.topicId());
+    assertFalse(leaderAndIsr.topicId().isZero());
+    assertTrue(leaderAndIsr.isNew());
+    assertTrue(
+        read("/brokers/topics/t").contains("\"topic_id\":\"" + leaderAndIsr.topicId() + "\""));
+    assertEquals(
+        "{\"controller_epoch\":1,\"leader\":3,\"version\":1,\"leader_epoch\":0,\"isr\":[3]}",
+        read("/brokers/topics/t/partitions/1/state"));
+  }
+
+  @Test
+  void createsExpandsAndDeletesTopic() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    TreeMap<Integer, List<Integer>> replicas = new TreeMap<>(Map.of(0, List.of(3)));
+    assertEquals(ErrorCode.NONE, createTopic(member, "t", replicas));
+    awaitImage(member, current -> leads(current, "t", 0));
+    assertEquals(ErrorCode.TOPIC_ALREADY_EXISTS, createTopic(member, "t", replicas));
+    assertEquals("{\"version\":1,\"config\":{\"a\":\"b\"}}", read("/config/topics/t"));
+
+    CompletableFuture<ErrorCode> grown = new CompletableFuture<>();
+    member
+        .zkStores()
+        .topicAdmin()
+        .addPartitions("t", new TreeMap<>(Map.of(1, List.of(3))), grown::complete);
+    assertEquals(ErrorCode.NONE, grown.get(10, TimeUnit.SECONDS));
+    awaitImage(member, current -> leads(current, "t", 1));
+
+    CompletableFuture<ErrorCode> deleted = new CompletableFuture<>();
+    member.zkStores().topicAdmin().requestDeletion("t", deleted::complete);
+    assertEquals(ErrorCode.NONE, deleted.get(10, TimeUnit.SECONDS));
+    awaitImage(member, current -> current.topic("t") == null);
+    awaitExistsResult("/admin/delete_topics/t", KeeperError.NO_NODE);
+    assertEquals(KeeperError.NO_NODE, exists("/brokers/topics/t"));
+    assertEquals(KeeperError.NO_NODE, exists("/config/topics/t"));
+    assertEquals(
+        List.of("t-0 false", "t-0 true", "t-1 false", "t-1 true"),
+        host.stopped.stream().sorted().toList());
+    assertEquals(ErrorCode.NONE, createTopic(member, "t", replicas));
+    awaitImage(member, current -> leads(current, "t", 0));
+  }
+
+  @Test
+  void topicCreationOverwritesLeftoverConfig() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    put("/config/topics/t", "{\"version\":1,\"config\":{\"retention.ms\":\"5\"}}");
+    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(member, current -> leads(current, "t", 0));
+    assertEquals(Map.of("a", "b"), host.nextLeaderAndIsr().topicConfig());
+  }
+
+  @Test
+  void adoptsPartitionStatesCreatedWithTopic() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    String state =
+        "{\"controller_epoch\":1,\"leader\":3,\"version\":1,\"leader_epoch\":7,\"isr\":[3]}";
+    CompletableFuture<KeeperError> restored = new CompletableFuture<>();
+    tool.multi(
+        List.of(
+            node("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"0\":[3]}}"),
+            node("/brokers/topics/t/partitions", ""),
+            node("/brokers/topics/t/partitions/0", ""),
+            node("/brokers/topics/t/partitions/0/state", state)),
+        result -> restored.complete(result.error()));
+    assertEquals(KeeperError.OK, restored.get(10, TimeUnit.SECONDS));
+    ClusterImage image = awaitImage(member, current -> leads(current, "t", 0));
+    assertEquals(7, requireNonNull(image.partition("t", 0)).leaderEpoch());
+  }
+
+  private static ZkWrite node(String path, String text) {
+    return new ZkWrite.CreateNode(path, bytes(text), Acl.OPEN, CreateMode.PERSISTENT);
+  }
+
+  @Test
+  void createsManyPartitionsAtOnce() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    TreeMap<Integer, List<Integer>> replicas = new TreeMap<>();
+    for (int partition = 0; partition < 150; partition++) {
+      replicas.put(partition, List.of(BROKER));
+    }
+    assertEquals(ErrorCode.NONE, createTopic(member, "many", replicas));
+    ClusterImage image =
+        awaitImage(member, current -> leads(current, "many", 149) && leads(current, "many", 0));
+    assertEquals(150, requireNonNull(image.topic("many")).partitions().size());
+  }
+
+  @Test
+  void completesPartitionCreationStartedByPreviousController() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    put("/brokers/topics", null);
+    put("/brokers/topics/half", "{\"version\":1,\"partitions\":{\"0\":[9]}}");
+    put("/brokers/topics/half/partitions", null);
+    put("/brokers/topics/half/partitions/0", null);
+    put("/brokers/topics/half/partitions/1", null);
+    String state =
+        "{\"controller_epoch\":0,\"leader\":3,\"version\":1,\"leader_epoch\":6,\"isr\":[3]}";
+    put("/brokers/topics/half/partitions/1/state", state);
+    CompletableFuture<ErrorCode> grown = new CompletableFuture<>();
+    member
+        .zkStores()
+        .topicAdmin()
+        .addPartitions(
+            "half", new TreeMap<>(Map.of(1, List.of(3), 2, List.of(3))), grown::complete);
+    assertEquals(ErrorCode.NONE, grown.get(10, TimeUnit.SECONDS));
+    ClusterImage image =
+        awaitImage(member, current -> leads(current, "half", 1) && leads(current, "half", 2));
+    assertEquals(6, requireNonNull(image.partition("half", 1)).leaderEpoch());
+    assertEquals(0, requireNonNull(image.partition("half", 2)).leaderEpoch());
+  }
+
+  @Test
+  void tracksDynamicConfigChanges() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    setConfig(member, "topics/t", Map.of("retention.ms", "7"));
+    awaitImage(member, current -> "7".equals(current.topicConfig("t").get("retention.ms")));
+    put("/config/topics/t", "{\"version\":1,\"config\":{\"retention.ms\":\"8\"}}");
+    createSequential("/config/changes/config_change_", "\"t\"");
+    awaitImage(member, current -> "8".equals(current.topicConfig("t").get("retention.ms")));
+    assertEquals("t {retention.ms=8}", host.lastConfig);
+    put("/config/brokers/<default>", "{\"version\":1,\"config\":{\"x\":\"y\"}}");
+    createSequential(
+        "/config/changes/config_change_", "{\"version\":2,\"entity_path\":\"brokers/<default>\"}");
+    awaitImage(member, current -> "y".equals(current.brokerConfig("<default>").get("x")));
+  }
+
+  /**
+   * The only ISR member is offline, so the other replica is elected once the cluster default allows
+   * it.
+   */
+  @Test
+  void electsUncleanLeaderAsSoonAsClusterDefaultEnablesIt() throws Exception {
+    for (String path : List.of("/brokers", "/brokers/topics")) {
+      put(path, null);
+    }
+    put("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"0\":[99,3]}}");
+    put("/brokers/topics/t/partitions", null);
+    put("/brokers/topics/t/partitions/0", null);
+    put(
+        "/brokers/topics/t/partitions/0/state",
+        "{\"controller_epoch\":0,\"leader\":99,\"version\":1,\"leader_epoch\":6,\"isr\":[99]}");
+    BrokerLifecycle member = joinedMember("");
+    awaitImage(member, current -> current.partition("t", 0) != null && !leads(current, "t", 0));
+    assertTrue(DynamicBrokerKeys.takesEffect("unclean.leader.election.enable"));
+    assertEquals(0, member.replicationCounts().uncleanElections());
+    setConfig(member, "brokers/<default>", Map.of("unclean.leader.election.enable", "true"));
+    awaitImage(member, current -> leads(current, "t", 0));
+    assertEquals(1, member.replicationCounts().uncleanElections());
+    assertEquals(1, member.replicationCounts().electionMicros().count());
+  }
+
+  @Test
+  void loadsUserConfigsBeforeJoining() throws Exception {
+    joinedMember("");
+    put("/config/users/alice%20b", "{\"version\":1,\"config\":{\"SCRAM-SHA-256\":\"salt=\"}}");
+    BrokerLifecycle starting = newMember("");
+    starting.resolveIdentity(OptionalInt.of(BROKER)).get(10, TimeUnit.SECONDS);
+    starting.zkStores().loadUserConfigs().get(10, TimeUnit.SECONDS);
+    assertEquals(
+        Map.of("alice b", Map.of("SCRAM-SHA-256", "salt=")),
+        starting.metadataCache().image().userConfigs());
+  }
+
+  @Test
+  void failsToJoinWhenBrokerIdIsInUse() throws Exception {
+    joinedMember("");
+    Map<String, String> shortTimeout = properties("");
+    shortTimeout.put("zookeeper.session.timeout.ms", "1000");
+    BrokerLifecycle second =
+        newMember(BrokerMembershipConfig.of(BrokerConfig.of(shortTimeout)), null);
+    second.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
+    ExecutionException e =
+        assertThrows(
+            ExecutionException.class,
+            () ->
+                second
+                    .join(new RecordingPartitionHost(), () -> ENDPOINTS, () -> false)
+                    .get(60, TimeUnit.SECONDS));
+    assertTrue(
+        e.toString().contains("Cannot register broker ID 3: /brokers/ids/3 is held by"),
+        e.toString());
+  }
+
+  /** Models a killed Apache Kafka broker, which leaves no session key to close its session with. */
+  @Test
+  void waitsForSessionOfKilledBrokerToExpire() throws Exception {
+    BrokerLifecycle successor = newMember("");
+    successor.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
+    String path = "/brokers/ids/" + BROKER;
+    CompletableFuture<KeeperError> registered = new CompletableFuture<>();
+    tool.create(
+        path,
+        bytes("{}"),
+        Acl.OPEN,
+        CreateMode.EPHEMERAL,
+        created -> registered.complete(created.error()));
+    assertEquals(KeeperError.OK, registered.get(10, TimeUnit.SECONDS));
+    long session = owner(path);
+    CompletableFuture<Void> joined =
+        successor.join(new RecordingPartitionHost(), () -> ENDPOINTS, () -> false);
+    assertThrows(TimeoutException.class, () -> joined.get(1, TimeUnit.SECONDS));
+    zookeeper.expire(session);
+    joined.get(10, TimeUnit.SECONDS);
+    assertTrue(successor.metadataCache().isController());
+  }
+
+  @Test
+  void registersImmediatelyAfterKillUsingStoredSessionKey() throws Exception {
+    joinedMember("");
+    Path session = dir.resolve("session");
+    Path copy = dir.resolve("copy");
+    Files.copy(session, copy);
+    BrokerLifecycle successor =
+        BrokerLifecycle.connect(
+            settings(""),
+            ZkEndpoints.tcp(transport, List.of(zookeeper.address())),
+            new InterBrokerClientFactory(transport, Codecs.interpreted()),
+            toolLane,
+            copy);
+    successor.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
+    members.get(0).close(); // Its session is already closed; keep it from reconnecting.
+    successor
+        .join(new RecordingPartitionHost(), () -> ENDPOINTS, () -> false)
+        .get(10, TimeUnit.SECONDS);
+    members.set(0, successor);
+    assertTrue(successor.metadataCache().isController());
+  }
+
+  @Test
+  void generatesBrokerIdWhenNoneIsConfigured() throws Exception {
+    Map<String, String> properties = properties("");
+    properties.put("broker.id", "-1");
+    BrokerLifecycle member =
+        newMember(BrokerMembershipConfig.of(BrokerConfig.of(properties)), null);
+    assertEquals(
+        1001, member.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS).brokerId());
+    BrokerLifecycle again = newMember(BrokerMembershipConfig.of(BrokerConfig.of(properties)), null);
+    assertEquals(
+        1002, again.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS).brokerId());
+    BrokerLifecycle stored =
+        newMember(BrokerMembershipConfig.of(BrokerConfig.of(properties)), null);
+    assertEquals(7, stored.resolveIdentity(OptionalInt.of(7)).get(10, TimeUnit.SECONDS).brokerId());
+  }
+
+  @Test
+  void failsWhenZooKeeperIsUnreachable() throws Exception {
+    zookeeper.close();
+    Map<String, String> properties = properties("");
+    properties.put("zookeeper.connection.timeout.ms", "300");
+    BrokerLifecycle member =
+        newMember(BrokerMembershipConfig.of(BrokerConfig.of(properties)), null);
+    ExecutionException e =
+        assertThrows(
+            ExecutionException.class,
+            () -> member.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS));
+    assertTrue(e.toString().contains("no session"), e.toString());
+    zookeeper.restart();
+  }
+
+  @Test
+  void allocatesConsecutiveProducerIdBlocks() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    assertEquals(new ProducerIdBlock(0, 999), nextBlock(member));
+    assertEquals(new ProducerIdBlock(1000, 1999), nextBlock(member));
+  }
+
+  private static ProducerIdBlock nextBlock(BrokerLifecycle member) throws Exception {
+    CompletableFuture<@Nullable ProducerIdBlock> block = new CompletableFuture<>();
+    member.controllerClient().producerIdBlocks().reserve(block::complete);
+    return requireNonNull(block.get(10, TimeUnit.SECONDS));
+  }
+}

@@ -1,0 +1,130 @@
+package io.castellan.server.kafka.network;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.castellan.server.lane.ManualClock;
+import io.castellan.server.net.AcceptGate;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class ConnectionQuotasTest {
+  private static final int NO_LIMIT = Integer.MAX_VALUE;
+
+  private final ManualClock clock = new ManualClock();
+  private final List<String> resumed = new ArrayList<>();
+  private final List<EmbeddedChannel> connections = new ArrayList<>();
+
+  @Test
+  void pausesAcceptingAtMaxConnectionsUntilOneCloses() {
+    ConnectionQuotas limits = limits(2, NO_LIMIT, Map.of(), null);
+    AcceptGate gate = limits.newListenerGate("A", () -> resumed.add("A"));
+    assertEquals(0, accept(gate));
+    assertEquals(AcceptGate.UNTIL_OPENED, accept(gate));
+    connections.get(0).close();
+    assertEquals(List.of("A"), resumed);
+    assertEquals(AcceptGate.UNTIL_OPENED, accept(gate));
+    assertEquals(2, limits.total());
+  }
+
+  @Test
+  void fullListenerDoesNotBlockOtherListeners() {
+    ConnectionQuotas limits = limits(NO_LIMIT, NO_LIMIT, Map.of("A", 1), null);
+    AcceptGate full = limits.newListenerGate("A", () -> resumed.add("A"));
+    AcceptGate other = limits.newListenerGate("B", () -> resumed.add("B"));
+    assertEquals(AcceptGate.UNTIL_OPENED, accept(full));
+    assertEquals(0, accept(other));
+    connections.get(1).close();
+    assertEquals(List.of(), resumed);
+    connections.get(0).close();
+    assertEquals(List.of("A"), resumed);
+  }
+
+  @Test
+  void interBrokerListenerIsExemptFromMaxConnections() {
+    ConnectionQuotas limits = limits(1, NO_LIMIT, Map.of(), "BROKERS");
+    AcceptGate clients = limits.newListenerGate("CLIENTS", () -> resumed.add("CLIENTS"));
+    AcceptGate brokers = limits.newListenerGate("BROKERS", () -> resumed.add("BROKERS"));
+    assertEquals(AcceptGate.UNTIL_OPENED, accept(clients));
+    assertEquals(0, accept(brokers));
+  }
+
+  @Test
+  void interBrokerListenerIsExemptFromCreationRate() {
+    ConnectionQuotas limits = limits(NO_LIMIT, 1, Map.of(), "BROKERS");
+    AcceptGate clients = limits.newListenerGate("CLIENTS", () -> {});
+    AcceptGate brokers = limits.newListenerGate("BROKERS", () -> {});
+    accept(clients);
+    assertEquals(1000, accept(clients));
+    assertEquals(0, accept(brokers));
+  }
+
+  @Test
+  void interBrokerListenerIsNotExemptWhenItIsTheOnlyListener() {
+    ConnectionQuotas limits = limits(1, NO_LIMIT, Map.of(), "BROKERS");
+    AcceptGate clients = limits.newListenerGate("CLIENTS", () -> resumed.add("CLIENTS"));
+    AcceptGate brokers = limits.newListenerGate("BROKERS", () -> resumed.add("BROKERS"));
+    limits.remove(clients);
+    assertEquals(AcceptGate.UNTIL_OPENED, accept(brokers));
+  }
+
+  @Test
+  void delaysConnectionsBeyondOneSecondBurst() {
+    ConnectionQuotas limits = limits(NO_LIMIT, 10, Map.of(), null);
+    AcceptGate gate = limits.newListenerGate("A", () -> {});
+    clock.advanceMs(60_000);
+    for (int i = 0; i < 10; i++) {
+      assertEquals(0, accept(gate), "a burst of one second's rate is not delayed");
+    }
+    assertEquals(100, accept(gate));
+    clock.advanceMs(100);
+    assertEquals(100, accept(gate));
+  }
+
+  @Test
+  void raisingTheLimitResumesAccepting() {
+    ConnectionQuotas limits = limits(1, NO_LIMIT, Map.of(), null);
+    AcceptGate gate = limits.newListenerGate("A", () -> resumed.add("A"));
+    accept(gate);
+    limits.update(ConnectionQuotas.Config.NONE);
+    assertEquals(List.of("A"), resumed);
+    assertEquals(0, accept(gate));
+  }
+
+  @Test
+  void rejectsConnectionsAbovePerIpLimit() throws Exception {
+    InetAddress limited = InetAddress.getByAddress(new byte[] {10, 0, 0, 1});
+    InetAddress overridden = InetAddress.getByAddress(new byte[] {10, 0, 0, 2});
+    ConnectionQuotas limits =
+        new ConnectionQuotas(
+            new ConnectionQuotas.Config(
+                NO_LIMIT, 1, Map.of(overridden, 2), NO_LIMIT, Map.of(), Map.of(), null),
+            clock);
+    assertNull(limits.tryAcquire(limited));
+    assertNotNull(limits.tryAcquire(limited));
+    assertNull(limits.tryAcquire(overridden));
+    assertNull(limits.tryAcquire(overridden));
+    limits.release(limited);
+    assertNull(limits.tryAcquire(limited));
+  }
+
+  private ConnectionQuotas limits(
+      int max, int rate, Map<String, Integer> maxByListener, @Nullable String interBrokerListener) {
+    return new ConnectionQuotas(
+        new ConnectionQuotas.Config(
+            max, NO_LIMIT, Map.of(), rate, maxByListener, Map.of(), interBrokerListener),
+        clock);
+  }
+
+  private long accept(AcceptGate gate) {
+    EmbeddedChannel connection = new EmbeddedChannel();
+    connections.add(connection);
+    return gate.onAccepted(connection);
+  }
+}

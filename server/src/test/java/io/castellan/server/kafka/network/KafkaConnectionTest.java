@@ -1,0 +1,196 @@
+package io.castellan.server.kafka.network;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.RequestHeader;
+import io.castellan.kafka.protocol.message.JoinGroup;
+import io.castellan.kafka.protocol.message.SyncGroup;
+import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
+import io.castellan.kafka.protocol.net.KafkaFrameEncoder;
+import io.castellan.kafka.protocol.net.UnfinishedFrames;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.castellan.server.auth.Principal;
+import io.castellan.server.kafka.quota.ClientQuotaManager;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.net.RequestFraming;
+import io.castellan.server.net.RequestGate;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.util.concurrent.MockTicker;
+import io.netty.util.concurrent.Ticker;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests delayed requests on a connection whose client has stopped sending or reading, with a mock
+ * clock.
+ */
+class KafkaConnectionTest {
+  private static final short VERSION = 3;
+  private static final int MAX_IDLE_MS = 30_000;
+
+  private final MockTicker time = Ticker.newMockTicker();
+  private final EmbeddedChannel connection = EmbeddedChannel.builder().ticker(time).build();
+  private final Codecs codecs = Codecs.interpreted();
+  private final StartupGate startupGate = new StartupGate();
+  private final List<KafkaResponder<JoinGroup.Response>> joins = new ArrayList<>();
+  private final List<KafkaResponder<SyncGroup.Response>> syncs = new ArrayList<>();
+
+  KafkaConnectionTest() {
+    ApiHandlerRegistry handlers = new ApiHandlerRegistry();
+    handlers.<JoinGroup.Request, JoinGroup.Response>register(
+        JoinGroup.Request.class, (context, request, responder) -> joins.add(responder));
+    handlers.<SyncGroup.Request, SyncGroup.Response>register(
+        SyncGroup.Request.class, (context, request, responder) -> syncs.add(responder));
+    ConnectionIdentity identity =
+        new ConnectionIdentity(
+            "PLAINTEXT",
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
+            Principal.ANONYMOUS);
+    ListenerContext listenerContext =
+        new ListenerContext(
+            ConnectionQuotas.none(),
+            ProduceRequestBudget.unbounded(),
+            UnfinishedFrames.unbounded(),
+            new ClientConnectionCounts(),
+            new AdvertisedListenerChecker(),
+            startupGate,
+            Authorizer.ALLOW_ALL,
+            ClientQuotaManager.none());
+    RequestGate gate = new RequestGate(connection, RequestFraming.lengthPrefixed(1));
+    connection
+        .pipeline()
+        .addLast(
+            new IdleConnectionTimer(MAX_IDLE_MS),
+            gate,
+            new KafkaFrameDecoder(1000),
+            new KafkaFrameEncoder(),
+            new KafkaConnection(
+                handlers,
+                codecs,
+                new ConnectionAuthenticator(identity, null, Clock.SYSTEM),
+                gate,
+                connection.eventLoop(),
+                listenerContext));
+  }
+
+  @AfterEach
+  void close() {
+    connection.finishAndReleaseAll();
+  }
+
+  @Test
+  void servesRequestsQueuedDuringStartupAfterHalfClose() {
+    sendSyncGroup();
+    halfClose();
+    assertTrue(connection.isOpen());
+
+    startupGate.open();
+    advanceTime(0);
+    syncs.get(0).send(syncResponse(0));
+    advanceTime(0);
+
+    assertEquals(0, receive(SyncGroup.Response.class).errorCode());
+    assertFalse(connection.isOpen());
+  }
+
+  @Test
+  void respondsWithRebalanceInProgressAfterHalfCloseGracePeriod() {
+    startupGate.open();
+    sendSyncGroup();
+    send(
+        ApiKey.JOIN_GROUP,
+        JoinGroup.Request.class,
+        new JoinGroup.Request(
+            "group", 10_000, 300_000, "member", null, "consumer", List.of(), null));
+    sendSyncGroup();
+    halfClose();
+    advanceTime(HalfClosedRebalanceTimeouts.GRACE_MS - 1);
+    syncs.get(0).send(syncResponse(0));
+    advanceTime(0);
+    assertEquals(0, receive(SyncGroup.Response.class).errorCode());
+    assertNull(connection.readOutbound());
+
+    advanceTime(1);
+
+    JoinGroup.Response joined = receive(JoinGroup.Response.class);
+    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS.code(), joined.errorCode());
+    assertEquals("member", joined.memberId());
+    assertEquals(
+        ErrorCode.REBALANCE_IN_PROGRESS.code(), receive(SyncGroup.Response.class).errorCode());
+    assertFalse(connection.isOpen());
+  }
+
+  @Test
+  void closesConnectionAsIdleWhenClientStopsReading() {
+    startupGate.open();
+    connection
+        .pipeline()
+        .addFirst(
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void flush(ChannelHandlerContext ctx) {}
+            });
+    sendSyncGroup();
+    sendSyncGroup();
+    syncs.forEach(sync -> sync.send(syncResponse(500_000)));
+    advanceTime(0);
+
+    advanceTime(MAX_IDLE_MS);
+
+    assertFalse(connection.isOpen());
+  }
+
+  private static SyncGroup.Response syncResponse(int assignmentBytes) {
+    return new SyncGroup.Response(0, (short) 0, null, null, Bytes.wrap(new byte[assignmentBytes]));
+  }
+
+  private void sendSyncGroup() {
+    send(
+        ApiKey.SYNC_GROUP,
+        SyncGroup.Request.class,
+        new SyncGroup.Request("group", 1, "member", null, null, null, List.of()));
+  }
+
+  private <Q extends Record> void send(ApiKey api, Class<Q> type, Q request) {
+    RequestHeader header = new RequestHeader(api, VERSION, 1, "client");
+    connection.writeInbound(
+        OutboundFrame.request(connection.alloc(), header, codecs.of(type, VERSION), request)
+            .whole());
+  }
+
+  private <R extends Record> R receive(Class<R> type) {
+    ByteBuf frame = connection.readOutbound();
+    try {
+      return codecs.of(type, VERSION).read(frame.skipBytes(2 * Integer.BYTES));
+    } finally {
+      frame.release();
+    }
+  }
+
+  private void halfClose() {
+    connection.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+    advanceTime(0);
+  }
+
+  private void advanceTime(long ms) {
+    time.advanceMillis(ms);
+    do {
+      connection.runPendingTasks();
+    } while (connection.hasPendingTasks());
+  }
+}

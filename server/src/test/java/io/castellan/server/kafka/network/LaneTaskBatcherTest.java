@@ -1,0 +1,88 @@
+package io.castellan.server.kafka.network;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+
+class LaneTaskBatcherTest {
+  @Test
+  void runsTasksSubmittedDuringAndAfterRead() throws Exception {
+    LaneTaskBatcher batcher = new LaneTaskBatcher();
+    try (Lane first = lane("first");
+        Lane second = lane("second")) {
+      for (int round = 0; round < 200; round++) {
+        CountDownLatch ran = new CountDownLatch(100);
+        batcher.begin();
+        for (int i = 0; i < 98; i++) {
+          batcher.execute(i % 3 == 0 ? first : second, ran::countDown, true);
+        }
+        batcher.end();
+        batcher.execute(first, ran::countDown, true);
+        batcher.execute(second, ran::countDown, false);
+        ran.await(30, TimeUnit.SECONDS);
+        assertEquals(0, ran.getCount());
+      }
+    }
+  }
+
+  @Test
+  void slowTaskIsNotRunInlineByAnotherThread() {
+    LaneTaskBatcher batcher = new LaneTaskBatcher();
+    try (Lane lane = lane("lent")) {
+      for (int round = 0; round < 200; round++) {
+        CompletableFuture<Boolean> lent = new CompletableFuture<>();
+        batcher.begin();
+        batcher.execute(lane, () -> lent.complete(lane.isRunningInline()), false);
+        lane.runInline();
+        batcher.end();
+        assertFalse(lent.join());
+      }
+    }
+  }
+
+  @Test
+  void runsTasksOfIdleLaneInlineUnlessMarkedSlow() {
+    LaneTaskBatcher batcher = new LaneTaskBatcher();
+    AtomicReference<Thread> ranOn = new AtomicReference<>();
+    try (Lane lane = lane("lent")) {
+      long deadlineNanos = System.nanoTime() + 30_000_000_000L;
+      while (ranOn.get() != Thread.currentThread()) {
+        // The lane's thread may not have parked yet.
+        assertTrue(System.nanoTime() < deadlineNanos, "no task ran on the calling thread");
+        batcher.begin();
+        batcher.execute(lane, () -> ranOn.set(Thread.currentThread()), true);
+        batcher.end();
+      }
+      for (int round = 0; round < 100; round++) {
+        CompletableFuture<Thread> slow = new CompletableFuture<>();
+        batcher.begin();
+        batcher.execute(lane, () -> {}, true);
+        batcher.execute(lane, () -> slow.complete(Thread.currentThread()), false);
+        batcher.end();
+        assertNotEquals(Thread.currentThread(), slow.join());
+      }
+    }
+  }
+
+  private static Lane lane(String name) {
+    Lane lane =
+        new Lane(
+            name,
+            1000,
+            Clock.SYSTEM,
+            (failed, cause) -> {
+              throw new AssertionError(cause);
+            });
+    lane.start();
+    return lane;
+  }
+}

@@ -1,0 +1,59 @@
+package io.castellan.server.kafka.replication.core;
+
+import org.jspecify.annotations.Nullable;
+
+/** A model of one broker's replica. Only its log survives a crash. */
+final class ModelReplica {
+  final int id;
+  final InMemoryReplicaLog log = new InMemoryReplicaLog();
+  final ReplicaTracker tracker;
+  boolean alive = true;
+  int leader = -1;
+  int leaderEpoch = -1;
+  @Nullable FollowerSyncState sync;
+  boolean fetching;
+
+  /** Incremented on every crash, so that messages to the previous process are dropped. */
+  int incarnation;
+
+  ModelReplica(int id, long maxLagMs) {
+    this.id = id;
+    this.tracker = new ReplicaTracker(id, maxLagMs, IsrEligibility.ALLOW_ALL);
+  }
+
+  boolean isLeader() {
+    return alive && leader == id;
+  }
+
+  void onLeaderAndIsr(
+      ReplicationModelController.State state, boolean truncatesOnFetch, long nowMs) {
+    if (!alive || state.leaderEpoch() <= leaderEpoch) {
+      return;
+    }
+    leaderEpoch = state.leaderEpoch();
+    leader = state.leader();
+    fetching = false;
+    if (leader == id) {
+      sync = null;
+      log.assignEpoch(leaderEpoch);
+      tracker.becomeLeader(
+          new LeaderEpochState(
+              leaderEpoch, state.version(), state.isr(), state.replicas(), log.logEndOffset()),
+          log.logEndOffset(),
+          nowMs);
+    } else {
+      tracker.resign();
+      sync = new FollowerSyncState(truncatesOnFetch, log);
+    }
+  }
+
+  void crash() {
+    alive = false;
+    incarnation++;
+    leader = -1;
+    leaderEpoch = -1;
+    sync = null;
+    fetching = false;
+    tracker.resign();
+  }
+}

@@ -1,0 +1,231 @@
+package io.castellan.server.kafka.share.coordinator;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.partition.ShareInjectedBug;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Simulates a share coordinator and its periodically pruned log. A seed determines the injected
+ * faults, including failovers between any two appends.
+ */
+public final class ShareCoordinatorSimulator {
+  private static final int UPDATES_PER_SNAPSHOT = 5;
+
+  private final Random random;
+  private final Set<SharePartitionKey> keys;
+  private final ShareInjectedBug mutation;
+
+  /** Disables fault injection. */
+  public boolean faultsDisabled;
+
+  private long nowMs;
+  private long logStart;
+  private final List<CoordinatorRecord> log = new ArrayList<>();
+  private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+
+  /** The keys for which the log has a record whose append was reported as failed. */
+  private final Set<SharePartitionKey> divergentKeys = new HashSet<>();
+
+  private ShareCoordinatorShard shard = new ShareCoordinatorShard(UPDATES_PER_SNAPSHOT);
+
+  /** A shard that only replays the log, for comparison. */
+  private ShareCoordinatorShard replayOnlyShard = new ShareCoordinatorShard(UPDATES_PER_SNAPSHOT);
+
+  private boolean logChanged;
+
+  /**
+   * Creates a simulator.
+   *
+   * @param keys all share partitions that will be used
+   */
+  public ShareCoordinatorSimulator(
+      Random random, Set<SharePartitionKey> keys, ShareInjectedBug mutation) {
+    this.random = random;
+    this.keys = keys;
+    this.mutation = mutation;
+  }
+
+  /** An action on the share coordinator. */
+  public interface ShardAction {
+    /** Runs the action. */
+    void run(ShareCoordinatorShard shard, long nowMs, CoordinatorEffects out);
+  }
+
+  /** Runs an action on the coordinator and applies its effects. */
+  public void submit(ShardAction request) {
+    CoordinatorEffects out = new CoordinatorEffects();
+    request.run(shard, nowMs, out);
+    applyEffects(out);
+  }
+
+  private void applyEffects(CoordinatorEffects out) {
+    out.responses().forEach(Runnable::run);
+    appends.addAll(out.appends());
+  }
+
+  /** Runs one random event: an append, a log pruning or a failover. */
+  public void step(long timeMs) {
+    nowMs = timeMs;
+    int roll = random.nextInt(100);
+    if (roll < 90 || faultsDisabled) {
+      commitAppend();
+    } else if (roll < 96) {
+      pruneLog();
+    } else {
+      failOver();
+    }
+    assertReplayMatches();
+  }
+
+  /** Returns whether no append is in flight. */
+  public boolean isIdle() {
+    return appends.isEmpty();
+  }
+
+  private void commitAppend() {
+    CoordinatorEffects.Append append = appends.poll();
+    if (append == null) {
+      return;
+    }
+    ErrorCode outcome = ErrorCode.NONE;
+    if (!faultsDisabled && random.nextInt(10) == 0) {
+      outcome = random.nextBoolean() ? ErrorCode.REQUEST_TIMED_OUT : ErrorCode.NOT_ENOUGH_REPLICAS;
+    }
+    if (outcome != ErrorCode.NOT_ENOUGH_REPLICAS) {
+      write(append);
+      for (CoordinatorRecord record : append.records()) {
+        if (outcome == ErrorCode.NONE) {
+          divergentKeys.remove(keyOf(record));
+        } else {
+          divergentKeys.add(keyOf(record));
+        }
+      }
+    }
+    CoordinatorEffects next = new CoordinatorEffects();
+    append.whenCommitted().onCommitted(outcome, nowMs, next);
+    applyEffects(next);
+  }
+
+  private void write(CoordinatorEffects.Append append) {
+    log.addAll(append.records());
+    append.records().forEach(record -> replay(record, replayOnlyShard));
+    logChanged = true;
+  }
+
+  private void replay(CoordinatorRecord record, ShareCoordinatorShard into) {
+    byte[] value = record.value();
+    into.replay(
+        ByteBuffer.wrap(record.key()), value == null ? null : ByteBuffer.wrap(value), nowMs);
+  }
+
+  private static boolean isSnapshot(CoordinatorRecord record) {
+    return Objects.requireNonNull(ShareStateRecords.readKey(ByteBuffer.wrap(record.key())))
+        .isSnapshot();
+  }
+
+  private static SharePartitionKey keyOf(CoordinatorRecord record) {
+    return Objects.requireNonNull(ShareStateRecords.readKey(ByteBuffer.wrap(record.key())))
+        .shareKey();
+  }
+
+  private void pruneLog() {
+    long until = logStart + log.size();
+    submit(
+        (loaded, now, out) ->
+            loaded.snapshotAll(
+                error -> {
+                  if (error == ErrorCode.NONE && until > logStart) {
+                    log.subList(0, (int) (until - logStart)).clear();
+                    logStart = until;
+                    replayOnlyShard = replayed();
+                    logChanged = true;
+                  }
+                },
+                now,
+                out));
+  }
+
+  /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
+  private void failOver() {
+    int arrived = appends.isEmpty() ? 0 : random.nextInt(appends.size() + 1);
+    CoordinatorEffects unloadEffects = new CoordinatorEffects();
+    shard.onUnloaded(nowMs, unloadEffects);
+    unloadEffects.responses().forEach(Runnable::run);
+    List<CoordinatorEffects.Append> all = new ArrayList<>(appends);
+    appends.clear();
+    for (CoordinatorEffects.Append append : all) {
+      if (arrived-- > 0) {
+        write(append);
+      }
+      CoordinatorEffects next = new CoordinatorEffects();
+      append.whenCommitted().onCommitted(ErrorCode.NOT_LEADER_OR_FOLLOWER, nowMs, next);
+      applyEffects(next);
+    }
+    if (!appends.isEmpty()) {
+      throw new AssertionError("Unloaded coordinator kept appending: " + appends);
+    }
+    divergentKeys.clear();
+    shard = replayed();
+    logChanged = true;
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.onLoaded(1, PendingTransactionalKeys.NONE, nowMs, out);
+    applyEffects(out);
+  }
+
+  private ShareCoordinatorShard replayed() {
+    ShareCoordinatorShard fresh = new ShareCoordinatorShard(UPDATES_PER_SNAPSHOT);
+    for (CoordinatorRecord record : log) {
+      if (mutation != ShareInjectedBug.SKIP_UPDATES_ON_LOAD || isSnapshot(record)) {
+        replay(record, fresh);
+      }
+    }
+    return fresh;
+  }
+
+  private void assertReplayMatches() {
+    if (!appends.isEmpty() || !logChanged || mutation != ShareInjectedBug.NONE) {
+      return;
+    }
+    logChanged = false;
+    for (SharePartitionKey key : keys) {
+      if (!divergentKeys.contains(key)) {
+        String inMemory = stateOf(shard, key);
+        String replayed = stateOf(replayOnlyShard, key);
+        if (!inMemory.equals(replayed)) {
+          throw new AssertionError(
+              key + " differs after replay: in memory " + inMemory + ", replayed " + replayed);
+        }
+      }
+    }
+  }
+
+  private static String stateOf(ShareCoordinatorShard shard, SharePartitionKey key) {
+    StringBuilder text = new StringBuilder(shard.summary(key).toString());
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.read(key, -1, (error, state) -> text.append(error).append(state), 0, out);
+    out.responses().forEach(Runnable::run);
+    return text.toString();
+  }
+
+  /** Returns the coordinator's state for a key, or null. */
+  public @Nullable PersistedShareState stored(SharePartitionKey key) {
+    PersistedShareState[] found = new PersistedShareState[1];
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.read(key, -1, (error, state) -> found[0] = state, nowMs, out);
+    out.responses().forEach(Runnable::run);
+    return found[0];
+  }
+}

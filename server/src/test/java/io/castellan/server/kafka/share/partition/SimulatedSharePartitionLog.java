@@ -1,0 +1,48 @@
+package io.castellan.server.kafka.share.partition;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+
+/** A simulated partition log with data batches, undeliverable batches and compaction gaps. */
+final class SimulatedSharePartitionLog {
+  private final Random random;
+  private final List<FetchedBatch> batches = new ArrayList<>();
+
+  /** The offsets that must be delivered. */
+  final Set<Long> records = new HashSet<>();
+
+  long end;
+
+  SimulatedSharePartitionLog(Random random) {
+    this.random = random;
+  }
+
+  void append() {
+    int roll = random.nextInt(10);
+    if (roll == 0) {
+      end += 1 + random.nextInt(3); // a compaction gap
+    }
+    long last = roll == 1 ? end : end + random.nextInt(12);
+    boolean skipped = roll == 1 || roll == 2;
+    batches.add(new FetchedBatch(end, last, skipped));
+    for (long offset = end; offset <= last && !skipped; offset++) {
+      records.add(offset);
+    }
+    end = last + 1;
+  }
+
+  /** Returns a few whole batches, starting with the one that contains the offset. */
+  List<FetchedBatch> read(long offset) {
+    List<FetchedBatch> found = new ArrayList<>();
+    int limit = 1 + random.nextInt(4);
+    for (FetchedBatch batch : batches) {
+      if (batch.lastOffset() >= offset && found.size() < limit) {
+        found.add(batch);
+      }
+    }
+    return found;
+  }
+}

@@ -1,0 +1,43 @@
+package io.castellan.server.kafka.share.runtime;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.share.partition.DeadLetterRange;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DeadLetterBatchBuilderTest {
+  private static final int RECORDS = 20;
+  private static final int VALUE_BYTES = 600_000;
+
+  @Test
+  void copiesHighlyCompressedLargeRecordsInChunks(@TempDir Path directory) throws Exception {
+    try (LocalLeaderPartitions partitions = new LocalLeaderPartitions(directory)) {
+      PartitionProxy partition = partitions.lead(0, 1);
+      ByteBuf compressed = Unpooled.directBuffer();
+      RecordBatchBuilder builder = new RecordBatchBuilder(compressed).compression(Compression.ZSTD);
+      for (int i = 0; i < RECORDS; i++) {
+        builder.append(1000, null, new byte[VALUE_BYTES]);
+      }
+      builder.finish();
+      LocalLeaderPartitions.append(partition, compressed);
+
+      DeadLetterRange all = new DeadLetterRange(0, RECORDS - 1, (short) 1, true);
+      for (long next = 0; next < RECORDS; next += 2) {
+        DeadLetterBatchBuilder batch =
+            new DeadLetterBatchBuilder("g", partition.topicPartition(), all, 1 << 30);
+        assertEquals(next + 2, batch.read(partition.view(), next));
+        ByteBuf out = Unpooled.buffer();
+        assertEquals(next + 2, batch.write(out, next, next + 2, 1000));
+        assertTrue(out.readableBytes() > 2 * VALUE_BYTES, "the record values are copied");
+      }
+    }
+  }
+}

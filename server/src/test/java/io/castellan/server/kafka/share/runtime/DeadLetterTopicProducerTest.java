@@ -1,0 +1,37 @@
+package io.castellan.server.kafka.share.runtime;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.config.DeadLetterSettings;
+import io.castellan.server.kafka.share.partition.DeadLetterRange;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class DeadLetterTopicProducerTest {
+  /** An invalid config can be written to ZooKeeper by hand, for example. */
+  @Test
+  @SuppressWarnings("NullAway") // The code fails before it uses the null arguments.
+  void completesWriteWhenConfigLookupThrows() {
+    DeadLetterTopicProducer topics =
+        new DeadLetterTopicProducer(
+            group -> {
+              throw new NumberFormatException("7d");
+            },
+            () -> new DeadLetterSettings("dlq.", false),
+            null,
+            null,
+            null,
+            null,
+            null,
+            Runnable::run);
+    AtomicInteger completions = new AtomicInteger();
+    topics.write(
+        new SharePartitionKey("g", new Uuid(0, 1), 0),
+        null,
+        new DeadLetterRange(0, 9, (short) 5, false),
+        completions::incrementAndGet);
+    assertEquals(1, completions.get());
+  }
+}

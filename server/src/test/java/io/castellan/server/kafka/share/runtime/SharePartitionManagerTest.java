@@ -1,0 +1,205 @@
+package io.castellan.server.kafka.share.runtime;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
+import io.castellan.server.kafka.share.partition.AcquireRequest;
+import io.castellan.server.kafka.share.partition.SharePartitionConfig;
+import io.castellan.server.kafka.share.partition.SharePartitionConfig.AutoOffsetReset;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests share fetches and acknowledgements across leader epoch changes, and the waking of delayed
+ * fetches.
+ */
+class SharePartitionManagerTest {
+  private static final SharePartitionKey KEY =
+      new SharePartitionKey("g", LocalLeaderPartitions.TOPIC_ID, 0);
+  private static final byte ACCEPT = 1;
+  private static final byte RELEASE = 2;
+  private static final int MAX_LOCKS = 100;
+
+  @TempDir Path dir;
+  private LocalLeaderPartitions broker;
+  private SharePartitionManager manager;
+  private volatile AutoOffsetReset reset = new AutoOffsetReset.Earliest();
+
+  @BeforeEach
+  void start() {
+    broker = new LocalLeaderPartitions(dir);
+    manager =
+        new SharePartitionManager(
+            LocalLeaderPartitions.lanes("share"),
+            new EmptyShareStatePersister(),
+            (key, from, records, done) -> done.run(),
+            group -> new SharePartitionConfig(60_000, MAX_LOCKS, 5, true, false, reset));
+  }
+
+  @AfterEach
+  void stop() {
+    manager.close();
+    broker.close();
+  }
+
+  private static <T> T await(CompletionStage<T> stage) throws Exception {
+    return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
+  }
+
+  private SharePartitionFetchResult fetch(
+      PartitionProxy partition, String memberId, ShareFetchWaiter waiter) throws Exception {
+    CompletableFuture<SharePartitionFetchResult> found = new CompletableFuture<>();
+    fetch(partition, memberId, waiter, found::complete);
+    return await(found);
+  }
+
+  private void fetch(
+      PartitionProxy partition,
+      String memberId,
+      ShareFetchWaiter waiter,
+      Consumer<SharePartitionFetchResult> found) {
+    manager.fetch(
+        KEY,
+        partition,
+        new AcquireRequest(memberId, MAX_LOCKS, 10, true),
+        100_000,
+        waiter,
+        result -> {
+          LogSlice slice = result.slice();
+          if (slice != null) {
+            slice.release();
+          }
+          found.accept(result);
+        });
+  }
+
+  /** Fetches for a member and returns the number of acquired records. */
+  private long fetch(PartitionProxy partition, String memberId) throws Exception {
+    return fetch(partition, memberId, new ShareFetchWaiter(() -> {})).count();
+  }
+
+  private ErrorCode acknowledge(PartitionProxy partition, String memberId, long offset, byte type)
+      throws Exception {
+    ErrorCode outcome =
+        acknowledge(
+            partition, memberId, List.of(new AcknowledgementBatch(offset, offset, List.of(type))));
+    // waits until the lane has finished the follow-up work
+    acknowledge(partition, memberId, List.of());
+    return outcome;
+  }
+
+  private ErrorCode acknowledge(
+      PartitionProxy partition, String memberId, List<AcknowledgementBatch> all) throws Exception {
+    CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
+    manager.acknowledge(KEY, partition, memberId, all, outcome::complete);
+    return await(outcome);
+  }
+
+  @Test
+  void reloadsStateWhenLeaderEpochSkips() throws Exception {
+    PartitionProxy partition = broker.lead(0, 1);
+    LocalLeaderPartitions.append(partition);
+    assertEquals(1, fetch(partition, "a"));
+
+    broker.lead(0, 3);
+
+    // acquisitions are not persisted, so the record is available again
+    assertEquals(1, fetch(partition, "a"));
+    assertEquals(0, fetch(partition, "b"));
+  }
+
+  @Test
+  void membersKeepAcquiredRecordsWhenFollowerStops() throws Exception {
+    PartitionProxy partition = broker.lead(0, 1);
+    LocalLeaderPartitions.append(partition);
+    assertEquals(1, fetch(partition, "a"));
+
+    broker.lead(0, 2); // the leader epoch rises when the controller changes the ISR
+    assertEquals(0, fetch(partition, "b"));
+    broker.lead(0, 3);
+
+    assertEquals(ErrorCode.NONE, acknowledge(partition, "a", 0, ACCEPT));
+    assertEquals(0, fetch(partition, "b"));
+  }
+
+  @Test
+  void returnsStorageErrorWhenStartOffsetLookupHitsCorruptRecord() throws Exception {
+    reset = new AutoOffsetReset.ByDuration(Duration.ofDays(100_000));
+    PartitionProxy partition = broker.lead(0, 1);
+    LocalLeaderPartitions.append(partition);
+    try (FileChannel file = FileChannel.open(broker.firstSegment(0), StandardOpenOption.WRITE)) {
+      int headerBytes = 61;
+      file.write(ByteBuffer.wrap(new byte[] {-1, -1, -1, -1, -1, -1}), headerBytes);
+    }
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      SharePartitionFetchResult result = fetch(partition, "a", new ShareFetchWaiter(() -> {}));
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, result.error());
+    }
+  }
+
+  /** The first member may have been satisfied by other partitions. */
+  @Test
+  void wakesNextWaiterWhenFirstDoesNotFetch() throws Exception {
+    PartitionProxy partition = broker.lead(0, 1);
+    LocalLeaderPartitions.append(partition);
+    assertEquals(1, fetch(partition, "a"));
+    CompletableFuture<String> first = new CompletableFuture<>();
+    CompletableFuture<String> second = new CompletableFuture<>();
+    fetch(partition, "b", new ShareFetchWaiter(() -> first.complete("b")));
+    fetch(partition, "c", new ShareFetchWaiter(() -> second.complete("c")));
+
+    acknowledge(partition, "a", 0, RELEASE);
+
+    assertEquals("b", await(first));
+    assertEquals("c", await(second));
+  }
+
+  @Test
+  void doesNotWakeWaitersForAcceptedRecords() throws Exception {
+    PartitionProxy partition = broker.lead(0, 1);
+    for (int i = 0; i < MAX_LOCKS + 20; i++) {
+      LocalLeaderPartitions.append(partition);
+    }
+    assertEquals(MAX_LOCKS, fetch(partition, "a"));
+    AtomicInteger woken = new AtomicInteger();
+    for (int i = 0; i < 10; i++) {
+      String member = "b" + i;
+      ShareFetchWaiter refetching =
+          new ShareFetchWaiter(
+              () -> {
+                woken.incrementAndGet();
+                fetch(partition, member, new ShareFetchWaiter(() -> {}), result -> {});
+              });
+      assertEquals(0, fetch(partition, member, refetching).count());
+    }
+
+    for (int offset = 1; offset < MAX_LOCKS - 1; offset++) {
+      acknowledge(partition, "a", offset, ACCEPT);
+    }
+    // the first record is still in flight, so the window is full
+    assertEquals(0, woken.get());
+    acknowledge(partition, "a", MAX_LOCKS - 1, RELEASE);
+    assertEquals(1, woken.get());
+    acknowledge(partition, "a", 0, ACCEPT);
+
+    assertEquals(10, woken.get());
+  }
+}

@@ -1,0 +1,228 @@
+package io.castellan.server.kafka.txn.core;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.common.TopicPartition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/**
+ * A simulated transactional producer. It initializes, adds partitions, writes, ends transactions,
+ * and retries requests that get no response. Another producer may fence it at any time.
+ *
+ * <p>With transaction V2, partitions are added as it writes to them, and it continues with the
+ * epoch returned by EndTxn (KIP-890).
+ */
+final class SimulatedTxnProducer {
+  private enum Phase {
+    NEW,
+    READY,
+    ADDING,
+    WRITING,
+    ENDING,
+    FENCED
+  }
+
+  /** The outcome of a transaction as known to its producer. */
+  enum Outcome {
+    COMMITTED,
+    ABORTED,
+    UNKNOWN
+  }
+
+  private final TxnCoordinatorSimulator world;
+  private final String id;
+  private final String name;
+  private final boolean usesV2;
+  private Phase phase = Phase.NEW;
+  private boolean waiting;
+  private int requests;
+  private TxnProducer self;
+  private int count;
+  private boolean committing;
+
+  /** The number of chosen partitions already added to the transaction, with transaction V2. */
+  private int added;
+
+  private String value = "";
+  private List<TopicPartition> chosen = List.of();
+
+  /** The partitions to which each value was written. */
+  final Map<String, List<TopicPartition>> written = new HashMap<>();
+
+  /** The outcome of each value's transaction. */
+  final Map<String, Outcome> outcomes = new HashMap<>();
+
+  SimulatedTxnProducer(TxnCoordinatorSimulator world, String id, String name, boolean usesV2) {
+    this.usesV2 = usesV2;
+    this.world = world;
+    this.id = id;
+    this.name = name;
+    this.self = new TxnProducer(id, -1, (short) -1);
+  }
+
+  boolean isFenced() {
+    return phase == Phase.FENCED;
+  }
+
+  /** Returns whether the producer considers no transaction open. */
+  boolean isBetweenTransactions() {
+    return phase == Phase.READY || phase == Phase.FENCED;
+  }
+
+  /** Takes the next step, or occasionally times out and retries the last request. */
+  void step() {
+    if (waiting && world.random.nextInt(20) > 0) {
+      return;
+    }
+    switch (phase) {
+      case NEW -> init(-1);
+      case READY -> begin();
+      case ADDING ->
+          sendUntilSuccessful(
+              callback ->
+                  send(
+                      (s, now, out) ->
+                          s.addPartitions(
+                              self, world.partitionsToAdd(chosen), false, callback, now, out)),
+              () -> phase = Phase.WRITING);
+      case WRITING -> write();
+      case ENDING -> end(RecordBatch.NO_PRODUCER_ID);
+      case FENCED -> {}
+    }
+  }
+
+  @Override
+  public String toString() {
+    return name + " " + phase + (waiting ? " (awaiting response)" : "");
+  }
+
+  private void init(long spareProducerId) {
+    InitProducerIdParams request =
+        new InitProducerIdParams(id, 3_000, -1, (short) -1, spareProducerId);
+    Consumer<ProducerEpochResult> callback =
+        once(
+            result -> {
+              if (result.needsProducerId()) {
+                init(world.newProducerId());
+              } else if (result.error() == ErrorCode.NONE) {
+                adoptEpoch(result);
+                phase = Phase.READY;
+              }
+            });
+    send((shard, now, out) -> shard.initProducerId(request, callback, now, out));
+  }
+
+  private void adoptEpoch(ProducerEpochResult result) {
+    self = new TxnProducer(id, result.producerId(), result.epoch());
+    world.checkUniqueEpoch(name, self);
+  }
+
+  private void begin() {
+    if (world.faultsDisabled) {
+      return;
+    }
+    value = name + "-" + count++;
+    chosen = world.partitions.keySet().stream().filter(p -> world.random.nextInt(3) > 0).toList();
+    if (chosen.isEmpty()) {
+      return;
+    }
+    written.put(value, new ArrayList<>());
+    outcomes.put(value, Outcome.UNKNOWN);
+    added = 0;
+    phase = usesV2 ? Phase.WRITING : Phase.ADDING;
+    if (usesV2 && world.random.nextInt(10) == 0) {
+      committing = false; // abort before any partition is added
+      phase = Phase.ENDING;
+    }
+  }
+
+  private void write() {
+    List<TopicPartition> done = Objects.requireNonNull(written.get(value));
+    if (done.size() < chosen.size()) {
+      TopicPartition next = chosen.get(done.size());
+      if (usesV2 && added == done.size()) {
+        TxnProducer identity = self;
+        sendUntilSuccessful(
+            callback ->
+                send(
+                    (s, now, out) ->
+                        s.addPartitions(identity, List.of(next), true, callback, now, out)),
+            () -> added++);
+      } else if (world.partition(next).write(self.producerId(), self.epoch(), value)) {
+        done.add(next);
+      } else {
+        phase = Phase.FENCED;
+      }
+      return;
+    }
+    committing = world.random.nextInt(3) > 0;
+    phase = Phase.ENDING;
+  }
+
+  private void end(long spareProducerId) {
+    EndTxnParams request = new EndTxnParams(self, committing, usesV2, spareProducerId);
+    Consumer<ProducerEpochResult> callback =
+        once(
+            result -> {
+              if (result.needsProducerId()) {
+                end(world.newProducerId());
+              } else if (handleResult(result.error())) {
+                outcomes.put(value, committing ? Outcome.COMMITTED : Outcome.ABORTED);
+                adoptEpoch(result);
+                phase = Phase.READY;
+              }
+            });
+    send((shard, now, out) -> shard.endTransaction(request, callback, now, out));
+  }
+
+  private void sendUntilSuccessful(Consumer<Consumer<ErrorCode>> request, Runnable done) {
+    request.accept(
+        once(
+            error -> {
+              if (handleResult(error)) {
+                done.run();
+              }
+            }));
+  }
+
+  /** Wraps a callback so that it ignores responses to superseded requests. */
+  private <T> Consumer<T> once(Consumer<T> callback) {
+    int number = ++requests;
+    waiting = true;
+    return response -> {
+      if (number == requests && waiting) {
+        waiting = false;
+        callback.accept(response);
+      }
+    };
+  }
+
+  /** Sends a request. With transaction V2 it may be delayed until long after its retry. */
+  private void send(TxnCoordinatorSimulator.ShardAction request) {
+    if (usesV2) {
+      world.submitUnreliably(request);
+    } else {
+      world.submit(request);
+    }
+  }
+
+  /**
+   * Returns whether a request succeeded. Otherwise it is retried, unless the producer is fenced.
+   */
+  private boolean handleResult(ErrorCode error) {
+    switch (error) {
+      case NONE -> {
+        return true;
+      }
+      case PRODUCER_FENCED, INVALID_PRODUCER_ID_MAPPING, INVALID_TXN_STATE -> phase = Phase.FENCED;
+      case CONCURRENT_TRANSACTIONS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR -> {}
+      default -> throw new AssertionError(name + " received unexpected error " + error);
+    }
+    return false;
+  }
+}

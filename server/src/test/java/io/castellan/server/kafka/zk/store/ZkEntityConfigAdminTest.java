@@ -1,0 +1,60 @@
+package io.castellan.server.kafka.zk.store;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.server.kafka.controller.ClusterMemberTestBase;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.zk.protocol.KeeperError;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Tests concurrent updates of entity configs in ZooKeeper. */
+class ZkEntityConfigAdminTest extends ClusterMemberTestBase {
+  private static final String USER = "users/alice";
+
+  @Test
+  void rejectsWriteBasedOnStaleVersion() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    ZkEntityConfigAdmin.VersionedConfig absent = readConfig(member, USER);
+    assertEquals("NONE", replace(member, USER, absent, Map.of("a", "1")));
+    assertEquals("overtaken", replace(member, USER, absent, Map.of("b", "1")));
+
+    ZkEntityConfigAdmin.VersionedConfig first = readConfig(member, USER);
+    assertEquals(Map.of("a", "1"), first.config());
+    assertEquals("NONE", replace(member, USER, first, Map.of("a", "1", "b", "1")));
+    assertEquals("overtaken", replace(member, USER, first, Map.of("a", "2")));
+    assertEquals("overtaken", replace(member, USER, first, Map.of()));
+    assertEquals(Map.of("a", "1", "b", "1"), readConfig(member, USER).config());
+  }
+
+  /** Models a write that was applied but retried after a lost response. */
+  @Test
+  void treatsConflictWithIdenticalContentAsSuccess() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    ZkEntityConfigAdmin.VersionedConfig absent = readConfig(member, USER);
+    put("/config/users/alice", "{\"version\":1,\"config\":{\"a\":\"1\"}}");
+    assertEquals("NONE", replace(member, USER, absent, Map.of("a", "1")));
+    awaitImage(member, current -> current.userConfigs().containsKey("alice"));
+  }
+
+  @Test
+  void deletesEmptyEntityUnlessItHasChildren() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    String client = USER + "/clients/app";
+    setConfig(member, USER, Map.of("a", "1"));
+    setConfig(member, client, Map.of("b", "1"));
+    setConfig(member, USER, Map.of());
+    assertEquals(KeeperError.OK, exists("/config/users/alice"));
+    setConfig(member, client, Map.of());
+    assertEquals(KeeperError.NO_NODE, exists("/config/users/alice"));
+  }
+
+  @Test
+  void rejectsOversizedConfigWithPolicyViolation() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    ZkEntityConfigAdmin.VersionedConfig absent = readConfig(member, USER);
+    assertEquals(
+        "POLICY_VIOLATION", replace(member, USER, absent, Map.of("a", "x".repeat(1 << 20))));
+    setConfig(member, USER, Map.of("a", "1"));
+  }
+}

@@ -1,0 +1,126 @@
+package io.castellan.server.zk.pipeline;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.auth.DigestMd5SaslMechanism;
+import io.castellan.server.auth.JdkPasswordLogin;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+
+class QuorumAuthHandlerTest {
+  /** An encoded ElectionHello: version, server ID, address length and address. */
+  private static final String HELLO =
+      "ffffffffffff0000" + "0000000000000001" + "00000003" + "613a31";
+
+  /** An encoded FOLLOWERINFO packet. */
+  private static final String FOLLOWER = "0000000b" + "0000000000000000" + "ffffffff" + "ffffffff";
+
+  private static EmbeddedChannel newServerChannel(boolean required) {
+    return new EmbeddedChannel(
+        new QuorumAuthHandler(
+            new DigestMd5SaslMechanism(
+                "quorum", "name", Map.of("zk", "secret"), UnaryOperator.identity()),
+            required));
+  }
+
+  private static EmbeddedChannel newClientChannel(String password) {
+    return new EmbeddedChannel(
+        new QuorumAuthClientHandler(
+            new JdkPasswordLogin("DIGEST-MD5", "quorum", "name", "zk", password), "host"));
+  }
+
+  /** Transfers data in both directions, one byte at a time, until both sides are idle. */
+  private static void exchange(EmbeddedChannel client, EmbeddedChannel server) {
+    boolean transferred = true;
+    while (transferred) {
+      transferred = transfer(client, server) || transfer(server, client);
+    }
+  }
+
+  private static boolean transfer(EmbeddedChannel from, EmbeddedChannel to) {
+    ByteBuf data = from.readOutbound();
+    if (data == null) {
+      return false;
+    }
+    while (data.isReadable() && to.isOpen()) {
+      to.writeInbound(data.readRetainedSlice(1));
+    }
+    data.release();
+    return true;
+  }
+
+  private static ByteBuf bytes(String hex) {
+    return Unpooled.wrappedBuffer(ByteBufUtil.decodeHexDump(hex));
+  }
+
+  private static String readInboundHex(EmbeddedChannel channel) {
+    StringBuilder all = new StringBuilder();
+    ByteBuf next;
+    while ((next = channel.readInbound()) != null) {
+      all.append(ByteBufUtil.hexDump(next));
+      next.release();
+    }
+    return all.toString();
+  }
+
+  @Test
+  void forwardsMessagesAfterSuccessfulAuthentication() {
+    for (String first : new String[] {HELLO, FOLLOWER}) {
+      EmbeddedChannel client = newClientChannel("secret");
+      EmbeddedChannel server = newServerChannel(true);
+      client.writeOutbound(bytes(first), bytes("0102"));
+      exchange(client, server);
+
+      assertEquals(first + "0102", readInboundHex(server));
+      assertNull(server.pipeline().get(QuorumAuthHandler.class));
+      assertNull(client.pipeline().get(QuorumAuthClientHandler.class));
+    }
+  }
+
+  @Test
+  void rejectsUnauthenticatedPeerOnlyWhenSaslIsRequired() {
+    for (String first : new String[] {HELLO, FOLLOWER}) {
+      EmbeddedChannel required = newServerChannel(true);
+      required.writeInbound(bytes(first + "0000000000000000"));
+      assertFalse(required.isOpen());
+      assertEquals("", readInboundHex(required));
+
+      EmbeddedChannel optional = newServerChannel(false);
+      optional.writeInbound(bytes(first + "0000000000000000"));
+      assertTrue(optional.isOpen());
+      assertEquals(first + "0000000000000000", readInboundHex(optional));
+    }
+  }
+
+  @Test
+  void forwardsHelloWhenPeerClosesWithoutAuthenticating() {
+    EmbeddedChannel optional = newServerChannel(false);
+    optional.writeInbound(bytes(HELLO));
+    optional.finish();
+    assertEquals(HELLO, readInboundHex(optional));
+  }
+
+  @Test
+  void rejectsPeerWithWrongPassword() {
+    EmbeddedChannel server = newServerChannel(true);
+    EmbeddedChannel client = newClientChannel("guess");
+    client.writeOutbound(bytes(FOLLOWER));
+    try {
+      exchange(client, server);
+    } catch (Exception e) {
+      assertEquals(
+          "DIGEST-MD5 refused",
+          String.valueOf(e.getMessage()).replaceAll(" as .*| of .*", " refused"));
+    }
+    assertFalse(server.isOpen());
+    assertEquals("", readInboundHex(server));
+  }
+}

@@ -1,0 +1,36 @@
+package io.castellan.server.zk.zab;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+class ForeignEpochDetectorTest {
+  private static final long INIT_AND_SYNC_MS = 3000;
+
+  private final ForeignEpochDetector detector =
+      new ForeignEpochDetector(new QuorumTimeouts(100, 20, 10));
+
+  @Test
+  void detectsForeignEpochAfterInitLimitPlusSyncLimit() {
+    for (long nowMs = 0; nowMs <= INIT_AND_SYNC_MS; nowMs += 1000) {
+      assertFalse(detector.onStaleLeaderEpoch(nowMs));
+    }
+    assertTrue(detector.onStaleLeaderEpoch(INIT_AND_SYNC_MS + 1));
+  }
+
+  @Test
+  void resetsAfterServerJoinsLeader() {
+    assertFalse(detector.onStaleLeaderEpoch(0));
+    assertFalse(detector.onStaleLeaderEpoch(2000));
+    detector.reset();
+    assertFalse(detector.onStaleLeaderEpoch(4000));
+  }
+
+  @Test
+  void restartsTimerAfterLongGapBetweenStaleEpochs() {
+    assertFalse(detector.onStaleLeaderEpoch(0));
+    assertFalse(detector.onStaleLeaderEpoch(INIT_AND_SYNC_MS + 1));
+    assertFalse(detector.onStaleLeaderEpoch(INIT_AND_SYNC_MS + 2));
+  }
+}

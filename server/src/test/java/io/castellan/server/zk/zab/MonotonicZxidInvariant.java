@@ -1,0 +1,27 @@
+package io.castellan.server.zk.zab;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Invariant: a server applies transactions in increasing zxid order, except after a restart or
+ * truncation.
+ */
+final class MonotonicZxidInvariant {
+  private final Map<Long, Long> last = new HashMap<>();
+
+  void onApplied(long server, long zxid) {
+    Long before = last.put(server, zxid);
+    assertTrue(
+        before == null || before < zxid,
+        () ->
+            "server " + server + " applied zxid " + Zxid.hex(zxid) + " after " + Zxid.hex(before));
+  }
+
+  /** Resets a server's last zxid after a restart, TRUNC or SNAP. */
+  void resetTo(long server, long lastZxid) {
+    last.put(server, lastZxid);
+  }
+}

@@ -1,0 +1,101 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.config.Membership;
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.simulation.SimulatedDisk;
+import io.castellan.server.zk.zab.election.ElectionCandidateState;
+import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The active and proposed config of a simulated server, on a disk where only fsynced writes are
+ * sure to survive a crash.
+ */
+final class SimulatedQuorumConfigStore {
+  private static final String ACTIVE = "config";
+  private static final String NEXT = "config.next";
+
+  private final SimulatedDisk<?> disk;
+  private final long serverId;
+  private final boolean reconfigEnabled;
+  private final boolean skipFsync;
+  private QuorumConfigState quorumConfig;
+
+  /**
+   * Creates the store.
+   *
+   * @param skipFsync whether to omit the fsync after each write
+   */
+  SimulatedQuorumConfigStore(
+      SimulatedDisk<?> disk,
+      long serverId,
+      Membership first,
+      boolean reconfigEnabled,
+      boolean skipFsync) {
+    this.disk = disk;
+    this.serverId = serverId;
+    this.reconfigEnabled = reconfigEnabled;
+    this.skipFsync = skipFsync;
+    disk.writeAndFsync(ACTIVE, first.text());
+    disk.writeAndFsync(NEXT, first.text());
+    this.quorumConfig = read();
+  }
+
+  private QuorumConfigState read() {
+    return new QuorumConfigState(membership(ACTIVE), membership(NEXT), reconfigEnabled);
+  }
+
+  private Membership membership(String file) {
+    return Membership.parse(Objects.requireNonNull(disk.read(file)));
+  }
+
+  /** Reloads the config from disk, as after a process restart. */
+  void restart() {
+    quorumConfig = read();
+  }
+
+  QuorumConfigState current() {
+    return quorumConfig;
+  }
+
+  /** Returns the state with which the server enters an election. */
+  ElectionCandidateState candidateState(long lastZxid, long currentEpoch) {
+    ServerLine own = quorumConfig.active().find(serverId);
+    boolean observes = own != null && own.observer();
+    return new ElectionCandidateState(
+        quorumConfig.quorumVerifier(),
+        lastZxid,
+        currentEpoch,
+        observes,
+        quorumConfig.active().text());
+  }
+
+  /**
+   * Returns the config received from another server if it is newer than the active one, otherwise
+   * null.
+   */
+  @Nullable Membership parseIfNewer(@Nullable String text) {
+    if (!reconfigEnabled || text == null || text.isEmpty()) {
+      return null;
+    }
+    Membership received = Membership.parse(text);
+    return received.version() > quorumConfig.active().version() ? received : null;
+  }
+
+  void write(ZabStep.WriteNextConfig step) {
+    write(NEXT, step.next());
+  }
+
+  void write(ZabStep.ActivateConfig step) {
+    write(ACTIVE, step.active());
+  }
+
+  private void write(String file, Membership membership) {
+    if (skipFsync) {
+      disk.write(file, membership.text());
+    } else {
+      disk.writeAndFsync(file, membership.text());
+    }
+  }
+}

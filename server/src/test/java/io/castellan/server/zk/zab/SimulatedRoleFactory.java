@@ -1,0 +1,60 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.config.ZooRequestLimits;
+import io.castellan.server.zk.auth.AuthSchemeRegistry;
+import io.castellan.server.zk.auth.ZkAclChecker;
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.txn.TxnPlanner;
+import io.castellan.server.zk.txn.TxnPlannerConfig;
+import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+
+/** Creates the leader, follower and observer roles for a simulated server. */
+record SimulatedRoleFactory(
+    SimulatedEnsemble cluster,
+    PeerDiskState diskState,
+    QuorumConfigState quorumConfig,
+    CommittedLog committedLog,
+    SimulatedSessionTracker sessions) {
+  LeaderRole newLeader(ZnodeTree tree) {
+    return new LeaderRole(
+        diskState,
+        new ZabLeaderConfig(SimulatedZabServer.TIMES, cluster.forceSnapshotSync, true),
+        quorumConfig,
+        tree,
+        committedLog,
+        sessions,
+        check ->
+            new TxnPlanner(
+                new ZkAclChecker(true, AuthSchemeRegistry.DEFAULT),
+                check,
+                new TxnPlannerConfig(true, cluster.reconfigures, false, ZooRequestLimits.DEFAULT)),
+        cluster.simulation.nowMs());
+  }
+
+  FollowerRole newFollower(long leader, DataTreeOptions rules) {
+    return new FollowerRole(
+        diskState,
+        SimulatedZabServer.TIMES,
+        committedLog,
+        rules,
+        reconfigHandler(leader),
+        sessions::takeTouchedSessions,
+        cluster.simulation.nowMs());
+  }
+
+  ObserverRole newObserver(long leader, DataTreeOptions rules) {
+    return new ObserverRole(
+        diskState,
+        SimulatedZabServer.TIMES,
+        committedLog,
+        rules,
+        reconfigHandler(leader),
+        sessions::takeTouchedSessions,
+        cluster.simulation.nowMs());
+  }
+
+  private LearnerReconfigHandler reconfigHandler(long leader) {
+    return new LearnerReconfigHandler(quorumConfig, diskState.serverId(), leader);
+  }
+}

@@ -1,0 +1,152 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.lane.Clock;
+import io.castellan.server.simulation.Simulation;
+import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
+import io.castellan.server.zk.session.SessionTracker;
+import io.castellan.server.zk.session.TrackedSession;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.txn.CloseSessionTxn;
+import io.castellan.zk.protocol.txn.CreateSessionTxn;
+import io.castellan.zk.protocol.txn.CreateTxn;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * The sessions of a simulated server, backed by the real tracker, and the clients that wait for its
+ * responses. A session whose ID is a server ID never expires; the servers use these sessions for
+ * their own writes.
+ */
+final class SimulatedSessionTracker implements LeaderSessionTracker {
+  private static final long MAX_SERVER_ID = 99;
+
+  /** The pseudo cxid of a session revalidation. */
+  static final int REVALIDATE_CXID = -1;
+
+  private final Clock clock;
+  private SessionTracker tracker;
+  private LeaderSessionTracker tracked;
+
+  /** The single pending request of each session. */
+  private final Map<Long, Waiting> waiting = new HashMap<>();
+
+  /**
+   * A pending request.
+   *
+   * @param cxid the request's cxid, or {@link #REVALIDATE_CXID}
+   */
+  private record Waiting(int cxid, Consumer<Boolean> response) {}
+
+  SimulatedSessionTracker(Simulation simulation) {
+    this.clock =
+        new Clock() {
+          @Override
+          public long nanoTime() {
+            return simulation.nowMs() * 1_000_000;
+          }
+
+          @Override
+          public long wallClockMs() {
+            return simulation.nowMs();
+          }
+        };
+    this.tracker = new SessionTracker(SimulatedZabServer.TIMES.tickMs());
+    this.tracked = new LeaderSessionTrackerAdapter(tracker, clock);
+  }
+
+  /** Discards all in-memory state, as a process restart does. */
+  void restart() {
+    tracker = new SessionTracker(SimulatedZabServer.TIMES.tickMs());
+    tracked = new LeaderSessionTrackerAdapter(tracker, clock);
+    waiting.clear();
+  }
+
+  /** Starts a new role. A learner collects touched sessions to report to its leader. */
+  void begin(boolean isLearner) {
+    tracker.collectTouches(isLearner);
+  }
+
+  /** Starts serving and gives every session its full timeout. */
+  void serve(ZnodeTree tree) {
+    tracker.restart(tree.sessions(), clock.monotonicMs());
+  }
+
+  /** Discards the pending requests when the server stops serving. */
+  void dropClients() {
+    waiting.clear();
+  }
+
+  /** Returns the sessions touched since the last call. */
+  Map<Long, Integer> takeTouchedSessions() {
+    return tracker.drainTouched();
+  }
+
+  void heartbeat(long sessionId) {
+    TrackedSession session = tracker.find(sessionId);
+    if (session != null) {
+      tracker.touch(session, clock.monotonicMs());
+    }
+  }
+
+  /** Registers a pending request, replacing the session's previous one. */
+  void await(long sessionId, int cxid, Consumer<Boolean> response) {
+    waiting.put(sessionId, new Waiting(cxid, response));
+  }
+
+  /**
+   * Marks expired sessions as closing and returns the closeSession requests for the leader to
+   * propose.
+   */
+  List<WriteRequest> expire() {
+    List<TrackedSession> expired = tracker.expired(clock.monotonicMs());
+    expired.forEach(tracker::setClosing);
+    return expired.stream().map(session -> WriteRequest.closeSession(session.id(), 0)).toList();
+  }
+
+  void onApplied(LoggedTxn txn) {
+    long sessionId = txn.header().sessionId();
+    if (txn.txn() instanceof CreateSessionTxn created) {
+      tracker.add(sessionId, created.timeoutMs(), clock.monotonicMs());
+    } else if (txn.txn() instanceof CloseSessionTxn) {
+      tracker.remove(sessionId);
+      return;
+    }
+    boolean done = txn.txn() instanceof CreateSessionTxn || txn.txn() instanceof CreateTxn;
+    respond(sessionId, txn.header().cxid(), done);
+  }
+
+  void respond(long sessionId, int cxid, boolean succeeded) {
+    Waiting client = waiting.get(sessionId);
+    if (client != null && client.cxid == cxid) {
+      waiting.remove(sessionId);
+      client.response.accept(succeeded);
+    }
+  }
+
+  // Methods called by the leader role.
+
+  @Override
+  public KeeperError check(long sessionId) {
+    return sessionId <= MAX_SERVER_ID ? KeeperError.OK : tracked.check(sessionId);
+  }
+
+  @Override
+  public boolean isGlobal(long sessionId) {
+    return sessionId <= MAX_SERVER_ID || tracked.isGlobal(sessionId);
+  }
+
+  @Override
+  public boolean touch(long sessionId, int timeoutMs) {
+    return tracked.touch(sessionId, timeoutMs);
+  }
+
+  @Override
+  public void setClosing(long sessionId) {
+    tracked.setClosing(sessionId);
+  }
+}

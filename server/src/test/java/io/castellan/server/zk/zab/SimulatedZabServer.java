@@ -1,0 +1,622 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.config.Membership;
+import io.castellan.server.simulation.SimulatedDisk;
+import io.castellan.server.simulation.SimulatedHost;
+import io.castellan.server.simulation.Simulation;
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.txn.PlannedTxn;
+import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.server.zk.zab.election.ElectionCandidateState;
+import io.castellan.server.zk.zab.election.ElectionStep;
+import io.castellan.server.zk.zab.election.ElectionTimeouts;
+import io.castellan.server.zk.zab.election.FastLeaderElection;
+import io.castellan.server.zk.zab.election.ZabElectionResult;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.quorum.ElectionMessage;
+import io.castellan.zk.protocol.quorum.PeerState;
+import io.castellan.zk.protocol.txn.CreateTxn;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A complete server without sockets or files. The election, the roles, the planner and the tree are
+ * the real ones; the code that drives them is simulated, on a disk that can lose writes that were
+ * not fsynced.
+ */
+final class SimulatedZabServer implements SimulatedHost.Program {
+  static final QuorumTimeouts TIMES = new QuorumTimeouts(200, 10, 5);
+  private static final ElectionTimeouts ELECTION = new ElectionTimeouts(200, 200, 2000);
+  private static final long NEVER = -1;
+  private static final DataTreeOptions RULES = new DataTreeOptions(true, false, false);
+
+  private final SimulatedEnsemble cluster;
+  private final Simulation simulation;
+  private final SimulatedDisk<LoggedTxn> disk;
+  final SimulatedHost host;
+
+  private final SimulatedPeerConnections peers;
+  private final SimulatedQuorumConfigStore quorumConfig;
+  private final SimulatedSnapshotStore snapshots;
+  private final SimulatedSessionTracker sessions;
+  private final ZnodeTree tree = newTree();
+  private CommittedLog committedLog = new CommittedLog(1);
+  private ZabRole role = new LookingRole();
+  private @Nullable FastLeaderElection election;
+  private long acceptedEpoch;
+  private long currentEpoch;
+  private long term;
+  private long servingPeriod;
+  private boolean serving;
+  private boolean fsyncing;
+  private boolean stepping;
+  private boolean leaving;
+  private boolean adopting;
+  private boolean needsFullSync;
+  private final Deque<ZabStep> steps = new ArrayDeque<>();
+
+  SimulatedZabServer(SimulatedEnsemble cluster, int id) {
+    this.cluster = cluster;
+    this.simulation = cluster.simulation;
+    this.disk = new SimulatedDisk<>(simulation);
+    this.disk.setMaxLatency(cluster.diskMs);
+    this.host = new SimulatedHost(simulation, id, this);
+    this.peers = new SimulatedPeerConnections(cluster, this);
+    boolean skipFsync = cluster.mutation == InjectedZabBug.SKIPS_CONFIG_FSYNC;
+    this.quorumConfig =
+        new SimulatedQuorumConfigStore(
+            disk, id, cluster.membership, cluster.reconfigures, skipFsync);
+    disk.writeAndFsync("accepted", "0");
+    disk.writeAndFsync("current", "0");
+    this.snapshots = new SimulatedSnapshotStore(cluster, disk);
+    this.sessions = new SimulatedSessionTracker(simulation);
+  }
+
+  private static ZnodeTree newTree() {
+    return new ZnodeTree(RULES);
+  }
+
+  long id() {
+    return host.id();
+  }
+
+  /** Returns the disk. The server keeps exchanging messages however slow the disk is. */
+  SimulatedDisk<?> disk() {
+    return disk;
+  }
+
+  boolean isServing() {
+    return serving && !leaving && !host.isPaused();
+  }
+
+  /** Returns the number of times that the server has started serving. */
+  long servingPeriod() {
+    return servingPeriod;
+  }
+
+  /**
+   * Returns whether the server has served without interruption since the given serving period
+   * began.
+   */
+  boolean isServingSince(long since) {
+    return isServing() && servingPeriod == since;
+  }
+
+  SimulatedSessionTracker sessions() {
+    return sessions;
+  }
+
+  boolean isServingLeader() {
+    return serving && role instanceof LeaderRole;
+  }
+
+  ZnodeTree tree() {
+    return tree;
+  }
+
+  SimulatedPeerConnections peers() {
+    return peers;
+  }
+
+  ZabRole role() {
+    return role;
+  }
+
+  // Start and crash.
+
+  @Override
+  public void onStart() {
+    steps.clear();
+    stepping = false;
+    fsyncing = false;
+    leaving = false;
+    adopting = false;
+    needsFullSync = false;
+    serving = false;
+    role = new LookingRole();
+    sessions.restart();
+    quorumConfig.restart();
+    committedLog = new CommittedLog(cluster.commitLogCount);
+    recover(committedLog::add);
+    long logEpoch = Zxid.epoch(tree.lastZxid());
+    acceptedEpoch = readLong("accepted");
+    // As in EpochFiles, allow for a crash between writing the history and writing currentEpoch.
+    currentEpoch = Math.max(readLong("current"), Math.min(logEpoch, acceptedEpoch));
+    cluster.checker.onStarted(id(), acceptedEpoch, currentEpoch, tree.lastZxid());
+    election = new FastLeaderElection(id(), candidateState(), ELECTION);
+    lookForLeader();
+  }
+
+  @Override
+  public void onCrash() {
+    serving = false;
+    role = new LookingRole();
+    election = null;
+    peers.closeAll();
+    disk.crash();
+  }
+
+  private void recover(Consumer<LoggedTxn> onReplayed) {
+    ZnodeTree found = snapshots.recover(newTree(), onReplayed);
+    tree.replaceWith(found, found.lastZxid());
+  }
+
+  private ElectionCandidateState candidateState() {
+    return quorumConfig.candidateState(tree.lastZxid(), currentEpoch);
+  }
+
+  // Election.
+
+  private void lookForLeader() {
+    term++;
+    FastLeaderElection current = Objects.requireNonNull(election);
+    execute(current, current.lookForLeader(candidateState(), simulation.nowMs()));
+  }
+
+  void onNotification(long from, ElectionMessage message) {
+    FastLeaderElection current = election;
+    if (current == null) {
+      return;
+    }
+    Membership newer =
+        current.state() == PeerState.LOOKING && !adopting
+            ? quorumConfig.parseIfNewer(message.config())
+            : null;
+    if (newer != null) {
+      adopt(newer);
+      return;
+    }
+    execute(current, current.onMessage(from, message, simulation.nowMs()));
+    if (current.isAbandoned()) {
+      leave("the servers that elected this leader now vote for another");
+    }
+  }
+
+  private void adopt(Membership newer) {
+    quorumConfig.current().activate(newer);
+    adopting = true;
+    host.after(
+        disk.nextLatencyMs(),
+        () -> {
+          quorumConfig.write(new ZabStep.ActivateConfig(newer));
+          adopting = false;
+          lookForLeader();
+        });
+  }
+
+  private void execute(FastLeaderElection current, ElectionStep step) {
+    if (adopting) {
+      return;
+    }
+    step.notifications()
+        .forEach(notification -> cluster.send(id(), notification.to(), notification.message()));
+    ZabElectionResult result = step.result();
+    if (result != null) {
+      begin(result);
+    } else if (current.state() == PeerState.LOOKING) {
+      long deadlineMs = current.deadlineMs();
+      host.after(
+          deadlineMs - simulation.nowMs(),
+          () -> {
+            if (current.deadlineMs() == deadlineMs) {
+              execute(current, current.onTimer(simulation.nowMs()));
+            }
+          });
+    }
+  }
+
+  private void begin(ZabElectionResult result) {
+    term++;
+    simulation.trace("server " + id() + " " + result);
+    PeerDiskState diskState =
+        new PeerDiskState(
+            id(),
+            acceptedEpoch,
+            currentEpoch,
+            tree.lastZxid(),
+            snapshots.oldestZxid(),
+            needsFullSync);
+    long leader = result.vote().leader();
+    SimulatedRoleFactory roleFactory =
+        new SimulatedRoleFactory(
+            cluster, diskState, quorumConfig.current(), committedLog, sessions);
+    sessions.begin(result.state() != PeerState.LEADING);
+    switch (result.state()) {
+      case LEADING -> {
+        LeaderRole leaderRole = roleFactory.newLeader(tree);
+        FastLeaderElection current = Objects.requireNonNull(election);
+        leaderRole.setElectionView(current::historyEpoch, current::wasLookingSince);
+        role = leaderRole;
+        execute(leaderRole.begin(host.nowMs()));
+      }
+      case FOLLOWING -> {
+        peers.connect(leader);
+        FollowerRole followerRole = roleFactory.newFollower(leader, RULES);
+        if (cluster.observerMasters) {
+          followerRole.enableObserverMaster(tree);
+        }
+        role = followerRole;
+        execute(followerRole.begin());
+      }
+      case OBSERVING -> {
+        peers.connect(cluster.observerMaster(leader));
+        ObserverRole observerRole = roleFactory.newObserver(leader, RULES);
+        role = observerRole;
+        execute(observerRole.begin());
+      }
+      case LOOKING -> throw new IllegalStateException("result: LOOKING");
+    }
+    tick(term);
+  }
+
+  private void tick(long startTerm) {
+    host.after(
+        TIMES.heartbeatMs(),
+        () -> {
+          if (startTerm == term) {
+            execute(role.onTick(simulation.nowMs()));
+            expireSessions();
+            tick(startTerm);
+          }
+        });
+  }
+
+  private void expireSessions() {
+    if (isServingLeader()) {
+      sessions.expire().forEach(end -> execute(role.onRequest(end, host.nowMs())));
+    }
+  }
+
+  void onMessage(long connection, ZabMessage message) {
+    execute(role.onMessage(connection, message, simulation.nowMs(), host.nowMs()));
+  }
+
+  void onClosed(long connection) {
+    execute(role.onClosed(connection));
+  }
+
+  /** Revalidates the session of a reconnecting client. */
+  void revalidate(long sessionId, int timeoutMs) {
+    execute(role.onRevalidate(sessionId, timeoutMs));
+  }
+
+  /** Submits a client's write. */
+  void submit(long sessionId, int cxid, OpCode op, Object body) {
+    WriteRequest request = new WriteRequest(sessionId, cxid, op, body, List.of());
+    execute(role.onRequest(request, host.nowMs()));
+  }
+
+  // Steps.
+
+  private void execute(List<ZabStep> newSteps) {
+    if (cluster.mutation == InjectedZabBug.WRITES_EPOCH_BEFORE_HISTORY) {
+      newSteps.stream().filter(s -> s instanceof ZabStep.WriteCurrentEpoch).forEach(steps::add);
+      newSteps.stream().filter(s -> !(s instanceof ZabStep.WriteCurrentEpoch)).forEach(steps::add);
+    } else {
+      steps.addAll(newSteps);
+    }
+    if (!stepping) {
+      step();
+    }
+  }
+
+  private void step() {
+    stepping = true;
+    for (ZabStep next = steps.poll(); next != null; next = steps.poll()) {
+      if (!tryExecute(next)) {
+        if (cluster.mutation != InjectedZabBug.SENDS_WITHOUT_WAITING) {
+          return;
+        }
+        ZabStep diskStep = next;
+        host.after(disk.nextLatencyMs(), () -> executeDiskStep(diskStep));
+      }
+    }
+    stepping = false;
+  }
+
+  /** Executes a step. Returns false if it was handed to the disk and later steps must wait. */
+  private boolean tryExecute(ZabStep step) {
+    if (step instanceof ZabStep.LogPlanned planned) {
+      append(planned.txn().txn());
+    } else if (step instanceof ZabStep.Log log) {
+      append(log.txn());
+    } else if (step instanceof ZabStep.Commit commit) {
+      commit.txns().forEach(this::apply);
+    } else if (step instanceof ZabStep.Apply apply) {
+      apply(PlannedTxn.of(apply.txn(), tree));
+    } else if (step instanceof ZabStep.Send send) {
+      send.to().forEach(connection -> send(connection, send.message()));
+    } else if (step instanceof ZabStep.DropLearner drop) {
+      simulation.trace("server " + id() + " drops a learner: " + drop.reason());
+      peers.close(drop.connection());
+    } else if (step instanceof ZabStep.StartServing serve) {
+      serve(serve);
+    } else if (step instanceof ZabStep.RequireFullSync) {
+      needsFullSync = true;
+    } else if (step instanceof ZabStep.LeaveRole leave) {
+      leave(leave.reason());
+    } else if (step instanceof ZabStep.LeaveOnStaleLeaderEpoch staleEpoch) {
+      leave("the leader has stale epoch " + staleEpoch.epoch());
+    } else if (step instanceof ZabStep.SearchTxnLog search) {
+      host.after(
+          disk.nextLatencyMs(),
+          () -> execute(role.onLogSearched(search.connection(), isLogged(search.zxid()))));
+    } else if (step instanceof ZabStep.SendFromTxnLog part) {
+      cluster.checker.txnLogSyncs++;
+      for (LoggedTxn txn : List.copyOf(disk.log())) {
+        if (txn.zxid() > part.afterZxid() && txn.zxid() < part.untilZxid()) {
+          send(part.connection(), new ZabMessage.Proposal(txn));
+          send(part.connection(), new ZabMessage.Commit(txn.zxid()));
+        }
+      }
+    } else if (step instanceof ZabStep.SwitchLeader switchLeader) {
+      switchLeader(switchLeader.leader());
+    } else if (step instanceof ZabStep.Fsync
+        && cluster.mutation == InjectedZabBug.SKIPS_HISTORY_FSYNC) {
+      return true;
+    } else if (step instanceof ZabStep.SessionRevalidated checked) {
+      sessions.respond(
+          checked.sessionId(), SimulatedSessionTracker.REVALIDATE_CXID, checked.valid());
+    } else if (!(step instanceof ZabStep.SyncDone)) {
+      if (cluster.mutation == InjectedZabBug.SENDS_WITHOUT_WAITING) {
+        return false;
+      }
+      ZabStep diskStep = step;
+      host.after(
+          disk.nextLatencyMs(),
+          () -> {
+            executeDiskStep(diskStep);
+            if (!(diskStep instanceof ZabStep.Fsync)) {
+              step();
+            }
+          });
+      return false;
+    }
+    return true;
+  }
+
+  private void executeDiskStep(ZabStep step) {
+    if (step instanceof ZabStep.WriteAcceptedEpoch write) {
+      acceptedEpoch = write.epoch();
+      write(
+          "accepted", write.epoch(), cluster.mutation == InjectedZabBug.SKIPS_ACCEPTED_EPOCH_FSYNC);
+    } else if (step instanceof ZabStep.WriteCurrentEpoch write) {
+      currentEpoch = write.epoch();
+      write("current", write.epoch(), cluster.mutation == InjectedZabBug.SKIPS_CURRENT_EPOCH_FSYNC);
+      maybeCrashSoon();
+    } else if (step instanceof ZabStep.WriteNextConfig proposal) {
+      quorumConfig.write(proposal);
+      updateElectionConfig();
+    } else if (step instanceof ZabStep.ActivateConfig activation) {
+      cluster.checker.configurations.add(activation.active().version());
+      quorumConfig.write(activation);
+      updateElectionConfig();
+    } else if (step instanceof ZabStep.TruncateTo truncate) {
+      truncate(truncate.zxid());
+    } else if (step instanceof ZabStep.InstallSnapshot install) {
+      install(install.image());
+    } else if (step instanceof ZabStep.Fsync) {
+      disk.fsync(host, this::step);
+    }
+  }
+
+  /**
+   * Crashes the server at random just after an epoch write. An injected bug is exposed only
+   * briefly, and would otherwise take too many seeds to find.
+   */
+  private void maybeCrashSoon() {
+    if (cluster.mutation != InjectedZabBug.NONE && simulation.chance(0.2)) {
+      host.after(disk.nextLatencyMs(), () -> cluster.crashUnlessFaultsStopped(host));
+    }
+  }
+
+  private void updateElectionConfig() {
+    Objects.requireNonNull(election)
+        .onReconfigured(
+            quorumConfig.current().quorumVerifier(), quorumConfig.current().active().text());
+  }
+
+  private void write(String file, long value, boolean skipFsync) {
+    if (skipFsync) {
+      disk.write(file, Long.toString(value));
+    } else {
+      disk.writeAndFsync(file, Long.toString(value));
+    }
+  }
+
+  private void append(LoggedTxn txn) {
+    disk.append(txn);
+    if (cluster.mutation == InjectedZabBug.ACKS_BEFORE_FSYNC) {
+      host.after(0, () -> execute(role.onFsynced(txn.zxid())));
+    }
+    if (!serving && cluster.mutation == InjectedZabBug.SKIPS_HISTORY_FSYNC) {
+      return; // the fsync comes with the next client write
+    }
+    fsync();
+  }
+
+  /** Starts an fsync that covers everything appended so far. */
+  private void fsync() {
+    if (fsyncing) {
+      return;
+    }
+    fsyncing = true;
+    long zxid = lastLogged();
+    disk.fsync(
+        host,
+        () -> {
+          fsyncing = false;
+          if (zxid != NEVER) {
+            execute(role.onFsynced(zxid));
+          }
+          if (lastLogged() != zxid) {
+            fsync();
+          }
+        });
+  }
+
+  private long lastLogged() {
+    List<LoggedTxn> log = disk.log();
+    return log.isEmpty() ? NEVER : log.get(log.size() - 1).zxid();
+  }
+
+  /** Mirrors the real transaction log search, where the first zxid of an epoch has no log entry. */
+  private boolean isLogged(long zxid) {
+    List<LoggedTxn> log = disk.log();
+    return log.stream().anyMatch(txn -> txn.zxid() == zxid)
+        || (Zxid.isFirst(zxid) && !log.isEmpty() && log.get(0).zxid() < zxid);
+  }
+
+  private void truncate(long zxid) {
+    cluster.checker.onTruncated(id(), zxid);
+    if (cluster.mutation == InjectedZabBug.SKIPS_LOG_TRUNCATION) {
+      ZnodeTree truncated = newTree();
+      disk.log().stream().filter(txn -> txn.zxid() <= zxid).forEach(truncated::apply);
+      tree.replaceWith(truncated, truncated.lastZxid());
+      return;
+    }
+    snapshots.deleteAfter(zxid);
+    disk.truncate((int) disk.log().stream().filter(txn -> txn.zxid() <= zxid).count());
+    recover(txn -> {});
+  }
+
+  /** Truncates later transactions, saves the leader's snapshot, and discards the divergent log. */
+  private void install(SnapshotImage image) {
+    needsFullSync = false;
+    cluster.checker.onTruncated(id(), image.zxid());
+    disk.truncate((int) disk.log().stream().filter(txn -> txn.zxid() <= image.zxid()).count());
+    snapshots.replaceAll(image, cluster.mutation == InjectedZabBug.SKIPS_SNAPSHOT_FSYNC);
+    disk.truncate(0);
+    ZnodeTree loaded = newTree();
+    loaded.load(image);
+    tree.replaceWith(loaded, image.zxid());
+  }
+
+  private void apply(PlannedTxn planned) {
+    LoggedTxn txn = planned.txn();
+    tree.commit(txn.header(), txn.txn(), planned.result());
+    cluster.checker.onApplied(id(), txn.zxid(), tree);
+    sessions.onApplied(txn);
+    if (serving
+        && !leaving
+        && txn.header().sessionId() == id()
+        && txn.txn() instanceof CreateTxn create) {
+      cluster.checker.onAcknowledged(create.path(), txn.zxid());
+    }
+  }
+
+  private void send(long connection, ZabMessage message) {
+    cluster.checker.countSync(message);
+    if (connection == ZabRole.LEADER_CONNECTION || message instanceof ZabMessage.NewLeader) {
+      cluster.checker.onSent(id(), acceptedEpoch, message, lastTxnInTree());
+    }
+    peers.send(connection, message);
+  }
+
+  private long lastTxnInTree() {
+    return Zxid.isFirst(tree.lastZxid()) ? 0 : tree.lastZxid();
+  }
+
+  private void serve(ZabStep.StartServing serve) {
+    simulation.trace("server " + id() + " " + role.mode() + " serves in epoch " + serve.epoch());
+    serving = true;
+    servingPeriod++;
+    sessions.serve(tree);
+    Objects.requireNonNull(election).onEpochEstablished(serve.epoch());
+    if (role instanceof LeaderRole) {
+      cluster.checker.onEstablished(id(), serve.epoch(), tree);
+      tree.beginEpoch(serve.lastZxid());
+    }
+  }
+
+  private void switchLeader(long leader) {
+    cluster.checker.handovers++;
+    leave(
+        "a reconfig designated server " + leader + " as the leader",
+        () -> {
+          FastLeaderElection current = Objects.requireNonNull(election);
+          term++;
+          execute(current, current.designateLeader(candidateState(), leader));
+        });
+  }
+
+  private void leave(String reason) {
+    leave(reason, this::lookForLeader);
+  }
+
+  private void leave(String reason, Runnable next) {
+    if (leaving || role instanceof LookingRole) {
+      return;
+    }
+    cluster.onLeaving(id(), reason);
+    leaving = true;
+    sessions.dropClients();
+    peers.closeAll();
+    term++;
+    disk.fsync(host, () -> afterLeaving(next));
+  }
+
+  private void afterLeaving(Runnable next) {
+    List<ZabStep> left =
+        cluster.mutation == InjectedZabBug.VOTES_BELOW_LAST_LOGGED_ZXID
+            ? List.of()
+            : role.onRoleEnded();
+    role = new LookingRole();
+    serving = false;
+    execute(left);
+    execute(List.of(new ZabStep.Fsync()));
+    afterSteps(() -> onLeft(next));
+  }
+
+  /** Runs the task after all pending steps have executed. */
+  private void afterSteps(Runnable task) {
+    if (stepping) {
+      host.after(1, () -> afterSteps(task));
+    } else {
+      task.run();
+    }
+  }
+
+  private void onLeft(Runnable next) {
+    leaving = false;
+    if (!disk.log().isEmpty()) {
+      cluster.checker.onVote(id(), tree.lastZxid(), Math.max(lastLogged(), tree.lastZxid()));
+    }
+    if (simulation.chance(0.2)) { // take an occasional snapshot, as a real server does
+      snapshots.add(new SnapshotImage(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image()));
+    }
+    next.run();
+  }
+
+  private long readLong(String file) {
+    return Long.parseLong(Objects.requireNonNull(disk.read(file)));
+  }
+}

@@ -1,0 +1,80 @@
+package io.castellan.server.zk.zab;
+
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.simulation.FaultInjector;
+import java.util.EnumMap;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class ZabSimulationTest {
+  private static final int SEEDS = Integer.getInteger("castellan.simulation.seeds", 50);
+  private static final long FAULT_PHASE_MS = 20_000;
+
+  @ParameterizedTest
+  @CsvSource({"3, 0", "3, 1", "5, 0", "5, 2", "1, 1"})
+  void losesNoAcknowledgedWriteUnderRandomFaults(int voters, int observers) {
+    int acknowledged = 0;
+    int epochs = 0;
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      SimulatedEnsemble cluster = run(seed, voters, observers, InjectedZabBug.NONE);
+      acknowledged += cluster.checker.acknowledgedCount();
+      epochs += cluster.checker.epochCount();
+    }
+    assertTrue(
+        acknowledged > 10 * SEEDS,
+        acknowledged + " acknowledged writes: the faults allowed too little progress");
+    assertTrue(epochs > SEEDS, epochs + " epochs: the faults caused too few elections");
+  }
+
+  @Test
+  void simulationCoversDiffTruncAndSnapSync() {
+    Map<LearnerSyncPlan.Kind, Integer> syncs = new EnumMap<>(LearnerSyncPlan.Kind.class);
+    int txnLogSyncs = 0;
+    int observerMasterConnections = 0;
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      ZabInvariantChecker checker = run(seed, 3, 1, InjectedZabBug.NONE).checker;
+      checker.syncs.forEach((kind, count) -> syncs.merge(kind, count, Integer::sum));
+      txnLogSyncs += checker.txnLogSyncs;
+      observerMasterConnections += checker.observerMasterConnections;
+    }
+    assertTrue(txnLogSyncs > 0, "no learner was synced from the transaction log");
+    assertTrue(observerMasterConnections > 0, "no observer connected to an observer master");
+    for (LearnerSyncPlan.Kind kind : LearnerSyncPlan.Kind.values()) {
+      assertTrue(syncs.getOrDefault(kind, 0) > 0, () -> kind + " sync never happened: " + syncs);
+    }
+  }
+
+  /** Checks the simulation itself: for every injected bug, some seed must violate an invariant. */
+  @ParameterizedTest
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"NONE", "SKIPS_CONFIG_FSYNC"}) // that bug needs reconfigs
+  void detectsEveryInjectedBug(InjectedZabBug mutation) {
+    AssertionError found = null;
+    for (long seed = 1; seed <= 5L * SEEDS && found == null; seed++) {
+      try {
+        run(seed, 3, 1, mutation);
+      } catch (AssertionError e) {
+        found = e;
+      }
+    }
+    assertNotNull(found, () -> mutation + " was not detected");
+  }
+
+  private static SimulatedEnsemble run(
+      long seed, int voters, int observers, InjectedZabBug mutation) {
+    SimulatedEnsemble cluster = new SimulatedEnsemble(seed, voters, observers, mutation);
+    FaultInjector nemesis = cluster.nemesis();
+    cluster.startAll();
+    nemesis.start();
+    cluster.simulation.runFor(FAULT_PHASE_MS);
+    nemesis.stop();
+    cluster.awaitConvergence();
+    return cluster;
+  }
+}

@@ -1,0 +1,205 @@
+package io.castellan.server.zk.zab.election;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
+import io.castellan.server.zk.zab.quorum.MajorityQuorumVerifier;
+import io.castellan.zk.protocol.quorum.ElectionMessage;
+import io.castellan.zk.protocol.quorum.PeerState;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests one server's election state machine message by message. Each server starts at epoch 0, zxid
+ * 0.
+ */
+class FastLeaderElectionTest {
+  private static final long NOW_MS = 1000;
+
+  @Test
+  void joinsExistingLeaderConfirmedByQuorumAndLeader() {
+    FastLeaderElection election = looking(1, 5);
+    assertNull(receiveDecidedVote(election, 2, PeerState.FOLLOWING));
+    assertNull(receiveDecidedVote(election, 3, PeerState.FOLLOWING));
+    assertNull(
+        receiveDecidedVote(election, 4, PeerState.FOLLOWING), "the leader has not confirmed yet");
+    assertEquals(
+        new ZabElectionResult(PeerState.FOLLOWING, new Vote(5, 9, 7), 3),
+        receiveDecidedVote(election, 5, PeerState.LEADING));
+    assertEquals(3, election.round(), "adopts the quorum's round");
+  }
+
+  @Test
+  void doesNotJoinLeaderWithoutQuorum() {
+    FastLeaderElection election = looking(1, 5);
+    assertNull(receiveDecidedVote(election, 5, PeerState.LEADING));
+    assertNull(receiveDecidedVote(election, 2, PeerState.FOLLOWING));
+    assertNull(receiveDecidedVote(election, 2, PeerState.FOLLOWING), "a repeated vote counts once");
+    assertNull(
+        receiveDecidedVote(election, 9, PeerState.FOLLOWING),
+        "an unknown server's vote does not count");
+    assertEquals(PeerState.LOOKING, election.state());
+  }
+
+  @Test
+  void joinsExistingLeaderWhenOnlyThisServerSawProposedConfig() {
+    JointQuorumVerifier joint = JointQuorumVerifier.between(majorityOf(3), majorityOf(5));
+    FastLeaderElection election =
+        new FastLeaderElection(1, candidateState(joint), ElectionTimeouts.DEFAULT);
+    election.lookForLeader(candidateState(joint), NOW_MS);
+    ElectionMessage leaderMessage = new ElectionMessage(PeerState.LEADING, 3, 9, 3, 7, 2, "");
+    assertNull(election.onMessage(3, leaderMessage, NOW_MS).result());
+    ElectionMessage followerMessage = new ElectionMessage(PeerState.FOLLOWING, 3, 9, 3, 7, 2, "");
+    assertEquals(
+        new ZabElectionResult(PeerState.FOLLOWING, new Vote(3, 9, 7), 3),
+        election.onMessage(2, followerMessage, NOW_MS).result());
+  }
+
+  @Test
+  void betterVoteSupersedesPendingResultDuringFinalizeWait() {
+    FastLeaderElection election = looking(1, 3);
+    election.onMessage(2, vote(2, 1), NOW_MS);
+    assertEquals(NOW_MS + 200, election.deadlineMs());
+    List<OutboundNotification> sent =
+        election.onMessage(3, vote(3, 1), NOW_MS + 150).notifications();
+    assertEquals(
+        Set.of(2L, 3L), sent.stream().map(OutboundNotification::to).collect(Collectors.toSet()));
+    assertNull(election.onTimer(NOW_MS + 200).result());
+    assertEquals(
+        new ZabElectionResult(PeerState.FOLLOWING, new Vote(3, 0, 0), 1),
+        election.onTimer(NOW_MS + 350).result());
+  }
+
+  @Test
+  void skipsFinalizeWaitWhenRemainingVoterIsUnreachable() {
+    FastLeaderElection election = looking(1, 3);
+    election.onMessage(2, vote(2, 1), NOW_MS);
+    assertEquals(NOW_MS + 200, election.deadlineMs());
+    election.onUnreachable(3, NOW_MS + 5);
+    assertEquals(NOW_MS + 5, election.deadlineMs());
+    assertEquals(
+        new ZabElectionResult(PeerState.FOLLOWING, new Vote(2, 0, 0), 1),
+        election.onTimer(NOW_MS + 5).result());
+  }
+
+  @Test
+  void abandonsLeadershipWhenVotersSwitchBeforeEpochIsEstablished() {
+    FastLeaderElection election = looking(2, 3);
+    election.onMessage(1, vote(2, 1), NOW_MS);
+    election.onUnreachable(3, NOW_MS);
+    assertEquals(
+        new ZabElectionResult(PeerState.LEADING, new Vote(2, 0, 0), 1),
+        election.onTimer(NOW_MS).result());
+    election.onMessage(3, vote(3, 1), NOW_MS + 1);
+    assertFalse(election.isAbandoned(), "the late server will follow this leader");
+    election.onMessage(1, vote(3, 1), NOW_MS + 2);
+    assertTrue(election.isAbandoned());
+    election.onEpochEstablished(1);
+    assertFalse(election.isAbandoned(), "an established leader already has a quorum of followers");
+  }
+
+  @Test
+  void discardsVotesOfEarlierRound() {
+    FastLeaderElection election = looking(3, 5);
+    election.onMessage(1, vote(3, 1), NOW_MS);
+    election.onMessage(2, vote(3, 1), NOW_MS);
+    assertEquals(NOW_MS + 200, election.deadlineMs(), "three of five servers agree");
+    election.onMessage(4, vote(1, 8), NOW_MS + 10);
+    assertEquals(8, election.round());
+    assertEquals(3, election.vote().leader(), "the later round's vote was worse");
+    assertNull(election.onTimer(NOW_MS + 200).result());
+  }
+
+  @Test
+  void respondsToServerInEarlierRoundWithoutCountingItsVote() {
+    FastLeaderElection election = looking(2, 3);
+    election.lookForLeader(candidateState(3), NOW_MS);
+    List<OutboundNotification> sent = election.onMessage(1, vote(2, 1), NOW_MS).notifications();
+    assertEquals(List.of(1L), sent.stream().map(OutboundNotification::to).toList());
+    assertEquals(2, sent.get(0).message().round());
+    assertNull(election.onTimer(NOW_MS + 200).result());
+  }
+
+  @Test
+  void ignoresEpochWhenComparingVotesFromZooKeeper34() {
+    FastLeaderElection election = looking(1, 3);
+    ElectionMessage from34Server =
+        // the epoch before the leader was established
+        new ElectionMessage(PeerState.FOLLOWING, 3, 9, 3, 6, 0, null);
+    assertNull(election.onMessage(2, from34Server, NOW_MS).result());
+    assertEquals(
+        new ZabElectionResult(PeerState.FOLLOWING, new Vote(3, 9, 7), 3),
+        election
+            .onMessage(3, new ElectionMessage(PeerState.LEADING, 3, 9, 3, 7, 2, ""), NOW_MS)
+            .result());
+  }
+
+  @Test
+  void sendsResultWithEstablishedEpochToLateServers() {
+    FastLeaderElection election = looking(1, 3);
+    election.onMessage(2, vote(2, 1), NOW_MS);
+    election.onTimer(NOW_MS + 200);
+    assertEquals(FastLeaderElection.NO_DEADLINE, election.deadlineMs());
+    election.onEpochEstablished(4);
+    List<OutboundNotification> sent =
+        election.onMessage(3, vote(3, 7), NOW_MS + 300).notifications();
+    assertEquals(
+        List.of(
+            new OutboundNotification(
+                3, new ElectionMessage(PeerState.FOLLOWING, 2, 0, 1, 4, 2, "config"))),
+        sent);
+    assertEquals(
+        ElectionStep.NONE,
+        election.onMessage(
+            3, new ElectionMessage(PeerState.LEADING, 3, 0, 7, 4, 2, ""), NOW_MS + 300));
+  }
+
+  @Test
+  void resendsVoteWithExponentialBackoff() {
+    FastLeaderElection election = looking(1, 3);
+    long nowMs = NOW_MS;
+    for (long waitMs : new long[] {200, 400, 800, 1600}) {
+      assertEquals(nowMs + waitMs, election.deadlineMs());
+      nowMs = election.deadlineMs();
+      assertEquals(2, election.onTimer(nowMs).notifications().size());
+    }
+  }
+
+  private static FastLeaderElection looking(long id, int voters) {
+    FastLeaderElection election =
+        new FastLeaderElection(id, candidateState(voters), ElectionTimeouts.DEFAULT);
+    election.lookForLeader(candidateState(voters), NOW_MS);
+    return election;
+  }
+
+  private static ElectionCandidateState candidateState(int voters) {
+    return candidateState(JointQuorumVerifier.of(majorityOf(voters)));
+  }
+
+  private static ElectionCandidateState candidateState(JointQuorumVerifier quorumVerifier) {
+    return new ElectionCandidateState(quorumVerifier, 0, 0, false, "config");
+  }
+
+  private static MajorityQuorumVerifier majorityOf(int voters) {
+    return new MajorityQuorumVerifier(
+        LongStream.rangeClosed(1, voters).boxed().collect(Collectors.toSet()));
+  }
+
+  private static ElectionMessage vote(long leader, long round) {
+    return new ElectionMessage(PeerState.LOOKING, leader, 0, round, 0, 2, "");
+  }
+
+  /** Delivers a vote for server 5, which was elected in round 3 and leads in epoch 7. */
+  private static @Nullable ZabElectionResult receiveDecidedVote(
+      FastLeaderElection election, long from, PeerState state) {
+    ElectionMessage message = new ElectionMessage(state, 5, 9, 3, 7, 2, "");
+    return election.onMessage(from, message, NOW_MS).result();
+  }
+}
