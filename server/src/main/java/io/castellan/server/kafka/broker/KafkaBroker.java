@@ -16,6 +16,7 @@ import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.kafka.zk.store.ZkAclStore;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -23,6 +24,7 @@ import io.castellan.server.lifecycle.CloseStack;
 import io.castellan.server.net.NetworkTransport;
 import io.castellan.server.zkclient.ZkEndpoints;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -286,9 +288,18 @@ public final class KafkaBroker implements AutoCloseable {
     return logManager != null && !logManager.isTerminated();
   }
 
-  /** Returns the bound address of a listener, by its index in the {@code listeners} config. */
+  /** Returns the bound address of a listener, by its index in the listener config. */
   public InetSocketAddress address(int listener) {
-    return Objects.requireNonNull(listeners, "The broker has not started").address(listener);
+    return listeners().address(listener);
+  }
+
+  /** Returns the endpoints that the broker currently advertises. Callable from any thread. */
+  public List<BrokerEndpoint> advertisedListeners() {
+    return listeners().advertised();
+  }
+
+  private ListenerManager listeners() {
+    return Objects.requireNonNull(listeners, "The broker has not started");
   }
 
   /** Hands over leadership, stops serving, leaves the cluster and closes the logs. */
