@@ -31,7 +31,7 @@ use_utf8_locale() {
     fi
   done
   if [[ $OSTYPE != darwin* && $CASTELLAN_HOME$JAVA == *[^[:print:]]* ]]; then
-    say "$CASTELLAN_HOME or $JAVA has non-ASCII characters, which need a UTF-8 locale: install one and set LC_ALL, or use an ASCII path"
+    say "$CASTELLAN_HOME or $JAVA contains non-ASCII characters, which require a UTF-8 locale. Install one and set LC_ALL, or use an ASCII path"
     exit 1
   fi
 }
@@ -44,7 +44,7 @@ find_java() {
     JAVA=$(command -v java || true)
   fi
   if [ ! -x "$JAVA" ]; then
-    say "no Java found (expected: JDK 17 or later, by JAVA_HOME or on the PATH)"
+    say "cannot find ${JAVA:-java on the PATH}. Install JDK 17 or later, and set JAVA_HOME to its directory"
     exit 1
   fi
   case $JAVA in /*) ;; *) JAVA=$PWD/$JAVA ;; esac
@@ -70,7 +70,7 @@ find_java() {
   java_id=${runtime:-$version}
   java_id=${java_id//[!0-9A-Za-z.]/_}
   if [ -z "$java_major" ] || [ "$java_major" -lt 17 ]; then
-    say "$JAVA is Java ${version:-of an unknown version} (expected: 17 or later)"
+    say "$JAVA is Java ${version:-of an unknown version}, but Castellan requires 17 or later. Set JAVA_HOME to a newer JDK"
     exit 1
   fi
 }
@@ -115,7 +115,7 @@ show_progress() {
       *'Building Castellan'*) say "${line#*] }" ;;
       *Downloaded*)
         fetched=$((fetched + 1))
-        [ $((fetched % 25)) -ne 0 ] || say "$fetched files fetched"
+        [ $((fetched % 25)) -ne 0 ] || say "downloaded $fetched files"
         ;;
     esac
   done
@@ -125,17 +125,17 @@ run_maven() {
   local mvn log=$castellan_target/build.log
   mvn=$(command -v mvn || true)
   if [ -z "$mvn" ]; then
-    say "Maven is needed to build (expected: mvn on the PATH)"
+    say "cannot build: mvn is not on the PATH. Install Maven"
     return 1
   fi
-  say "building; this takes a minute, or some more when Maven has to fetch the libraries (log: $log)"
+  say "building Castellan. This takes about a minute, or longer if Maven must download dependencies. Log: $log"
   mkdir -p "$castellan_target"
   if ! (
     set -o pipefail
     cd "$CASTELLAN_HOME" && "$mvn" -B -Dquick -Dmaven.test.skip=true -Dstyle.color=never -pl server -am package 2>&1 </dev/null | tee "$log" | show_progress
   ); then
     grep -m 15 ERROR "$log" >&2
-    say "the build failed (see $log); the next use tries again"
+    say "the build failed. Fix the errors in $log and run the command again"
     return 1
   fi
   touch "$castellan_target/castellan-server.jar" # Maven leaves the file alone when nothing has changed
@@ -168,7 +168,7 @@ with_build_lock() {
   if command -v flock >/dev/null; then
     (
       flock -n 9 || {
-        [ "$1" != build_if_due ] || say "another start is building; waiting for it"
+        [ "$1" != build_if_due ] || say "waiting for another process to finish building"
         flock 9
       }
       "$@" 9>&-
@@ -209,7 +209,7 @@ build_if_due() { # asks once more, now that nobody else builds
 make_archive() {
   local work
   archive_is_due || return 0
-  say "preparing a faster start with Java $java_id, once"
+  say "creating a class data archive for Java $java_id to speed up startup (once per build)"
   work=$(mktemp -d "${TMPDIR:-/tmp}/castellan-archive.XXXXXX" 2>/dev/null || mktemp -d "$castellan_archive.XXXXXX") || return 0
   (
     cd "$work" &&
@@ -240,7 +240,7 @@ ensure_built() {
   if ! dist_is_whole; then
     with_build_lock build_if_due || exit 1
   elif [ -f "$castellan_target/castellan-server.jar" ] && ! dist_is_current; then
-    say "the sources are newer than this build (bin/castellan build builds them)"
+    say "the sources are newer than this build. Run bin/castellan build to rebuild"
   fi
   read -r name <"$castellan_dist/current"
   castellan_jar=$castellan_dist/$name/castellan-server.jar
@@ -251,7 +251,7 @@ ensure_built() {
     if [ -w "$castellan_dist/$name" ]; then
       with_build_lock make_archive
     elif [ -e "$castellan_archive" ]; then
-      say "starts are slower since this installation was moved; run bin/castellan version once as a user who may write to it"
+      say "startup is slower because this installation was moved and its class data archive is stale. Run bin/castellan version once as a user who can write to $castellan_dist/$name"
     fi
   fi
   archive_flags=()
@@ -441,7 +441,7 @@ find_zoo_cfg() {
 # Ends the script unless the file is there. What the sample names relatively lies in the project.
 need_zoo_cfg() {
   if [ ! -r "$ZOOCFG" ]; then
-    say "$ZOOCFG: cannot be read (expected: a zoo.cfg, named on the command line or in ZOOCFGDIR)"
+    say "$ZOOCFG is missing or not readable. Specify a zoo.cfg on the command line, or set ZOOCFGDIR to its directory"
     exit 2
   elif [ "$ZOOCFG" -ef "$CASTELLAN_HOME/config/zoo.cfg" ]; then
     ZOOCFG=$CASTELLAN_HOME/config/zoo.cfg

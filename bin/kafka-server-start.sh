@@ -18,7 +18,9 @@ usage() {
 USAGE: $0 [-daemon] [-name NAME] [-loggc] $file
 
 Environment: KAFKA_HEAP_OPTS, KAFKA_OPTS, KAFKA_JVM_PERFORMANCE_OPTS, KAFKA_GC_LOG_OPTS, JMX_PORT, KAFKA_JMX_OPTS, EXTRA_ARGS,
-JAVA_HOME; LOG_DIR, where a daemon writes $log (logs/ unless set), and the foreground too if it is set.
+JAVA_HOME, LOG_DIR.
+
+A daemon writes $log to LOG_DIR (default: logs/). A foreground server logs to the console, and also to LOG_DIR if it is set.
 TEXT
 }
 
@@ -46,12 +48,12 @@ case ${1:-} in
 esac
 properties=$1
 [ "$properties" -ef "$sample" ] && properties=$sample && cd "$CASTELLAN_HOME" # what it names relatively lies here
-[ -z "${KAFKA_LOG4J_OPTS:-}" ] || say "KAFKA_LOG4J_OPTS has no effect (-Dlogback.configurationFile=FILE in KAFKA_OPTS has)"
+[ -z "${KAFKA_LOG4J_OPTS:-}" ] || say "KAFKA_LOG4J_OPTS is ignored because Castellan uses Logback. Set -Dlogback.configurationFile=FILE in KAFKA_OPTS instead"
 
 find_java
 ensure_built
 if [ -z "$daemon" ] && [ -n "${LOG_DIR:-$gc_log}" ] && ! mkdir -p "${LOG_DIR:-$CASTELLAN_HOME/logs}"; then
-  say "no log files in ${LOG_DIR:-$CASTELLAN_HOME/logs}, the log goes to the console alone"
+  say "cannot create the log directory ${LOG_DIR:-$CASTELLAN_HOME/logs}, so logging to the console only. Set LOG_DIR to a writable directory"
   LOG_DIR="" gc_log=""
 fi
 log_options=()

@@ -2,12 +2,13 @@
 # Ends every broker of this machine, found as Kafka's own script finds them: by kafka.Kafka in the process table.
 # Environment: SIGNAL (TERM).
 if [ "${1:-}" = -h ] || [ "${1:-}" = --help ]; then
-  echo "USAGE: $0    sends SIGNAL (TERM) to every process of this machine that runs kafka.Kafka"
+  echo "USAGE: $0"
+  echo "Sends SIGNAL (default: TERM) to every process on this machine that runs kafka.Kafka."
   exit 0
 fi
 case "${1:-}" in
   --node-id* | --process-role*)
-    echo "$0: $1: cannot choose among brokers (expected: no option; every broker of this machine is ended)" >&2
+    echo "$0: $1 is not supported. Run without options to stop every broker on this machine, or stop one broker with kill PID" >&2
     exit 1
     ;;
 esac

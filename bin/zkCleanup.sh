@@ -6,7 +6,7 @@ set -u
 
 usage() {
   echo "Usage: $0 [--config <conf-dir>] -n count"
-  echo "  count -- how many snapshots to keep, at least 3, with the logs that they need"
+  echo "  count -- the number of snapshots to keep (at least 3). The transaction logs they need are kept too"
 }
 
 if [ "${1:-}" = --config ]; then
@@ -22,7 +22,7 @@ need_zoo_cfg
 data_dir=$(zoo_setting "$ZOOCFG" dataDir) || exit
 log_dir=$(zoo_setting "$ZOOCFG" dataLogDir) || exit
 if [ -z "$data_dir" ]; then
-  echo "$ZOOCFG: dataDir: not set (expected: a directory)" >&2
+  echo "$ZOOCFG: dataDir is not set. Add a line such as dataDir=/var/lib/zookeeper" >&2
   exit 2
 fi
 run_zookeeper_tool purge "${log_dir:-$data_dir}" "$data_dir" "$@"

@@ -8,9 +8,9 @@ usage() {
   cat <<TEXT
 Usage: $0 [--configfile=FILE] [--myid=ID] [--force]
 
-  --configfile=FILE  the zoo.cfg; $ZOOCFG unless given
-  --myid=ID          the number of this server in its ensemble
-  --force            delete the data that is there
+  --configfile=FILE  The ZooKeeper config file (default: $ZOOCFG)
+  --myid=ID          This server's ID in the ensemble
+  --force            Delete existing data
 TEXT
 }
 
@@ -36,7 +36,7 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-case $myid in *[!0-9]*) fail "myid: $myid (expected: a number)" ;; esac
+case $myid in *[!0-9]*) fail "--myid requires a number, not $myid" ;; esac
 [ -e "$ZOOCFG" ] || fail "Unable to find config file at $ZOOCFG"
 need_zoo_cfg
 data_dir=$(zoo_setting "$ZOOCFG" dataDir) || exit
@@ -46,7 +46,7 @@ log_dir=$(zoo_setting "$ZOOCFG" dataLogDir) || exit
 pid=$(server_pid "${ZOOPIDFILE:-$(zoo_pid_file "$data_dir")}")
 lock=$(stat -c %i "$data_dir/.castellan-lock" 2>/dev/null) # a server holds it, however it was started
 if [ -n "$pid" ] || { [ -n "$lock" ] && grep -qs ":$lock " /proc/locks; }; then
-  fail "A server is running on $data_dir: stop it first"
+  fail "A running server is using $data_dir. Stop it first"
 elif $force; then
   echo "Force enabled, data/txnlog directories will be re-initialized"
 elif [ -d "$data_dir/version-2" ]; then

@@ -7,10 +7,11 @@ usage() {
   cat <<TEXT
 Usage: $0 [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd} [CFG]
 
-CFG is a path, or a file in the configuration directory; zoo.cfg unless given. That directory is ZOOCFGDIR, or conf/ beside bin/, or
-else where CFG lies; its java.env and zookeeper-env.sh are read if they are there. Other variables: ZOOCFG, ZOO_LOG_DIR, ZOOPIDFILE,
-ZK_SERVER_HEAP (MB), SERVER_JVMFLAGS, CLIENT_JVMFLAGS, JVMFLAGS, ZOO_DATADIR_AUTOCREATE_DISABLE, JMXDISABLE, JMXPORT, JMXAUTH, JMXSSL,
-JMXHOSTNAME, JMXLOCALONLY, JAVA_HOME.
+CFG is a path, or a file name in the configuration directory (default: zoo.cfg). The configuration directory is ZOOCFGDIR if set,
+otherwise conf/ next to bin/ if it exists, otherwise the directory of CFG. Its java.env and zookeeper-env.sh are sourced if present.
+
+Environment: ZOOCFGDIR, ZOOCFG, ZOO_LOG_DIR, ZOOPIDFILE, ZK_SERVER_HEAP (MB), SERVER_JVMFLAGS, CLIENT_JVMFLAGS, JVMFLAGS,
+ZOO_DATADIR_AUTOCREATE_DISABLE, JMXDISABLE, JMXPORT, JMXAUTH, JMXSSL, JMXHOSTNAME, JMXLOCALONLY, JAVA_HOME.
 TEXT
 }
 
@@ -44,7 +45,7 @@ case $verb in
       ZOO_DATADIR=${data_dir:-${ZOO_DATADIR:-}}
       ZOOPIDFILE=${ZOO_DATADIR:+$(zoo_pid_file "$ZOO_DATADIR")}
       if [ -z "$ZOOPIDFILE" ] && [ "$verb" != print-cmd ]; then
-        echo "$ZOOCFG: dataDir: not set (expected: a directory)" >&2
+        echo "$ZOOCFG: dataDir is not set. Add a line such as dataDir=/var/lib/zookeeper" >&2
         exit 2
       fi
     fi
@@ -138,7 +139,7 @@ stop() {
   pid=$(server_pid "$ZOOPIDFILE")
   if [ -n "$pid" ]; then
     kill "$pid"
-    wait_until_gone "$pid" 30 || { echo "process $pid has not ended after 30 s"; exit 1; }
+    wait_until_gone "$pid" 30 || { echo "process $pid is still running 30 s after SIGTERM. Check its log in $ZOO_LOG_DIR"; exit 1; }
   fi
   rm -f "$ZOOPIDFILE"
   echo STOPPED
@@ -211,7 +212,7 @@ case $verb in
   version)
     find_java
     ensure_built
-    echo "Castellan, version $castellan_version, in the place of Apache ZooKeeper 3.4 to 3.9"
+    echo "Castellan, version $castellan_version, compatible with Apache ZooKeeper 3.4 to 3.9"
     exit 0
     ;;
 esac

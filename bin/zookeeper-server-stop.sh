@@ -2,7 +2,8 @@
 # Ends every ZooKeeper server of this machine, found as the script that comes with Kafka finds them: by QuorumPeerMain in the process
 # table. Environment: SIGNAL (TERM).
 if [ "${1:-}" = -h ] || [ "${1:-}" = --help ]; then
-  echo "USAGE: $0    sends SIGNAL (TERM) to every process of this machine that runs QuorumPeerMain"
+  echo "USAGE: $0"
+  echo "Sends SIGNAL (default: TERM) to every process on this machine that runs QuorumPeerMain."
   exit 0
 fi
 pids=$(ps axww | grep java | grep QuorumPeerMain | grep -v grep | awk '{print $1}')

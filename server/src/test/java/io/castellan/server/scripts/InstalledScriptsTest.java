@@ -94,7 +94,8 @@ class InstalledScriptsTest {
       ScriptResult outcome = run(Map.of(), args.toArray(new String[0]));
 
       assertEquals(2, outcome.exitCode(), args.toString());
-      assertTrue(outcome.err().contains("/conf/zoo.cfg: cannot be read (expected: "));
+      assertTrue(
+          outcome.err().contains("/conf/zoo.cfg is missing or not readable. Specify a zoo.cfg"));
     }
     assertFalse(Files.exists(home.resolve("data")));
     assertFalse(Files.exists(java.resolve("arguments")));
@@ -127,7 +128,7 @@ class InstalledScriptsTest {
 
     assertEquals(0, outcome.exitCode(), outcome.err());
     assertEquals(
-        "castellan: the sources are newer than this build (bin/castellan build builds them)\n",
+        "castellan: the sources are newer than this build. Run bin/castellan build to rebuild\n",
         outcome.err());
     assertTrue(arguments().contains("/dist/one/castellan-server.jar run "), arguments());
     assertTrue(arguments().contains(" -Dcastellan.version=1.0-abcdef "), arguments());
@@ -254,7 +255,10 @@ class InstalledScriptsTest {
 
     ScriptResult foreground = run(environment, "kafka-server-start.sh", "-loggc", file);
     assertEquals(0, foreground.exitCode(), foreground.err());
-    assertTrue(foreground.err().contains("castellan: no log files in " + notDirectory + "/log"));
+    assertTrue(
+        foreground
+            .err()
+            .contains("castellan: cannot create the log directory " + notDirectory + "/log"));
     assertFalse(arguments().contains(notDirectory.toString()), arguments());
     assertFalse(arguments().contains("-Dcastellan.log."), arguments());
 

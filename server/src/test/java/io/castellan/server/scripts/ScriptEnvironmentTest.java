@@ -269,7 +269,9 @@ class ScriptEnvironmentTest {
   }
 
   private boolean preparesArchive() throws Exception {
-    return succeed(Map.of(), "castellan", "version").err().contains("preparing a faster start");
+    return succeed(Map.of(), "castellan", "version")
+        .err()
+        .contains("creating a class data archive");
   }
 
   private String archiveFlag() throws IOException {
