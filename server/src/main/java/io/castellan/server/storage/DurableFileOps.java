@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Objects;
 
 /**
@@ -38,9 +40,15 @@ public final class DurableFileOps {
     }
   }
 
-  /** Creates a directory and its parents if it does not exist, and fsyncs its parent. */
+  /** Creates a directory and any missing parents, and fsyncs the parent of each one it creates. */
   public static void createDirectory(Path directory) {
-    if (Files.isDirectory(directory)) {
+    Deque<Path> missing = new ArrayDeque<>();
+    for (Path path = directory.toAbsolutePath();
+        path != null && !Files.isDirectory(path);
+        path = path.getParent()) {
+      missing.addFirst(path);
+    }
+    if (missing.isEmpty()) {
       return;
     }
     try {
@@ -48,7 +56,7 @@ public final class DurableFileOps {
     } catch (IOException e) {
       throw StorageException.failed("create directory", directory, e);
     }
-    fsyncParent(directory);
+    missing.forEach(DurableFileOps::fsyncParent);
   }
 
   /** Atomically renames a file, replacing any existing target, and fsyncs the directory. */
