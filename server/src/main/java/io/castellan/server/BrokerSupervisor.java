@@ -29,8 +29,8 @@ final class BrokerSupervisor implements AutoCloseable {
   private final Lane lane;
   private long backoffMs;
   private int attempt;
-  private @Nullable KafkaBroker broker;
 
+  private volatile @Nullable KafkaBroker broker;
   private volatile boolean failed;
   private volatile boolean closing;
   private volatile @Nullable Thread startingThread;
@@ -134,6 +134,11 @@ final class BrokerSupervisor implements AutoCloseable {
     } finally {
       startingThread = null;
     }
+  }
+
+  /** Returns the running broker, or null while it is down. Any thread may call this. */
+  @Nullable KafkaBroker broker() {
+    return broker;
   }
 
   /** Returns whether the broker is down because its log directories have failed. */

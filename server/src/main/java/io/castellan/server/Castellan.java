@@ -127,8 +127,10 @@ public final class Castellan {
     Runtime.getRuntime()
         .addShutdownHook(
             new Thread(() -> shutDown(log, interrupt, started), "castellan-shutdown-hook"));
+    Node node;
     try {
-      started.complete(Optional.of(Node.start(zooKeeper, broker)));
+      node = Node.start(zooKeeper, broker);
+      started.complete(Optional.of(node));
     } catch (Exception e) {
       if (interrupted.get()) {
         return; // the exception was caused by the interrupt
@@ -143,6 +145,9 @@ public final class Castellan {
     Path ready = readyFile();
     if (ready != null) {
       Files.writeString(ready, Long.toString(ProcessHandle.current().pid()));
+    }
+    for (String line : node.startupSummary()) {
+      log.info("{}", line);
     }
     log.info(
         "Castellan is ready, startup took {} ms", (System.nanoTime() - startNanos) / 1_000_000);

@@ -57,6 +57,7 @@ public final class Node implements AutoCloseable {
   private static final Set<String> LOOPBACK_NAMES = Set.of("localhost", "127.0.0.1", "::1");
 
   private final CloseStack resources = new CloseStack();
+  private final StartupSummary summary = new StartupSummary();
   private @Nullable ZooKeeperServer zooKeeperServer;
   private @Nullable BrokerSupervisor brokerSupervisor;
 
@@ -131,32 +132,35 @@ public final class Node implements AutoCloseable {
         resources.add(NetworkTransport.open("zk-io", ZOOKEEPER_EVENT_LOOPS));
     zooKeeperServer =
         resources.add(ZooKeeperServer.start(config, transport, Clock.SYSTEM, Node::onLaneFailure));
+    summary.addZooKeeper(config, zooKeeperServer.address(), zooKeeperServer.secureAddress());
   }
 
   /**
    * Starts the broker: logs, ZooKeeper session, controller and finally the listeners.
    *
-   * @param brokerSupervisor whether this process also runs an ensemble member that other nodes
-   *     depend on. If so, the broker waits indefinitely for a quorum, and a failure of all log
-   *     directories stops only the broker
+   * @param supervised whether this process also runs an ensemble member that other nodes depend on.
+   *     If so, the broker waits indefinitely for a quorum, and a failure of all log directories
+   *     stops only the broker
    */
-  private void startBroker(BrokerConfig config, boolean brokerSupervisor) throws Exception {
+  private void startBroker(BrokerConfig config, boolean supervised) throws Exception {
     LOG.info(
         "Starting the broker logDirs={} listeners={}",
         config.logs().dirs(),
         config.listeners().listeners());
     Compression.setLibraryLoader(Node::loadLibrary);
-    if (brokerSupervisor) {
+    if (supervised) {
       BrokerConfig waitingConfig = config.waitingForZooKeeper();
-      BrokerSupervisor broker =
+      BrokerSupervisor supervisor =
           new BrokerSupervisor(
               onAllLogDirsOffline -> newBroker(waitingConfig, onAllLogDirsOffline),
               BROKER_RESTART_BACKOFF_MS,
               Node::onLaneFailure);
-      broker.start();
-      this.brokerSupervisor = resources.add(broker);
+      supervisor.start();
+      brokerSupervisor = resources.add(supervisor);
+      summary.addBroker(config, supervisor.broker());
     } else {
-      resources.add(newBroker(config, Node::onAllLogDirsOffline));
+      KafkaBroker broker = resources.add(newBroker(config, Node::onAllLogDirsOffline));
+      summary.addBroker(config, broker);
     }
   }
 
@@ -197,6 +201,11 @@ public final class Node implements AutoCloseable {
     return server.port() == bound.getPort()
         && LOOPBACK_NAMES.contains(server.host())
         && (address.isAnyLocalAddress() || address.isLoopbackAddress());
+  }
+
+  /** Returns log lines that say where clients connect and where the data is, as of startup. */
+  List<String> startupSummary() {
+    return summary.lines();
   }
 
   /** Returns whether the broker is down after a disk failure while ZooKeeper keeps serving. */

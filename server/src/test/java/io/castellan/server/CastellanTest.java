@@ -1,6 +1,7 @@
 package io.castellan.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.record.Compression;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -122,12 +124,7 @@ class CastellanTest {
     Path output = directory.resolve("output");
     Process castellan = start(port, ensemble, System.getProperty("java.class.path"), output);
     try {
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-      while (!lines(output).toString().contains("Castellan is ready")) {
-        assertTrue(castellan.isAlive(), () -> lines(output).toString());
-        assertTrue(System.nanoTime() < deadline, () -> lines(output).toString());
-        castellan.waitFor(50, TimeUnit.MILLISECONDS);
-      }
+      awaitReady(castellan, output);
       castellan.destroy();
       assertTrue(castellan.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS));
       assertEquals(1, castellan.exitValue(), () -> lines(output).toString());
@@ -137,6 +134,44 @@ class CastellanTest {
           () -> lines(output).toString());
     } finally {
       castellan.destroyForcibly().waitFor();
+    }
+  }
+
+  @Test
+  void startupEndsWithSummaryOfAddressesAndDirectories() throws Exception {
+    int port = FreePorts.free();
+    Path output = directory.resolve("output");
+    Process castellan = start(port, "", System.getProperty("java.class.path"), output);
+    try {
+      awaitReady(castellan, output);
+
+      assertLinesMatch(
+          List.of(
+              ">> startup >>",
+              ".* broker started id=0 .*",
+              endingWith("ZooKeeper clients can connect to 127.0.0.1:" + port),
+              endingWith("ZooKeeper data is in " + directory.resolve("zookeeper")),
+              ".* Kafka clients can connect to PLAINTEXT://127.0.0.1:[1-9]\\d* .*",
+              endingWith("Kafka data is in " + directory.resolve("logs")),
+              ".* Castellan is ready.*"),
+          lines(output).stream()
+              .filter(line -> line.matches(".*(Castellan| data is in | connect to |started id=).*"))
+              .toList());
+    } finally {
+      castellan.destroyForcibly().waitFor();
+    }
+  }
+
+  private static String endingWith(String text) {
+    return ".* " + Pattern.quote(text);
+  }
+
+  private static void awaitReady(Process castellan, Path output) throws InterruptedException {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+    while (!lines(output).toString().contains("Castellan is ready")) {
+      assertTrue(castellan.isAlive(), () -> lines(output).toString());
+      assertTrue(System.nanoTime() < deadline, () -> lines(output).toString());
+      castellan.waitFor(50, TimeUnit.MILLISECONDS);
     }
   }
 

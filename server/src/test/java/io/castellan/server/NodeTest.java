@@ -10,6 +10,7 @@ import io.castellan.server.config.ZooCfg;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -52,6 +53,59 @@ class NodeTest {
       assertFalse(connections.contains("/127.0.0.1:0["), connections);
       assertTrue(connections.contains("sid="), connections);
     }
+  }
+
+  @Test
+  void summaryOfSeparateNodesHasAddressesAndAbsolutePaths() throws Exception {
+    int port = FreePorts.free();
+    int kafkaPort = FreePorts.free();
+    Path workingDirectory = Path.of("").toAbsolutePath();
+    Path relative = workingDirectory.relativize(directory);
+    Path absolute = workingDirectory.resolve(relative);
+    ZooCfg zooCfg =
+        ZooCfg.of(
+            Map.of(
+                "dataDir", relative + "/zookeeper",
+                "dataLogDir", relative + "/txnlog",
+                "clientPortAddress", "127.0.0.1",
+                "clientPort", "" + port),
+            Map.of());
+    Map<String, String> lines = new HashMap<>(brokerLines("127.0.0.1:" + port, "logs"));
+    lines.put("log.dirs", relative + "/a," + relative + "/b");
+    lines.put("listeners", "PLAINTEXT://127.0.0.1:" + kafkaPort);
+    lines.put("advertised.listeners", "PLAINTEXT://localhost:" + kafkaPort);
+    try (Node zooKeeper = Node.start(zooCfg, null);
+        Node broker = Node.start(null, BrokerConfig.of(lines))) {
+      assertEquals(
+          List.of(
+              "ZooKeeper clients can connect to 127.0.0.1:" + port,
+              "ZooKeeper data is in %s/zookeeper, with the transaction log in %s/txnlog"
+                  .formatted(absolute, absolute)),
+          zooKeeper.startupSummary());
+      assertEquals(
+          List.of(
+              "Kafka clients can connect to PLAINTEXT://localhost:%d (advertised.listeners)"
+                  .formatted(kafkaPort),
+              "Kafka data is in %s/a, %s/b".formatted(absolute, absolute)),
+          broker.startupSummary());
+    }
+  }
+
+  @Test
+  void summaryListsTlsPortOnce() {
+    InetSocketAddress plain = new InetSocketAddress(InetAddress.getLoopbackAddress(), 2181);
+    InetSocketAddress secure = new InetSocketAddress(InetAddress.getLoopbackAddress(), 2281);
+    StartupSummary both = new StartupSummary();
+    StartupSummary tlsOnly = new StartupSummary();
+
+    both.addZooKeeper(zooKeeper(2181), plain, secure);
+    tlsOnly.addZooKeeper(zooKeeper(2181), secure, secure);
+
+    assertEquals(
+        "ZooKeeper clients can connect to localhost:2181, or to localhost:2281 with TLS",
+        both.lines().get(0));
+    assertEquals(
+        "ZooKeeper clients can connect to localhost:2281 with TLS", tlsOnly.lines().get(0));
   }
 
   @Test
@@ -126,6 +180,16 @@ class NodeTest {
     try (Node node = Node.start(onlyMember(ports), BrokerConfig.of(lines));
         Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + kafkaPort))) {
       assertFalse(node.hasFailed());
+      assertEquals(
+          List.of(
+              "ZooKeeper clients can connect to localhost:"
+                  + port
+                  + " (listening on all interfaces) while the ensemble has a quorum",
+              "ZooKeeper data is in " + directory.resolve("member"),
+              "Kafka clients can connect to PLAINTEXT://127.0.0.1:%d (advertised.listeners)"
+                  .formatted(kafkaPort),
+              "Kafka data is in " + logs),
+          node.startupSummary());
       Files.move(logs, directory.resolve("gone"));
       Files.writeString(logs, "no directory");
       // triggers the disk failure
@@ -144,6 +208,9 @@ class NodeTest {
     Files.writeString(logs, "no directory");
     try (Node node = Node.start(onlyMember(ports), BrokerConfig.of(lines))) {
       assertTrue(node.hasFailed());
+      assertEquals(
+          "Kafka clients cannot connect until a directory in log.dirs is usable",
+          node.startupSummary().get(2));
       long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
       while (!fourLetterWord(port, "srvr").contains("Mode: leader")) {
         assertTrue(System.nanoTime() < deadline);
