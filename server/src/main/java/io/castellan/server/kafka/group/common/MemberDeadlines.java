@@ -10,40 +10,40 @@ import java.util.Map;
  * stays at the earliest deadline set so far, and all members are scanned only when it fires. Owned
  * by its group.
  */
-public final class MemberDeadlines {
+final class MemberDeadlines {
   private final Map<String, Long> byMember = new HashMap<>();
   private long wakeAtMs = Long.MAX_VALUE;
 
   /** Sets a member's deadline. */
-  public void set(String memberId, long deadlineMs) {
+  void set(String memberId, long deadlineMs) {
     byMember.put(memberId, deadlineMs);
     wakeAtMs = Math.min(wakeAtMs, deadlineMs);
   }
 
   /** Sets a member's deadline unless it already has one. */
-  public void setIfAbsent(String memberId, long deadlineMs) {
+  void setIfAbsent(String memberId, long deadlineMs) {
     if (!byMember.containsKey(memberId)) {
       set(memberId, deadlineMs);
     }
   }
 
   /** Returns whether the member has a deadline. */
-  public boolean has(String memberId) {
+  boolean has(String memberId) {
     return byMember.containsKey(memberId);
   }
 
   /** Cancels a member's deadline. */
-  public void clear(String memberId) {
+  void clear(String memberId) {
     byMember.remove(memberId);
   }
 
   /** Returns a time no later than the earliest deadline. */
-  public long wakeAtMs() {
+  long wakeAtMs() {
     return wakeAtMs;
   }
 
   /** Removes and returns the members whose deadline has passed, sorted by id. */
-  public List<String> pollExpired(long nowMs) {
+  List<String> pollExpired(long nowMs) {
     if (nowMs < wakeAtMs) {
       return List.of();
     }

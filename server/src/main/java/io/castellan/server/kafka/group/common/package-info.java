@@ -6,7 +6,7 @@
  * io.castellan.server.kafka.group.common.GroupRecordTable}s, whose rows are the records of the log.
  * Each request becomes a {@link io.castellan.server.kafka.group.common.GroupOperation}. The {@link
  * io.castellan.server.kafka.group.common.GroupWriteQueue} orders operations and log writes, and
- * {@link io.castellan.server.kafka.group.common.MemberDeadlines} tracks member timeouts.
+ * {@link io.castellan.server.kafka.group.common.MemberTimeouts} tracks member timeouts.
  */
 @NullMarked
 package io.castellan.server.kafka.group.common;

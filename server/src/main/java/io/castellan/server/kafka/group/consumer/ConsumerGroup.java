@@ -9,7 +9,9 @@ import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.GroupOperation;
 import io.castellan.server.kafka.group.common.GroupWriteQueue;
+import io.castellan.server.kafka.group.common.MemberExpiryOperation;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
+import io.castellan.server.kafka.group.common.MemberTimeouts;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -41,9 +43,6 @@ public final class ConsumerGroup implements ModernGroup {
   private final GroupProtocolMigration migration;
   private final ConsumerOffsetValidator offsetValidator;
 
-  /** Whether a write was rolled back since the member timeouts were last checked. */
-  private boolean rolledBack;
-
   /** Creates an empty group. */
   public ConsumerGroup(String id, ConsumerGroupContext context, ShardHandle shardHandle) {
     this.id = id;
@@ -59,21 +58,14 @@ public final class ConsumerGroup implements ModernGroup {
     this.validator = new ConsumerHeartbeatValidator(tables, context.options());
     this.targetAssigner = new ConsumerTargetAssigner(id, tables, context);
     this.regexes = new RegexSubscriptions(id, tables, targetAssigner, context);
-    this.timeouts = new MemberTimeouts();
+    this.timeouts = new MemberTimeouts(tables.members);
     this.classicMembers = new ClassicMemberAdapter(this);
     this.migration = new GroupProtocolMigration(this, context, writeQueue, shardHandle);
     this.offsetValidator = new ConsumerOffsetValidator(tables, context.cluster());
   }
 
   private void onWritten(long nowMs, CoordinatorEffects out) {
-    if (rolledBack) { // the rollback restored removed members, which need a timeout again
-      rolledBack = false;
-      tables
-          .members
-          .rows()
-          .keySet()
-          .forEach(memberId -> timeouts.scheduleRemovalRetry(memberId, nowMs));
-    }
+    timeouts.onWritten(nowMs);
     if (writeQueue.isIdle()) {
       migration.maybeDowngrade(out);
     }
@@ -195,7 +187,7 @@ public final class ConsumerGroup implements ModernGroup {
   /** Called by each operation of a batch whose write failed and was rolled back. */
   void onRollback() {
     targetAssigner.onRollback();
-    rolledBack = true;
+    timeouts.onRollback();
   }
 
   MemberHeartbeatConfig heartbeatConfig() {
@@ -330,10 +322,7 @@ public final class ConsumerGroup implements ModernGroup {
                           ? heartbeatConfig().sessionTimeoutMs()
                           : classic.sessionTimeoutMs()));
               timeouts.onReconciled(
-                  memberId,
-                  ConsumerMemberAssignment.NONE,
-                  tables.current(memberId),
-                  nowMs + member.rebalanceTimeoutMs());
+                  memberId, null, tables.current(memberId), nowMs + member.rebalanceTimeoutMs());
             });
   }
 
@@ -354,8 +343,14 @@ public final class ConsumerGroup implements ModernGroup {
   @Override
   public void onTime(long nowMs, CoordinatorEffects out) {
     List<String> expired = timeouts.pollExpired(nowMs);
+    // A member that a late heartbeat keeps in the group gets a full rebalance timeout again.
+    expired.forEach(timeouts::cancelRebalanceTimeout);
     if (!expired.isEmpty() || targetAssigner.wakeAtMs() <= nowMs) {
-      writeQueue.submit(new ConsumerExpiryOperation(this, expired), nowMs, out);
+      writeQueue.submit(
+          new MemberExpiryOperation(
+              timeouts, expired, (memberId, removedMs) -> remove(memberId), this::onRollback),
+          nowMs,
+          out);
     }
   }
 

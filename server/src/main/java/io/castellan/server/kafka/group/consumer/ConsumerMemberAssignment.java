@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.group.consumer;
 
+import io.castellan.server.kafka.group.common.MemberTimeouts;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.HashMap;
 import java.util.Map;
@@ -18,7 +19,8 @@ record ConsumerMemberAssignment(
     int previousEpoch,
     ConsumerMemberState state,
     Map<TopicIdPartition, Integer> assigned,
-    Map<TopicIdPartition, Integer> pendingRevocation) {
+    Map<TopicIdPartition, Integer> pendingRevocation)
+    implements MemberTimeouts.Assignment {
   /** The member epoch of a static member that has left temporarily. */
   static final int LEAVE_STATIC_MEMBER_EPOCH = -2;
 
@@ -61,5 +63,10 @@ record ConsumerMemberAssignment(
     Map<TopicIdPartition, Integer> all = new HashMap<>(assigned);
     all.putAll(pendingRevocation);
     return all.keySet();
+  }
+
+  @Override
+  public boolean awaitsRevocation() {
+    return state == ConsumerMemberState.UNREVOKED_PARTITIONS;
   }
 }

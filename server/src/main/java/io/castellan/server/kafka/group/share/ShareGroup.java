@@ -8,8 +8,8 @@ import io.castellan.server.kafka.group.common.CommitPartitionValidator;
 import io.castellan.server.kafka.group.common.CommitterIdentity;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.GroupWriteQueue;
-import io.castellan.server.kafka.group.common.MemberDeadlines;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
+import io.castellan.server.kafka.group.common.MemberTimeouts;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.netty.buffer.ByteBuf;
@@ -26,7 +26,7 @@ public final class ShareGroup implements ModernGroup {
   final ShareGroupTables tables;
   final ShareTargetAssigner targetAssigner;
   final ShareGroupContext context;
-  final MemberDeadlines sessions = new MemberDeadlines();
+  final MemberTimeouts timeouts;
 
   final ShareStateSynchronizer stateSync;
 
@@ -46,6 +46,7 @@ public final class ShareGroup implements ModernGroup {
               shardHandle.rescheduleTimer();
             });
     this.tables = new ShareGroupTables(id, writeQueue);
+    this.timeouts = new MemberTimeouts(tables.members);
     this.targetAssigner = new ShareTargetAssigner(tables, context.cluster());
   }
 
@@ -72,7 +73,7 @@ public final class ShareGroup implements ModernGroup {
     }
     if (tables.members.get(request.memberId()) != null) {
       // Renew the session now, so that a slow log write cannot expire the member.
-      sessions.set(request.memberId(), nowMs + heartbeatConfig().sessionTimeoutMs());
+      timeouts.renewSession(request.memberId(), nowMs + heartbeatConfig().sessionTimeoutMs());
     }
     writeQueue.submit(new ShareHeartbeatOperation(this, request, callback), nowMs, out);
   }
@@ -80,6 +81,12 @@ public final class ShareGroup implements ModernGroup {
   static ShareHeartbeatResult unknownMember(String memberId) {
     return ShareHeartbeatResult.forError(
         ErrorCode.UNKNOWN_MEMBER_ID, "Member " + memberId + " is not a member of the group.");
+  }
+
+  void remove(String memberId) {
+    timeouts.cancelAll(memberId);
+    tables.removeMember(memberId);
+    targetAssigner.onChange();
   }
 
   MemberHeartbeatConfig heartbeatConfig() {
@@ -330,7 +337,9 @@ public final class ShareGroup implements ModernGroup {
         .members
         .rows()
         .keySet()
-        .forEach(memberId -> sessions.set(memberId, nowMs + heartbeatConfig().sessionTimeoutMs()));
+        .forEach(
+            memberId ->
+                timeouts.renewSession(memberId, nowMs + heartbeatConfig().sessionTimeoutMs()));
   }
 
   @Override
@@ -342,7 +351,7 @@ public final class ShareGroup implements ModernGroup {
 
   @Override
   public long wakeAtMs() {
-    return Math.min(sessions.wakeAtMs(), nextStateSyncMs());
+    return Math.min(timeouts.wakeAtMs(), nextStateSyncMs());
   }
 
   /**
@@ -355,7 +364,7 @@ public final class ShareGroup implements ModernGroup {
 
   @Override
   public void onTime(long nowMs, CoordinatorEffects out) {
-    List<String> expired = sessions.pollExpired(nowMs);
+    List<String> expired = timeouts.pollExpired(nowMs);
     if (!expired.isEmpty() || nextStateSyncMs() <= nowMs) {
       writeQueue.submit(new ShareLeaveOperation(this, expired, null), nowMs, out);
     }

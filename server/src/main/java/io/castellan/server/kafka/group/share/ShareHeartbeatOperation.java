@@ -93,7 +93,7 @@ final class ShareHeartbeatOperation implements GroupOperation {
         before.reconcile(tables.targetEpoch.get().epoch(), tables.target(request.memberId()));
     tables.currentAssignments.put(request.memberId(), after);
     MemberHeartbeatConfig heartbeatConfig = group.heartbeatConfig();
-    group.sessions.set(request.memberId(), nowMs + heartbeatConfig.sessionTimeoutMs());
+    group.timeouts.renewSession(request.memberId(), nowMs + heartbeatConfig.sessionTimeoutMs());
     boolean sendAssignment =
         request.epoch() != after.epoch()
             || request.topics() != null

@@ -9,9 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Removes share group members that leave or whose session has expired. */
 final class ShareLeaveOperation implements GroupOperation {
-  /** The delay before retrying the removal of a member after the write failed. */
-  private static final int RETRY_MS = 1000;
-
   private final ShareGroup group;
   private final List<String> memberIds;
 
@@ -34,11 +31,9 @@ final class ShareLeaveOperation implements GroupOperation {
     for (String memberId : memberIds) {
       if (group.tables.members.get(memberId) == null) {
         unknownMember = true;
-      } else if (callback != null || !group.sessions.has(memberId)) {
+      } else if (callback != null || group.timeouts.isExpired(memberId)) {
         // An expired member that sent a heartbeat while this operation was queued is kept.
-        group.sessions.clear(memberId);
-        group.tables.removeMember(memberId);
-        group.targetAssigner.onChange();
+        group.remove(memberId);
       }
     }
   }
@@ -62,6 +57,6 @@ final class ShareLeaveOperation implements GroupOperation {
       out.respond(callback, ShareHeartbeatResult.forError(error, null));
     }
     // The rollback restored the members, which may never send another heartbeat.
-    memberIds.forEach(memberId -> group.sessions.setIfAbsent(memberId, appliedMs + RETRY_MS));
+    memberIds.forEach(memberId -> group.timeouts.scheduleRemovalRetry(memberId, appliedMs));
   }
 }

@@ -9,10 +9,10 @@ import io.castellan.server.kafka.group.common.CommitPartitionValidator;
 import io.castellan.server.kafka.group.common.CommitterIdentity;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.GroupWriteQueue;
+import io.castellan.server.kafka.group.common.MemberExpiryOperation;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.netty.buffer.ByteBuf;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -34,14 +34,14 @@ public final class StreamsGroup implements ModernGroup {
   /**
    * Creates an empty group.
    *
-   * @param settings looks up a group's config by id; called on every heartbeat, so changes take
+   * @param options looks up a group's config by id; called on every heartbeat, so changes take
    *     effect immediately
    * @param cluster supplies the current cluster metadata
    */
   public StreamsGroup(
       String id,
       ShardHandle shardHandle,
-      Function<String, StreamsGroupOptions> settings,
+      Function<String, StreamsGroupOptions> options,
       Supplier<ClusterImage> cluster) {
     this.writeQueue =
         new GroupWriteQueue(
@@ -50,11 +50,11 @@ public final class StreamsGroup implements ModernGroup {
               onWritten(nowMs);
               shardHandle.rescheduleTimer();
             });
-    this.core = new StreamsGroupCore(id, writeQueue, settings, cluster);
+    this.core = new StreamsGroupCore(id, writeQueue, options, cluster);
   }
 
   private void onWritten(long nowMs) {
-    core.restoreSessionsAfterRollback(nowMs);
+    core.timeouts.onWritten(nowMs);
   }
 
   private void assign(long nowMs) {
@@ -186,9 +186,12 @@ public final class StreamsGroup implements ModernGroup {
         .rows()
         .forEach(
             (memberId, member) -> {
-              core.softState.sessions.set(memberId, nowMs + core.settings().sessionTimeoutMs());
-              core.updateRebalanceTimeout(
-                  memberId, member, null, core.tables.currentAssignmentOf(memberId), nowMs);
+              core.timeouts.renewSession(memberId, nowMs + core.options().sessionTimeoutMs());
+              core.timeouts.onReconciled(
+                  memberId,
+                  null,
+                  core.tables.currentAssignmentOf(memberId),
+                  nowMs + member.rebalanceTimeoutMs());
             });
   }
 
@@ -201,8 +204,7 @@ public final class StreamsGroup implements ModernGroup {
 
   @Override
   public long wakeAtMs() {
-    long wakeAtMs =
-        Math.min(core.softState.sessions.wakeAtMs(), core.softState.rebalanceTimeouts.wakeAtMs());
+    long wakeAtMs = core.timeouts.wakeAtMs();
     return core.softState.initialDelayEndMs > 0
         ? Math.min(wakeAtMs, core.softState.initialDelayEndMs)
         : wakeAtMs;
@@ -210,18 +212,17 @@ public final class StreamsGroup implements ModernGroup {
 
   @Override
   public void onTime(long nowMs, CoordinatorEffects out) {
-    List<String> expired = new ArrayList<>(core.softState.sessions.pollExpired(nowMs));
-    expired.addAll(core.softState.rebalanceTimeouts.pollExpired(nowMs));
-    // the expiry operation keeps members that have a session again
-    expired.forEach(core.softState.sessions::clear);
-
+    List<String> expired = core.timeouts.pollExpired(nowMs);
     boolean initialDelayEnded =
         core.softState.initialDelayEndMs > 0 && !core.isInInitialDelay(nowMs);
     if (initialDelayEnded) {
       core.softState.initialDelayEndMs = 0;
     }
     if (initialDelayEnded || !expired.isEmpty()) {
-      writeQueue.submit(new StreamsExpiryOperation(core, expired), nowMs, out);
+      writeQueue.submit(
+          new MemberExpiryOperation(core.timeouts, expired, core::remove, core::onRollback),
+          nowMs,
+          out);
     }
   }
 

@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.KeyValue;
-import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Metadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.TargetMetadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
 import io.castellan.server.kafka.group.common.GroupWriteQueue;
+import io.castellan.server.kafka.group.common.MemberTimeouts;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,23 +26,18 @@ import org.slf4j.LoggerFactory;
  * group from being reassigned on every heartbeat.
  */
 final class StreamsGroupCore {
-  private static final Logger LOG = LoggerFactory.getLogger(StreamsGroupCore.class);
-
-  /** The delay before retrying the removal of a member after the write failed. */
-  private static final int RETRY_MS = 1000;
+  private static final Logger log = LoggerFactory.getLogger(StreamsGroupCore.class);
 
   private static final String NUM_STANDBY_REPLICAS_CONFIG = "num.standby.replicas";
   private static final String RACK_AWARE_TAGS_CONFIG = "rack.aware.assignment.tags";
 
   final String id;
   final StreamsGroupTables tables;
+  final MemberTimeouts timeouts;
   final StreamsGroupSoftState softState = new StreamsGroupSoftState();
   final ConfiguredTopologyCache topologyCache;
   final StreamsMemberValidator memberValidator;
   private final Function<String, StreamsGroupOptions> optionsByGroup;
-
-  /** Whether a write was rolled back since the member sessions were last checked. */
-  private boolean rolledBack;
 
   StreamsGroupCore(
       String id,
@@ -52,12 +46,13 @@ final class StreamsGroupCore {
       Supplier<ClusterImage> cluster) {
     this.id = id;
     this.tables = new StreamsGroupTables(id, writeQueue);
+    this.timeouts = new MemberTimeouts(tables.members);
     this.topologyCache = new ConfiguredTopologyCache(cluster);
     this.memberValidator = new StreamsMemberValidator(id, tables);
     this.optionsByGroup = optionsByGroup;
   }
 
-  StreamsGroupOptions settings() {
+  StreamsGroupOptions options() {
     return optionsByGroup.apply(id);
   }
 
@@ -65,11 +60,11 @@ final class StreamsGroupCore {
 
   /** Bumps the group epoch if the members, topic metadata or assignment configs have changed. */
   void maybeBumpGroupEpoch(
-      ConfiguredTopology configuredTopology, StreamsGroupOptions settings, boolean membersChanged) {
+      ConfiguredTopology configuredTopology, StreamsGroupOptions options, boolean membersChanged) {
     Metadata current = tables.group.get();
     Topology topology = tables.topology();
     int validated = configuredTopology.isReady() && topology != null ? topology.epoch() : -1;
-    List<KeyValue> configs = configs(settings);
+    List<KeyValue> configs = configs(options);
     if (membersChanged
         || current.metadataHash() != topologyCache.hash()
         || current.validatedTopologyEpoch() != validated
@@ -86,12 +81,12 @@ final class StreamsGroupCore {
   }
 
   /** Returns the assignment configs in their stored form. */
-  private static List<KeyValue> configs(StreamsGroupOptions settings) {
+  private static List<KeyValue> configs(StreamsGroupOptions options) {
     List<KeyValue> configs = new ArrayList<>();
     configs.add(
-        new KeyValue(NUM_STANDBY_REPLICAS_CONFIG, Integer.toString(settings.standbyReplicas())));
-    if (!settings.rackTags().isEmpty()) {
-      configs.add(new KeyValue(RACK_AWARE_TAGS_CONFIG, String.join(",", settings.rackTags())));
+        new KeyValue(NUM_STANDBY_REPLICAS_CONFIG, Integer.toString(options.standbyReplicas())));
+    if (!options.rackTags().isEmpty()) {
+      configs.add(new KeyValue(RACK_AWARE_TAGS_CONFIG, String.join(",", options.rackTags())));
     }
     return configs;
   }
@@ -102,7 +97,8 @@ final class StreamsGroupCore {
    */
   void remove(String memberId, long nowMs) {
     tables.removeMember(memberId);
-    softState.removeMember(memberId);
+    timeouts.cancelAll(memberId);
+    softState.clearOffsets(memberId);
     Metadata current = tables.group.get();
     tables.group.put(
         new Metadata(
@@ -131,28 +127,14 @@ final class StreamsGroupCore {
     tables.currentAssignments.remove(oldMemberId);
     tables.targetAssignments.remove(oldMemberId);
     // Keep the old id's session running, because a failed write would restore that member.
-    softState.clearTaskState(oldMemberId);
+    timeouts.cancelRebalanceTimeout(oldMemberId);
+    softState.clearOffsets(oldMemberId);
   }
 
   /** Called by each operation of a batch whose write failed and was rolled back. */
   void onRollback() {
-    rolledBack = true;
+    timeouts.onRollback();
     softState.nextAssignmentMs = 0; // an assignment may have been rolled back too
-  }
-
-  /**
-   * Gives members restored by a rollback a short session, because they may never send another
-   * heartbeat.
-   */
-  void restoreSessionsAfterRollback(long nowMs) {
-    if (rolledBack) {
-      rolledBack = false;
-      tables
-          .members
-          .rows()
-          .keySet()
-          .forEach(memberId -> softState.sessions.setIfAbsent(memberId, nowMs + RETRY_MS));
-    }
   }
 
   // ---- target assignment ----
@@ -184,7 +166,7 @@ final class StreamsGroupCore {
     } catch (StreamsGroupException noLongerValid) {
       return; // the topics changed; each heartbeat reports the error
     }
-    List<String> tags = settings().rackTags();
+    List<String> tags = options().rackTags();
     List<StickyTaskAssignor.MemberSpec> members = new ArrayList<>();
     tables
         .members
@@ -202,11 +184,11 @@ final class StreamsGroupCore {
         StickyTaskAssignor.assign(
             members,
             configuredTopology.isReady() ? configuredTopology.subtopologies() : List.of(),
-            settings().standbyReplicas());
+            options().standbyReplicas());
     targets.forEach(tables.targetAssignments::put);
     logIfTooFewStandbys(configuredTopology, members);
     tables.targetEpoch.put(new TargetMetadata(tables.group.get().epoch(), nowMs));
-    softState.nextAssignmentMs = nowMs + settings().assignmentIntervalMs();
+    softState.nextAssignmentMs = nowMs + options().assignmentIntervalMs();
   }
 
   private static List<String> tagValues(List<String> tags, List<KeyValue> clientTags) {
@@ -218,14 +200,14 @@ final class StreamsGroupCore {
   /** Logs when there are too few processes to place all configured standby tasks. */
   private void logIfTooFewStandbys(
       ConfiguredTopology configuredTopology, List<StickyTaskAssignor.MemberSpec> members) {
-    int standbyReplicas = settings().standbyReplicas();
+    int standbyReplicas = options().standbyReplicas();
     long processes =
         members.stream().map(StickyTaskAssignor.MemberSpec::processId).distinct().count();
     if (configuredTopology.isReady()
         && standbyReplicas >= processes
         && configuredTopology.subtopologies().stream()
             .anyMatch(ConfiguredTopology.ConfiguredSubtopology::isStateful)) {
-      LOG.info(
+      log.info(
           "Streams group has too few processes to assign all standby tasks. Start more instances or"
               + " lower streams.num.standby.replicas group={} standbyReplicas={} processes={}",
           id,
@@ -234,24 +216,7 @@ final class StreamsGroupCore {
     }
   }
 
-  // ---- member reconciliation ----
-
-  /** Starts the rebalance timeout of a member that must revoke tasks, or cancels it otherwise. */
-  void updateRebalanceTimeout(
-      String memberId,
-      MemberMetadata member,
-      @Nullable StreamsMemberAssignment before,
-      StreamsMemberAssignment after,
-      long nowMs) {
-    if (after.state() != StreamsMemberState.UNREVOKED_TASKS) {
-      softState.rebalanceTimeouts.clear(memberId);
-    } else if (!after.equals(before)) {
-      softState.rebalanceTimeouts.set(memberId, nowMs + member.rebalanceTimeoutMs());
-    } else {
-      // Its deadline may have passed while this heartbeat was queued.
-      softState.rebalanceTimeouts.setIfAbsent(memberId, nowMs + member.rebalanceTimeoutMs());
-    }
-  }
+  // ---- group state ----
 
   /** Returns the group state as reported to clients. */
   String stateAsString() {

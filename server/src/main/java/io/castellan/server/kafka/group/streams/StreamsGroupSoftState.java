@@ -1,23 +1,16 @@
 package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TaskOffset;
-import io.castellan.server.kafka.group.common.MemberDeadlines;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a streams group that is not written to the log. A new coordinator rebuilds it from
- * heartbeats. Owned by its group.
+ * The state of a streams group that is not written to the log, apart from the member timeouts. A
+ * new coordinator rebuilds it from heartbeats. Owned by its group.
  */
 final class StreamsGroupSoftState {
-  /** The session deadlines of the members. */
-  final MemberDeadlines sessions = new MemberDeadlines();
-
-  /** The deadlines by which members must have revoked their tasks. */
-  final MemberDeadlines rebalanceTimeouts = new MemberDeadlines();
-
   /** The end of the initial rebalance delay; 0 if it is not running. */
   long initialDelayEndMs;
 
@@ -66,14 +59,8 @@ final class StreamsGroupSoftState {
     return byTask;
   }
 
-  void removeMember(String memberId) {
-    sessions.clear(memberId);
-    clearTaskState(memberId);
-  }
-
-  /** Removes all state of a member except its session deadline. */
-  void clearTaskState(String memberId) {
-    rebalanceTimeouts.clear(memberId);
+  /** Removes the offsets that a member reported. */
+  void clearOffsets(String memberId) {
     offsets.remove(memberId);
     endOffsets.remove(memberId);
   }

@@ -40,32 +40,32 @@ final class StreamsHeartbeatOperation implements GroupOperation {
   @Override
   public void apply(long nowMs) {
     try {
-      StreamsGroupOptions settings = group.settings();
+      StreamsGroupOptions options = group.options();
       StreamsMemberValidator.ValidatedMember identity =
           group.memberValidator.validate(
               request.memberId(),
               request.body().instanceId(),
               request.body().memberEpoch(),
               owned,
-              settings.maxSize());
+              options.maxSize());
       Topology topology = topology();
       ConfiguredTopology configuredTopology = group.topologyCache.get(topology);
       validateOwnedTasks(configuredTopology);
       validateTaskOffsets(request.body().taskOffsets());
       validateTaskOffsets(request.body().taskEndOffsets());
       // Validation is complete; the state changes start here.
-      if (group.tables.members.isEmpty() && settings.initialRebalanceDelayMs() > 0) {
-        group.softState.initialDelayEndMs = nowMs + settings.initialRebalanceDelayMs();
+      if (group.tables.members.isEmpty() && options.initialRebalanceDelayMs() > 0) {
+        group.softState.initialDelayEndMs = nowMs + options.initialRebalanceDelayMs();
       }
       boolean reassign = updateMember(identity);
       group.tables.putTopology(topology);
-      group.maybeBumpGroupEpoch(configuredTopology, settings, reassign);
+      group.maybeBumpGroupEpoch(configuredTopology, options, reassign);
       group.softState.setOffsets(
           request.memberId(), request.body().taskOffsets(), request.body().taskEndOffsets());
       if (request.body().shutdownApplication() && group.softState.shutdownRequester == null) {
         group.softState.shutdownRequester = request.memberId();
       }
-      group.softState.sessions.set(request.memberId(), nowMs + settings.sessionTimeoutMs());
+      group.timeouts.renewSession(request.memberId(), nowMs + options.sessionTimeoutMs());
     } catch (StreamsGroupException e) {
       rejection = e;
     }
@@ -210,7 +210,7 @@ final class StreamsHeartbeatOperation implements GroupOperation {
                 group.tables.owners)
             .reconcile(before, owned);
     group.tables.currentAssignments.put(memberId, after);
-    group.updateRebalanceTimeout(memberId, member, before, after, nowMs);
+    group.timeouts.onReconciled(memberId, before, after, nowMs + member.rebalanceTimeoutMs());
     // A member whose epoch differs from the stored one has just joined or missed the last response.
     boolean sendTasks =
         request.body().memberEpoch() != before.epoch()

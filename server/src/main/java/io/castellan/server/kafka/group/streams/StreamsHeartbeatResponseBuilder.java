@@ -49,7 +49,7 @@ final class StreamsHeartbeatResponseBuilder {
           "Streams group has a member but no topology: " + request.memberId());
     }
     ConfiguredTopology configuredTopology = group.topologyCache.get(topology);
-    StreamsGroupOptions settings = group.settings();
+    StreamsGroupOptions options = group.options();
     int endpointEpoch = group.softState.endpointEpoch;
     Response response =
         new Response(
@@ -58,11 +58,11 @@ final class StreamsHeartbeatResponseBuilder {
             null,
             request.memberId(),
             assignment.epoch(),
-            settings.heartbeatIntervalMs(),
+            options.heartbeatIntervalMs(),
             0, // Apache Kafka does not set this field either
-            settings.taskOffsetIntervalMs(),
-            settings.acceptableRecoveryLag(),
-            statuses(topology, configuredTopology, settings, nowMs).stream()
+            options.taskOffsetIntervalMs(),
+            options.acceptableRecoveryLag(),
+            statuses(topology, configuredTopology, options, nowMs).stream()
                 .map(status -> new Response.Status(status.code().code(), status.detail()))
                 .toList(),
             sendTasks ? tasks(TaskRole.ACTIVE) : null,
@@ -91,7 +91,7 @@ final class StreamsHeartbeatResponseBuilder {
   private List<StreamsGroupStatus> statuses(
       Topology topology,
       ConfiguredTopology configuredTopology,
-      StreamsGroupOptions settings,
+      StreamsGroupOptions options,
       long nowMs) {
     List<StreamsGroupStatus> statuses = new ArrayList<>();
     if (member.topologyEpoch() < topology.epoch()) {
@@ -121,7 +121,7 @@ final class StreamsHeartbeatResponseBuilder {
                   + " encountered a fatal error and requested a shutdown for the entire"
                   + " application."));
     }
-    add(missingTags(settings), statuses);
+    add(missingTags(options), statuses);
     return statuses;
   }
 
@@ -131,8 +131,8 @@ final class StreamsHeartbeatResponseBuilder {
     }
   }
 
-  private @Nullable StreamsGroupStatus missingTags(StreamsGroupOptions settings) {
-    List<String> missing = new ArrayList<>(settings.rackTags());
+  private @Nullable StreamsGroupStatus missingTags(StreamsGroupOptions options) {
+    List<String> missing = new ArrayList<>(options.rackTags());
     missing.removeAll(member.clientTags().stream().map(KeyValue::key).toList());
     return missing.isEmpty() || request.version() < MIN_VERSION_FOR_MISSING_TAGS
         ? null

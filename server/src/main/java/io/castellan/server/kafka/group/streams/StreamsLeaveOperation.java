@@ -49,7 +49,7 @@ final class StreamsLeaveOperation implements GroupOperation {
               StreamsMemberState.STABLE,
               current.assigned(),
               StreamsMemberAssignment.NONE.assigned()));
-      group.softState.rebalanceTimeouts.clear(memberId);
+      group.timeouts.cancelRebalanceTimeout(memberId);
     } else {
       group.remove(memberId, nowMs);
     }

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.group.streams;
 
+import io.castellan.server.kafka.group.common.MemberTimeouts;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -17,7 +18,8 @@ public record StreamsMemberAssignment(
     int previousEpoch,
     StreamsMemberState state,
     SortedMap<TaskId, AssignedTaskRole> assigned,
-    SortedMap<TaskId, AssignedTaskRole> pendingRevocation) {
+    SortedMap<TaskId, AssignedTaskRole> pendingRevocation)
+    implements MemberTimeouts.Assignment {
 
   /** The assignment of a new member. */
   static final StreamsMemberAssignment NONE =
@@ -37,5 +39,10 @@ public record StreamsMemberAssignment(
   StreamsMemberAssignment withEpochs(int newEpoch, int newPreviousEpoch) {
     return new StreamsMemberAssignment(
         newEpoch, newPreviousEpoch, state, assigned, pendingRevocation);
+  }
+
+  @Override
+  public boolean awaitsRevocation() {
+    return state == StreamsMemberState.UNREVOKED_TASKS;
   }
 }

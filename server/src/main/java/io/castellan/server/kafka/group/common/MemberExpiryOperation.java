@@ -1,0 +1,50 @@
+package io.castellan.server.kafka.group.common;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import java.util.List;
+import java.util.function.ObjLongConsumer;
+
+/**
+ * Removes members whose session timeout or rebalance timeout has expired. With no members to
+ * remove, it only triggers an update of the target assignment.
+ */
+public final class MemberExpiryOperation implements GroupOperation {
+  private final MemberTimeouts timeouts;
+  private final List<String> memberIds;
+  private final ObjLongConsumer<String> removeMember;
+  private final Runnable onRollback;
+
+  /**
+   * Creates the operation.
+   *
+   * @param memberIds the result of {@link MemberTimeouts#pollExpired}
+   * @param removeMember removes a member from the group, given its id and the current time
+   * @param onRollback runs if the operation is rejected
+   */
+  public MemberExpiryOperation(
+      MemberTimeouts timeouts,
+      List<String> memberIds,
+      ObjLongConsumer<String> removeMember,
+      Runnable onRollback) {
+    this.timeouts = timeouts;
+    this.memberIds = memberIds;
+    this.removeMember = removeMember;
+    this.onRollback = onRollback;
+  }
+
+  @Override
+  public void apply(long nowMs) {
+    for (String memberId : memberIds) {
+      // A member that sent a heartbeat while this operation was queued has a new session.
+      if (timeouts.isExpired(memberId)) {
+        removeMember.accept(memberId, nowMs);
+      }
+    }
+  }
+
+  @Override
+  public void reject(ErrorCode error, CoordinatorEffects out) {
+    onRollback.run();
+  }
+}

@@ -1,0 +1,132 @@
+package io.castellan.server.kafka.group.common;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The session timeouts and rebalance timeouts of the members of a consumer, share or streams group.
+ * Owned by its group.
+ *
+ * <p>Expiry takes two steps, because an operation may have to wait for a log write. {@link
+ * #pollExpired} ends the member's session, and a queued operation removes the member if it {@link
+ * #isExpired} by then. A heartbeat in between renews the session and keeps the member.
+ */
+public final class MemberTimeouts {
+  /** The delay before retrying the removal of a member after the write failed. */
+  private static final int RETRY_MS = 1000;
+
+  /** A member's current assignment. Implementations have value equality. */
+  public interface Assignment {
+    /** Returns whether the member has partitions or tasks that it has yet to revoke. */
+    boolean awaitsRevocation();
+  }
+
+  private final GroupRecordTable<String, ?> members;
+  private final MemberDeadlines sessions = new MemberDeadlines();
+  private final MemberDeadlines rebalances = new MemberDeadlines();
+
+  /** Whether a write was rolled back since the sessions were last checked. */
+  private boolean rolledBack;
+
+  /**
+   * Creates the timeouts, with none running.
+   *
+   * @param members the group's members by member id
+   */
+  public MemberTimeouts(GroupRecordTable<String, ?> members) {
+    this.members = members;
+  }
+
+  /** Starts or extends a member's session. */
+  public void renewSession(String memberId, long deadlineMs) {
+    sessions.set(memberId, deadlineMs);
+  }
+
+  /** Cancels both timeouts of a removed member. */
+  public void cancelAll(String memberId) {
+    sessions.clear(memberId);
+    rebalances.clear(memberId);
+  }
+
+  // ---- rebalance timeout ----
+
+  /** Starts or restarts the time in which a member must revoke its assignment, rejoin or sync. */
+  public void scheduleRebalanceTimeout(String memberId, long deadlineMs) {
+    rebalances.set(memberId, deadlineMs);
+  }
+
+  /** Starts the rebalance timeout unless it is already running. */
+  public void scheduleRebalanceTimeoutIfAbsent(String memberId, long deadlineMs) {
+    rebalances.setIfAbsent(memberId, deadlineMs);
+  }
+
+  /** Cancels the rebalance timeout and leaves the session running. */
+  public void cancelRebalanceTimeout(String memberId) {
+    rebalances.clear(memberId);
+  }
+
+  /**
+   * Updates the rebalance timeout after a reconciliation step. It runs only while the member has
+   * something to revoke.
+   *
+   * @param before null if the member has just been loaded
+   */
+  public void onReconciled(
+      String memberId, @Nullable Assignment before, Assignment after, long deadlineMs) {
+    if (!after.awaitsRevocation()) {
+      cancelRebalanceTimeout(memberId);
+    } else if (!after.equals(before)) {
+      scheduleRebalanceTimeout(memberId, deadlineMs);
+    } else {
+      // The timeout may have fired, with a heartbeat arriving before the member was removed.
+      scheduleRebalanceTimeoutIfAbsent(memberId, deadlineMs);
+    }
+  }
+
+  // ---- expiry ----
+
+  /** Returns a time no later than the earliest deadline. */
+  public long wakeAtMs() {
+    return Math.min(sessions.wakeAtMs(), rebalances.wakeAtMs());
+  }
+
+  /** Ends the sessions of the members with an expired timeout, and returns those members. */
+  public List<String> pollExpired(long nowMs) {
+    Set<String> expired = new LinkedHashSet<>(sessions.pollExpired(nowMs));
+    expired.addAll(rebalances.pollExpired(nowMs));
+    expired.forEach(sessions::clear);
+    return List.copyOf(expired);
+  }
+
+  /** Returns whether the member is still in the group and has no running session. */
+  public boolean isExpired(String memberId) {
+    return !sessions.has(memberId) && members.get(memberId) != null;
+  }
+
+  // ---- failed writes ----
+
+  /**
+   * Gives a member whose removal was rolled back a short session, unless it has one. It may never
+   * send another heartbeat.
+   */
+  public void scheduleRemovalRetry(String memberId, long nowMs) {
+    sessions.setIfAbsent(memberId, nowMs + RETRY_MS);
+  }
+
+  /** Records that a write was rolled back, which may have restored removed members. */
+  public void onRollback() {
+    rolledBack = true;
+  }
+
+  /**
+   * Called after each write. After a rollback, schedules the removal of members with no session.
+   */
+  public void onWritten(long nowMs) {
+    if (rolledBack) {
+      rolledBack = false;
+      members.rows().keySet().forEach(memberId -> scheduleRemovalRetry(memberId, nowMs));
+    }
+  }
+}
