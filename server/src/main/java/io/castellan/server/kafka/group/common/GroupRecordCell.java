@@ -24,11 +24,11 @@ public final class GroupRecordCell<V> {
    * @param serializer converts a value to its log record, or null to a tombstone
    */
   public GroupRecordCell(
-      GroupWriteQueue journal,
+      GroupWriteQueue writeQueue,
       V defaultValue,
       Function<@Nullable V, CoordinatorRecord> serializer) {
     this.defaultValue = defaultValue;
-    this.table = new GroupRecordTable<>(journal, (row, value) -> serializer.apply(value));
+    this.table = new GroupRecordTable<>(writeQueue, (row, value) -> serializer.apply(value));
   }
 
   /** Returns the value, or the default if there is no row. */
@@ -62,8 +62,8 @@ public final class GroupRecordCell<V> {
     return table.records();
   }
 
-  /** Returns the row's tombstone, whether or not the row exists. */
-  public CoordinatorRecord tombstone() {
-    return table.tombstone(ROW);
+  /** Returns the row's tombstone, or an empty list if there is no row. */
+  public List<CoordinatorRecord> tombstones() {
+    return table.tombstones();
   }
 }

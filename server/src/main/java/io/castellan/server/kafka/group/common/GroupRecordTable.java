@@ -100,8 +100,10 @@ public final class GroupRecordTable<K, V> {
     return records;
   }
 
-  /** Returns the tombstone for a row, whether or not the row exists. */
-  public CoordinatorRecord tombstone(K key) {
-    return serializer.record(key, null);
+  /** Returns the tombstones of all rows. */
+  public List<CoordinatorRecord> tombstones() {
+    List<CoordinatorRecord> tombstones = new ArrayList<>();
+    rows.keySet().forEach(key -> tombstones.add(serializer.record(key, null)));
+    return tombstones;
   }
 }

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.group.consumer;
 
+import static io.castellan.server.kafka.group.common.GroupRecordSerde.readRow;
+
 import io.castellan.kafka.protocol.message.ConsumerGroupCurrentMemberAssignmentRecord;
 import io.castellan.kafka.protocol.message.ConsumerGroupMemberMetadataRecord;
 import io.castellan.kafka.protocol.message.ConsumerGroupMetadataRecord;
@@ -9,7 +11,6 @@ import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMetadata
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.group.common.GroupEpoch;
 import io.castellan.server.kafka.group.common.GroupRecordCell;
-import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import io.castellan.server.kafka.group.common.GroupRecordTable;
 import io.castellan.server.kafka.group.common.GroupWriteQueue;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
@@ -19,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The persistent state of a consumer group. Owned by its group. */
@@ -109,51 +109,46 @@ final class ConsumerGroupTables {
     switch (keyVersion) {
       case ConsumerGroupRecords.EPOCH ->
           epoch.load(
-              read(value, ConsumerGroupMetadataRecord.Value.class, ConsumerGroupRecords::epoch));
+              readRow(value, ConsumerGroupMetadataRecord.Value.class, ConsumerGroupRecords::epoch));
       case ConsumerGroupRecords.LEGACY_PARTITION_METADATA ->
           legacyPartitionMetadata.load(value == null ? null : true);
       case ConsumerGroupRecords.MEMBER ->
           members.load(
               name,
-              read(
+              readRow(
                   value,
                   ConsumerGroupMemberMetadataRecord.Value.class,
                   ConsumerGroupRecords::member));
       case ConsumerGroupRecords.TARGET_EPOCH ->
           targetEpoch.load(
-              read(
+              readRow(
                   value,
                   ConsumerGroupTargetAssignmentMetadataRecord.Value.class,
                   ConsumerGroupRecords::targetEpoch));
       case ConsumerGroupRecords.TARGET ->
           targetAssignments.load(
               name,
-              read(
+              readRow(
                   value,
                   ConsumerGroupTargetAssignmentMemberRecord.Value.class,
                   ConsumerGroupRecords::target));
       case ConsumerGroupRecords.CURRENT ->
           currentAssignments.load(
               name,
-              read(
+              readRow(
                   value,
                   ConsumerGroupCurrentMemberAssignmentRecord.Value.class,
                   ConsumerGroupRecords::current));
       case ConsumerGroupRecords.REGEX ->
           regexes.load(
               name,
-              read(
+              readRow(
                   value,
                   ConsumerGroupRegularExpressionRecord.Value.class,
                   ConsumerGroupRecords::regex));
       default ->
           throw new IllegalArgumentException("Unknown consumer group record type " + keyVersion);
     }
-  }
-
-  private static <M extends Record, V> @Nullable V read(
-      @Nullable ByteBuf value, Class<M> type, Function<M, V> row) {
-    return value == null ? null : row.apply(GroupRecordSerde.read(type, value));
   }
 
   boolean isEmpty() {
@@ -179,26 +174,13 @@ final class ConsumerGroupTables {
 
   /** Returns the tombstones that delete the group, in an order that Apache Kafka can load. */
   List<CoordinatorRecord> tombstones() {
-    List<CoordinatorRecord> tombstones = new ArrayList<>();
-    currentAssignments
-        .rows()
-        .keySet()
-        .forEach(id -> tombstones.add(currentAssignments.tombstone(id)));
-    targetAssignments
-        .rows()
-        .keySet()
-        .forEach(id -> tombstones.add(targetAssignments.tombstone(id)));
-    members.rows().keySet().forEach(id -> tombstones.add(members.tombstone(id)));
-    regexes.rows().keySet().forEach(regex -> tombstones.add(regexes.tombstone(regex)));
-    if (targetEpoch.isPresent()) {
-      tombstones.add(targetEpoch.tombstone());
-    }
-    if (legacyPartitionMetadata.isPresent()) {
-      tombstones.add(legacyPartitionMetadata.tombstone());
-    }
-    if (epoch.isPresent()) {
-      tombstones.add(epoch.tombstone());
-    }
+    List<CoordinatorRecord> tombstones = new ArrayList<>(currentAssignments.tombstones());
+    tombstones.addAll(targetAssignments.tombstones());
+    tombstones.addAll(members.tombstones());
+    tombstones.addAll(regexes.tombstones());
+    tombstones.addAll(targetEpoch.tombstones());
+    tombstones.addAll(legacyPartitionMetadata.tombstones());
+    tombstones.addAll(epoch.tombstones());
     return tombstones;
   }
 }

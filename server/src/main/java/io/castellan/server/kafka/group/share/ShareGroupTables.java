@@ -1,10 +1,11 @@
 package io.castellan.server.kafka.group.share;
 
+import static io.castellan.server.kafka.group.common.GroupRecordSerde.readRow;
+
 import io.castellan.kafka.protocol.message.ShareGroupRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.group.common.GroupEpoch;
 import io.castellan.server.kafka.group.common.GroupRecordCell;
-import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import io.castellan.server.kafka.group.common.GroupRecordTable;
 import io.castellan.server.kafka.group.common.GroupWriteQueue;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
@@ -14,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The persistent state of a share group. Owned by its group. */
@@ -86,31 +86,27 @@ final class ShareGroupTables {
   void load(short kind, String name, @Nullable ByteBuf value) {
     switch (kind) {
       case ShareGroupRecords.MEMBER ->
-          members.load(name, read(value, ShareGroupRecord.Member.class, ShareGroupRecords::member));
+          members.load(
+              name, readRow(value, ShareGroupRecord.Member.class, ShareGroupRecords::member));
       case ShareGroupRecords.EPOCH ->
-          epoch.load(read(value, ShareGroupRecord.Epoch.class, ShareGroupRecords::epoch));
+          epoch.load(readRow(value, ShareGroupRecord.Epoch.class, ShareGroupRecords::epoch));
       case ShareGroupRecords.TARGET_EPOCH ->
           targetEpoch.load(
-              read(value, ShareGroupRecord.TargetEpoch.class, ShareGroupRecords::targetEpoch));
+              readRow(value, ShareGroupRecord.TargetEpoch.class, ShareGroupRecords::targetEpoch));
       case ShareGroupRecords.TARGET ->
           targetAssignments.load(
-              name, read(value, ShareGroupRecord.Target.class, ShareGroupRecords::target));
+              name, readRow(value, ShareGroupRecord.Target.class, ShareGroupRecords::target));
       case ShareGroupRecords.CURRENT ->
           currentAssignments.load(
-              name, read(value, ShareGroupRecord.Current.class, ShareGroupRecords::current));
+              name, readRow(value, ShareGroupRecord.Current.class, ShareGroupRecords::current));
       case ShareGroupRecords.STATE_PARTITION_METADATA ->
           stateMetadata.load(
-              read(
+              readRow(
                   value, ShareGroupRecord.States.class, ShareGroupRecords::statePartitionMetadata));
       default -> {
         // Record type 9 predates the final version of the protocol and is obsolete.
       }
     }
-  }
-
-  private static <M extends Record, V> @Nullable V read(
-      @Nullable ByteBuf value, Class<M> type, Function<M, V> row) {
-    return value == null ? null : row.apply(GroupRecordSerde.read(type, value));
   }
 
   boolean isEmpty() {
@@ -124,25 +120,12 @@ final class ShareGroupTables {
 
   /** Returns the tombstones that delete the group, in an order that Apache Kafka can load. */
   List<CoordinatorRecord> tombstones() {
-    List<CoordinatorRecord> tombstones = new ArrayList<>();
-    currentAssignments
-        .rows()
-        .keySet()
-        .forEach(id -> tombstones.add(currentAssignments.tombstone(id)));
-    targetAssignments
-        .rows()
-        .keySet()
-        .forEach(id -> tombstones.add(targetAssignments.tombstone(id)));
-    members.rows().keySet().forEach(id -> tombstones.add(members.tombstone(id)));
-    if (stateMetadata.isPresent()) {
-      tombstones.add(stateMetadata.tombstone());
-    }
-    if (targetEpoch.isPresent()) {
-      tombstones.add(targetEpoch.tombstone());
-    }
-    if (epoch.isPresent()) {
-      tombstones.add(epoch.tombstone());
-    }
+    List<CoordinatorRecord> tombstones = new ArrayList<>(currentAssignments.tombstones());
+    tombstones.addAll(targetAssignments.tombstones());
+    tombstones.addAll(members.tombstones());
+    tombstones.addAll(stateMetadata.tombstones());
+    tombstones.addAll(targetEpoch.tombstones());
+    tombstones.addAll(epoch.tombstones());
     return tombstones;
   }
 }

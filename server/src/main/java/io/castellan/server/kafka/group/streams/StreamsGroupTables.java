@@ -155,15 +155,15 @@ final class StreamsGroupTables {
       case StreamsGroupRecords.TOPOLOGY -> topology.load(groupId, read(Topology.class, value));
       case StreamsGroupRecords.TARGET_EPOCH -> targetEpoch.load(read(TargetMetadata.class, value));
       case StreamsGroupRecords.MEMBER -> members.load(memberId, read(MemberMetadata.class, value));
-      case StreamsGroupRecords.TARGET -> {
-        TargetMember target = read(TargetMember.class, value);
-        targetAssignments.load(memberId, target == null ? null : StreamsGroupRecords.tasks(target));
-      }
-      case StreamsGroupRecords.CURRENT_ASSIGNMENT -> {
-        CurrentMember member = read(CurrentMember.class, value);
-        currentAssignments.load(
-            memberId, member == null ? null : StreamsGroupRecords.currentAssignment(member));
-      }
+      case StreamsGroupRecords.TARGET ->
+          targetAssignments.load(
+              memberId,
+              GroupRecordSerde.readRow(value, TargetMember.class, StreamsGroupRecords::tasks));
+      case StreamsGroupRecords.CURRENT_ASSIGNMENT ->
+          currentAssignments.load(
+              memberId,
+              GroupRecordSerde.readRow(
+                  value, CurrentMember.class, StreamsGroupRecords::currentAssignment));
       default -> {} // ignore record types that Castellan does not use
     }
   }
@@ -174,19 +174,12 @@ final class StreamsGroupTables {
 
   /** Returns the tombstones that delete the group. */
   List<CoordinatorRecord> tombstones() {
-    List<CoordinatorRecord> records = new ArrayList<>();
-    currentAssignments.rows().keySet().forEach(id -> records.add(currentAssignments.tombstone(id)));
-    targetAssignments.rows().keySet().forEach(id -> records.add(targetAssignments.tombstone(id)));
-    members.rows().keySet().forEach(id -> records.add(members.tombstone(id)));
-    if (targetEpoch.isPresent()) {
-      records.add(targetEpoch.tombstone());
-    }
-    if (!topology.isEmpty()) {
-      records.add(topology.tombstone(groupId));
-    }
-    if (group.isPresent()) {
-      records.add(group.tombstone());
-    }
-    return records;
+    List<CoordinatorRecord> tombstones = new ArrayList<>(currentAssignments.tombstones());
+    tombstones.addAll(targetAssignments.tombstones());
+    tombstones.addAll(members.tombstones());
+    tombstones.addAll(targetEpoch.tombstones());
+    tombstones.addAll(topology.tombstones());
+    tombstones.addAll(group.tombstones());
+    return tombstones;
   }
 }
