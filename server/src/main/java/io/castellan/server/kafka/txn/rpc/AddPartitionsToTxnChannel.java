@@ -4,12 +4,9 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.interbroker.ApiVersionNegotiator;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.txn.core.TxnProducer;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,13 +15,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Sends AddPartitionsToTxn requests to the transaction coordinator on one other broker. One request
- * is in flight at a time, and those that arrive in the meantime are batched into the next. Owned by
- * the link's event loop.
+ * Sends AddPartitionsToTxn requests to the transaction coordinator on one other broker.
+ * Transactions are batched by a {@link BatchingChannel}.
  */
 public final class AddPartitionsToTxnChannel {
-  private static final int MAX_TRANSACTIONS = 500;
-
   /** The version that has an error code for a partition that is not in the transaction. */
   private static final int MAX_VERSION = 5;
 
@@ -34,11 +28,7 @@ public final class AddPartitionsToTxnChannel {
    */
   private static final int MIN_VERIFY_VERSION = 4;
 
-  private final InterBrokerClient link;
-  private final Executor loop;
-  private final ApiVersionNegotiator apiVersion;
-  private final ArrayDeque<PendingRequest> waiting = new ArrayDeque<>();
-  private boolean requestInFlight;
+  private final BatchingChannel<String, PendingRequest, AddPartitionsToTxn.Response> channel;
 
   private record PendingRequest(
       AddPartitionsBatcher.BatchKey key,
@@ -48,12 +38,10 @@ public final class AddPartitionsToTxnChannel {
   /**
    * Creates a channel.
    *
-   * @param loop the link's event loop
+   * @param loop the client's event loop
    */
-  public AddPartitionsToTxnChannel(InterBrokerClient link, Executor loop) {
-    this.link = link;
-    this.loop = loop;
-    this.apiVersion = new ApiVersionNegotiator(link, ApiKey.ADD_PARTITIONS_TO_TXN, MAX_VERSION);
+  public AddPartitionsToTxnChannel(InterBrokerClient client, Executor loop) {
+    this.channel = new BatchingChannel<>(client, loop, new AddPartitionsProtocol());
   }
 
   /** Queues a request. Thread-safe. */
@@ -61,83 +49,70 @@ public final class AddPartitionsToTxnChannel {
       AddPartitionsBatcher.BatchKey key,
       List<TopicPartition> partitions,
       Consumer<Function<TopicPartition, ErrorCode>> callback) {
-    loop.execute(
-        () -> {
-          waiting.add(new PendingRequest(key, partitions, callback));
-          sendNext();
-        });
+    channel.submit(new PendingRequest(key, partitions, callback));
   }
 
-  private void sendNext() {
-    if (requestInFlight || waiting.isEmpty()) {
-      return;
+  private static final class AddPartitionsProtocol
+      implements BatchingChannel.Protocol<String, PendingRequest, AddPartitionsToTxn.Response> {
+    @Override
+    public ApiKey api() {
+      return ApiKey.ADD_PARTITIONS_TO_TXN;
     }
-    requestInFlight = true;
-    apiVersion.negotiate(
-        version -> {
-          if (version < MIN_VERIFY_VERSION) {
-            completeAll(
-                pending ->
-                    pending.key.addsPartitions() ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.NONE);
-          } else {
-            send(version);
-          }
-        },
-        reason -> completeAll(pending -> ErrorCode.COORDINATOR_NOT_AVAILABLE));
-  }
 
-  private void completeAll(Function<PendingRequest, ErrorCode> outcome) {
-    requestInFlight = false;
-    List<PendingRequest> all = List.copyOf(waiting);
-    waiting.clear();
-    all.forEach(pending -> pending.callback.accept(partition -> outcome.apply(pending)));
-  }
-
-  private void send(int version) {
-    // The response identifies transactions by transactional id, so send one entry per id.
-    Map<String, PendingRequest> sent = new HashMap<>();
-    List<AddPartitionsToTxn.Request.Transaction> request = new ArrayList<>();
-    while (!waiting.isEmpty()
-        && sent.size() < MAX_TRANSACTIONS
-        && !sent.containsKey(waiting.element().key.producer().transactionalId())) {
-      PendingRequest pending = waiting.remove();
-      sent.put(pending.key.producer().transactionalId(), pending);
-      request.add(encode(pending));
+    @Override
+    public int maxVersion() {
+      return MAX_VERSION;
     }
-    link.send(
-        ApiKey.ADD_PARTITIONS_TO_TXN,
-        version,
-        new AddPartitionsToTxn.Request(request, "", 0, (short) 0, List.of()),
-        AddPartitionsToTxn.Response.class,
-        new InterBrokerCallback<AddPartitionsToTxn.Response>() {
-          @Override
-          public void onResponse(AddPartitionsToTxn.Response response) {
-            for (AddPartitionsToTxn.Response.Result result : response.resultsByTransaction()) {
-              PendingRequest pending = sent.remove(result.transactionalId());
-              if (pending != null) {
-                Map<TopicPartition, ErrorCode> errors = errorsOf(result);
-                pending.callback.accept(
-                    partition ->
-                        errors.getOrDefault(partition, ErrorCode.COORDINATOR_NOT_AVAILABLE));
-              }
-            }
-            finishRequest(sent);
-          }
 
-          @Override
-          public void onFailure(String reason) {
-            finishRequest(sent);
-          }
-        });
-  }
+    @Override
+    public Class<AddPartitionsToTxn.Response> responseType() {
+      return AddPartitionsToTxn.Response.class;
+    }
 
-  private void finishRequest(Map<String, PendingRequest> withoutResponse) {
-    withoutResponse
-        .values()
-        .forEach(
-            pending -> pending.callback.accept(partition -> ErrorCode.COORDINATOR_NOT_AVAILABLE));
-    requestInFlight = false;
-    sendNext();
+    @Override
+    public String keyOf(PendingRequest pending) {
+      return pending.key.producer().transactionalId();
+    }
+
+    @Override
+    public Record buildRequest(Collection<PendingRequest> entries) {
+      return new AddPartitionsToTxn.Request(
+          entries.stream().map(AddPartitionsToTxnChannel::encode).toList(),
+          "",
+          0,
+          (short) 0,
+          List.of());
+    }
+
+    @Override
+    public void handleResponse(
+        AddPartitionsToTxn.Response response, Map<String, PendingRequest> inFlight) {
+      for (AddPartitionsToTxn.Response.Result result : response.resultsByTransaction()) {
+        PendingRequest pending = inFlight.remove(result.transactionalId());
+        if (pending != null) {
+          Map<TopicPartition, ErrorCode> errors = errorsOf(result);
+          pending.callback.accept(
+              partition -> errors.getOrDefault(partition, ErrorCode.COORDINATOR_NOT_AVAILABLE));
+        }
+      }
+    }
+
+    @Override
+    public void fail(PendingRequest pending) {
+      pending.callback.accept(partition -> ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    }
+
+    @Override
+    public boolean supports(int version) {
+      return version >= MIN_VERIFY_VERSION;
+    }
+
+    @Override
+    public void completeUnsupported(PendingRequest pending) {
+      ErrorCode outcome =
+          pending.key.addsPartitions() ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.NONE;
+      pending.callback.accept(partition -> outcome);
+    }
   }
 
   private static AddPartitionsToTxn.Request.Transaction encode(PendingRequest pending) {

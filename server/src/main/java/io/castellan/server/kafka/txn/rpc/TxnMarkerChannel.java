@@ -9,60 +9,40 @@ import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnM
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnMarkerResult;
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnMarkerTopicResult;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.interbroker.ApiVersionNegotiator;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.txn.core.TxnMarkerOutcome;
 import io.castellan.server.kafka.txn.core.TxnMarkers;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Sends WriteTxnMarkers requests to one other broker. One request is in flight at a time, and
- * markers that arrive in the meantime are batched into the next. Owned by the link's event loop.
+ * Sends WriteTxnMarkers requests to one other broker. Markers are batched by a {@link
+ * BatchingChannel}.
  */
 public final class TxnMarkerChannel {
-  private static final Logger log = LoggerFactory.getLogger(TxnMarkerChannel.class);
-
-  /** The maximum number of transactions per request. */
-  private static final int MAX_MARKERS = 500;
-
   /** The WriteTxnMarkers version that carries the transaction version (KIP-1228). */
   private static final int MAX_VERSION = 2;
 
-  private final InterBrokerClient link;
-  private final Executor loop;
-  private final ApiVersionNegotiator apiVersion;
-  private final ArrayDeque<PendingMarker> waiting = new ArrayDeque<>();
-  private boolean requestInFlight;
+  private final BatchingChannel<Long, PendingMarker, WriteTxnMarkers.Response> channel;
 
   /** A transaction's marker for some of its partitions. */
   private record PendingMarker(
       TxnMarkers markers,
       List<TopicPartition> partitions,
-      BiConsumer<TopicPartition, TxnMarkerOutcome> callback) {
-    void completeAll(TxnMarkerOutcome outcome) {
-      partitions.forEach(partition -> callback.accept(partition, outcome));
-    }
-  }
+      BiConsumer<TopicPartition, TxnMarkerOutcome> callback) {}
 
   /**
    * Creates a channel.
    *
-   * @param loop the link's event loop
+   * @param loop the client's event loop
    */
-  public TxnMarkerChannel(InterBrokerClient link, Executor loop) {
-    this.link = link;
-    this.loop = loop;
-    this.apiVersion = new ApiVersionNegotiator(link, ApiKey.WRITE_TXN_MARKERS, MAX_VERSION);
+  public TxnMarkerChannel(InterBrokerClient client, Executor loop) {
+    this.channel = new BatchingChannel<>(client, loop, new MarkerProtocol());
   }
 
   /**
@@ -74,67 +54,49 @@ public final class TxnMarkerChannel {
       TxnMarkers markers,
       List<TopicPartition> partitions,
       BiConsumer<TopicPartition, TxnMarkerOutcome> callback) {
-    loop.execute(
-        () -> {
-          waiting.add(new PendingMarker(markers, partitions, callback));
-          sendNext();
-        });
+    channel.submit(new PendingMarker(markers, partitions, callback));
   }
 
-  private void sendNext() {
-    if (requestInFlight || waiting.isEmpty()) {
-      return;
+  private static final class MarkerProtocol
+      implements BatchingChannel.Protocol<Long, PendingMarker, WriteTxnMarkers.Response> {
+    @Override
+    public ApiKey api() {
+      return ApiKey.WRITE_TXN_MARKERS;
     }
-    requestInFlight = true;
-    apiVersion.negotiate(
-        this::send,
-        reason -> {
-          log.debug(
-              "Failed to negotiate the WriteTxnMarkers version, will retry reason={}", reason);
-          requestInFlight = false;
-          List<PendingMarker> failed = List.copyOf(waiting);
-          waiting.clear();
-          failed.forEach(pending -> pending.completeAll(TxnMarkerOutcome.RETRY));
-        });
-  }
 
-  private void send(int version) {
-    // The response identifies transactions only by producer id, so send one marker per producer.
-    Map<Long, PendingMarker> sent = new HashMap<>();
-    List<WritableTxnMarker> request = new ArrayList<>();
-    while (!waiting.isEmpty()
-        && request.size() < MAX_MARKERS
-        && !sent.containsKey(waiting.element().markers.producerId())) {
-      PendingMarker pending = waiting.remove();
-      sent.put(pending.markers.producerId(), pending);
-      request.add(encode(pending));
+    @Override
+    public int maxVersion() {
+      return MAX_VERSION;
     }
-    link.send(
-        ApiKey.WRITE_TXN_MARKERS,
-        version,
-        new WriteTxnMarkers.Request(request),
-        WriteTxnMarkers.Response.class,
-        new InterBrokerCallback<WriteTxnMarkers.Response>() {
-          @Override
-          public void onResponse(WriteTxnMarkers.Response response) {
-            response
-                .markers()
-                .forEach(result -> handleResult(result, sent.remove(result.producerId())));
-            finishRequest(sent);
-          }
 
-          @Override
-          public void onFailure(String reason) {
-            log.debug("WriteTxnMarkers request failed, will retry reason={}", reason);
-            finishRequest(sent);
-          }
-        });
-  }
+    @Override
+    public Class<WriteTxnMarkers.Response> responseType() {
+      return WriteTxnMarkers.Response.class;
+    }
 
-  private void finishRequest(Map<Long, PendingMarker> withoutResponse) {
-    withoutResponse.values().forEach(pending -> pending.completeAll(TxnMarkerOutcome.RETRY));
-    requestInFlight = false;
-    sendNext();
+    @Override
+    public Long keyOf(PendingMarker pending) {
+      return pending.markers.producerId();
+    }
+
+    @Override
+    public Record buildRequest(Collection<PendingMarker> entries) {
+      return new WriteTxnMarkers.Request(entries.stream().map(TxnMarkerChannel::encode).toList());
+    }
+
+    @Override
+    public void handleResponse(
+        WriteTxnMarkers.Response response, Map<Long, PendingMarker> inFlight) {
+      response
+          .markers()
+          .forEach(result -> handleResult(result, inFlight.remove(result.producerId())));
+    }
+
+    @Override
+    public void fail(PendingMarker pending) {
+      pending.partitions.forEach(
+          partition -> pending.callback.accept(partition, TxnMarkerOutcome.RETRY));
+    }
   }
 
   private static void handleResult(
