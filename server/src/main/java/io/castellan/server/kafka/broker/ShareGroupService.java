@@ -19,6 +19,8 @@ import io.castellan.server.kafka.partition.AppendRequest;
 import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
 import io.castellan.server.kafka.share.coordinator.ShareStateTopic;
+import io.castellan.server.kafka.share.runtime.DeadLetterBatchSender;
+import io.castellan.server.kafka.share.runtime.DeadLetterTopicManager;
 import io.castellan.server.kafka.share.runtime.DeadLetterTopicProducer;
 import io.castellan.server.kafka.share.runtime.DefaultShareStatePersister;
 import io.castellan.server.kafka.share.runtime.HighWatermarkFinder;
@@ -101,14 +103,11 @@ final class ShareGroupService implements AutoCloseable {
     StreamsInternalTopicCreator topics =
         new StreamsInternalTopicCreator(
             metadataCache, zkStores, config, host.maintenanceLane().clock());
-    DeadLetterTopicProducer deadLetters =
-        new DeadLetterTopicProducer(
-            groupConfigs::deadLetterConfig,
+    DeadLetterTopicManager deadLetterTopics =
+        new DeadLetterTopicManager(
             groupConfigs::deadLetterTopics,
             metadataCache::image,
-            partitions,
-            links,
-            new DeadLetterTopicProducer.TopicOperations() {
+            new DeadLetterTopicManager.TopicOperations() {
               @Override
               public void create(String name) {
                 topics.create(List.of(deadLetterTopic(name)), CREATION_BACKOFF_MS);
@@ -118,7 +117,12 @@ final class ShareGroupService implements AutoCloseable {
               public void loadConfig(String name, Runnable callback) {
                 zkStores.topicAdmin().loadConfigs(List.of(name), callback);
               }
-            },
+            });
+    DeadLetterTopicProducer deadLetters =
+        new DeadLetterTopicProducer(
+            groupConfigs::deadLetterConfig,
+            deadLetterTopics,
+            new DeadLetterBatchSender(metadataCache::image, partitions, links),
             host.anyLane(),
             BlockingTaskPools.cpu());
     this.logEnds = new HighWatermarkFinder(partitions, metadataCache::image, links);

@@ -3,7 +3,6 @@ package io.castellan.server.kafka.share.runtime;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.config.DeadLetterSettings;
 import io.castellan.server.kafka.share.partition.DeadLetterRange;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -19,9 +18,6 @@ class DeadLetterTopicProducerTest {
             group -> {
               throw new NumberFormatException("7d");
             },
-            () -> new DeadLetterSettings("dlq.", false),
-            null,
-            null,
             null,
             null,
             null,

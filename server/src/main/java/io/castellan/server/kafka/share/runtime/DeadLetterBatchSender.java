@@ -1,0 +1,113 @@
+package io.castellan.server.kafka.share.runtime;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Produce;
+import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.castellan.server.kafka.interbroker.InterBrokerCallback;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.partition.AppendRequest;
+import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.PartitionTable;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Produces batches to dead-letter topics with acks=all: by a direct append if this broker leads the
+ * partition, and by a Produce request otherwise. Thread-safe.
+ */
+public final class DeadLetterBatchSender {
+  private static final int PRODUCE_VERSION = 9;
+  private static final int TIMEOUT_MS = 10_000;
+
+  private final Supplier<ClusterImage> cluster;
+  private final PartitionTable partitions;
+  private final PerBrokerClientCache<InterBrokerClient> clients;
+
+  /**
+   * Creates the sender.
+   *
+   * @param partitions the partitions hosted on this broker
+   * @param clients the connections to other brokers
+   */
+  public DeadLetterBatchSender(
+      Supplier<ClusterImage> cluster,
+      PartitionTable partitions,
+      PerBrokerClientCache<InterBrokerClient> clients) {
+    this.cluster = cluster;
+    this.partitions = partitions;
+    this.clients = clients;
+  }
+
+  /**
+   * Produces a batch to the dead-letter topic.
+   *
+   * @param out the batch, which is released
+   * @param outcome receives the error text, or an empty string on success
+   */
+  void send(TopicImage topic, int partitionIndex, ByteBuf out, Consumer<String> outcome) {
+    PartitionProxy hosted = partitions.find(topic.name(), partitionIndex);
+    if (hosted != null && hosted.role().isLeader()) {
+      hosted.append(
+          new AppendRequest(
+              out,
+              AppendOrigin.CLIENT,
+              AppendRequest.ACKS_ALL,
+              TIMEOUT_MS,
+              result -> {
+                out.release();
+                outcome.accept(errorText(result.error()));
+              }));
+      return;
+    }
+    PartitionImage partition = topic.partition(partitionIndex);
+    InterBrokerClient leader =
+        partition == null ? null : clients.forBroker(cluster.get().broker(partition.leader()));
+    if (leader == null) {
+      out.release();
+      outcome.accept("the partition has no leader");
+      return;
+    }
+    leader.send(
+        ApiKey.PRODUCE,
+        PRODUCE_VERSION,
+        new Produce.Request(
+            null,
+            AppendRequest.ACKS_ALL,
+            TIMEOUT_MS,
+            List.of(
+                new Produce.Request.TopicProduceData(
+                    topic.name(),
+                    Uuid.ZERO,
+                    List.of(
+                        new Produce.Request.PartitionProduceData(
+                            partitionIndex, RecordsPayload.of(out)))))),
+        Produce.Response.class,
+        new InterBrokerCallback<Produce.Response>() {
+          @Override
+          public void onResponse(Produce.Response response) {
+            outcome.accept(
+                errorText(
+                    ErrorCode.forCode(
+                        response.responses().get(0).partitionResponses().get(0).errorCode())));
+          }
+
+          @Override
+          public void onFailure(String reason) {
+            outcome.accept(reason);
+          }
+        });
+  }
+
+  private static String errorText(ErrorCode error) {
+    return error == ErrorCode.NONE ? "" : error.toString();
+  }
+}

@@ -1,0 +1,98 @@
+package io.castellan.server.kafka.share.runtime;
+
+import io.castellan.server.config.DeadLetterSettings;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Looks up, validates and creates dead-letter topics. Thread-safe. */
+public final class DeadLetterTopicManager {
+  private static final String DLQ_ENABLE_CONFIG = "errors.deadletterqueue.group.enable";
+
+  /** The default of {@code message.max.bytes}. */
+  private static final int MAX_BATCH_BYTES = 1_048_588;
+
+  /** The operations needed on the dead-letter topics themselves. */
+  public interface TopicOperations {
+    /** Requests the creation of a topic. */
+    void create(String name);
+
+    /**
+     * Loads a topic's config. On creation, the config is sent only to brokers that host a replica.
+     *
+     * @param callback runs once the config is loaded
+     */
+    void loadConfig(String name, Runnable callback);
+  }
+
+  private final Supplier<DeadLetterSettings> brokerConfig;
+  private final Supplier<ClusterImage> cluster;
+  private final TopicOperations operations;
+
+  /** The topics being created. Their metadata arrives before their config. */
+  private final Set<String> topicsBeingCreated = ConcurrentHashMap.newKeySet();
+
+  /**
+   * Creates the manager.
+   *
+   * @param brokerConfig supplies the current broker config
+   */
+  public DeadLetterTopicManager(
+      Supplier<DeadLetterSettings> brokerConfig,
+      Supplier<ClusterImage> cluster,
+      TopicOperations operations) {
+    this.brokerConfig = brokerConfig;
+    this.cluster = cluster;
+    this.operations = operations;
+  }
+
+  /** Returns the topic's metadata, or null if it does not exist. */
+  @Nullable TopicImage find(String name) {
+    return cluster.get().topic(name);
+  }
+
+  /** Returns the reason why the topic cannot be used; null if it can, or if it can be created. */
+  @Nullable String validate(String name, @Nullable TopicImage topic) {
+    DeadLetterSettings config = brokerConfig.get();
+    if (!name.startsWith(config.prefix())) {
+      return "the topic name does not start with the required prefix " + config.prefix();
+    }
+    if (topic == null) {
+      return config.autoCreateTopics()
+          ? null
+          : "the topic does not exist and automatic creation is disabled";
+    }
+    return Boolean.parseBoolean(cluster.get().topicConfig(name).get(DLQ_ENABLE_CONFIG))
+        ? null
+        : DLQ_ENABLE_CONFIG + " is not set to true on the topic";
+  }
+
+  /** Returns the size of the largest batch that the topic accepts. */
+  int maxBatchBytes(String name) {
+    String limit = cluster.get().topicConfig(name).get("max.message.bytes");
+    return limit == null ? MAX_BATCH_BYTES : Integer.parseInt(limit);
+  }
+
+  /** See {@link TopicOperations#loadConfig}. */
+  void loadConfig(String name, Runnable callback) {
+    operations.loadConfig(name, callback);
+  }
+
+  /** Requests the creation of a topic, which counts as being created until {@link #markUsable}. */
+  void create(String name) {
+    topicsBeingCreated.add(name);
+    operations.create(name);
+  }
+
+  boolean isBeingCreated(String name) {
+    return topicsBeingCreated.contains(name);
+  }
+
+  /** Records that the topic exists and has passed validation. */
+  void markUsable(String name) {
+    topicsBeingCreated.remove(name);
+  }
+}
