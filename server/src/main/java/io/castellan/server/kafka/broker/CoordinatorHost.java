@@ -5,6 +5,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorCheckpointStore;
 import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
+import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.PartitionTable;
@@ -84,7 +85,9 @@ final class CoordinatorHost implements AutoCloseable {
       openCheckpoints.add(checkpoints);
     }
     return new CoordinatorRuntime<>(
-        topic, lanes, loader, shardFactory, log, checkpoints, compression);
+        lanes,
+        new CoordinatorShardLoader<>(topic, loader, shardFactory, log, checkpoints),
+        compression);
   }
 
   /** Returns the number of partitions of an internal topic, or 0 while it does not exist. */

@@ -16,10 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,12 +58,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
 
   private final String topic;
   private final LaneGroup lanes;
-  private final Executor loader;
-  private final Supplier<S> factory;
+  private final CoordinatorShardLoader<S> loader;
   private final CoordinatorLog shardLog;
-  private final CoordinatorCheckpointStore checkpoints;
   private final Compression compression;
-  private final LongAdder unreadable = new LongAdder();
   private final Map<Integer, PartitionContext> contexts = new ConcurrentHashMap<>();
   private final SharedSummary loadTimes = new SharedSummary();
 
@@ -109,26 +103,15 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   /**
    * Creates a runtime.
    *
-   * @param topic the internal topic's name, for logging
    * @param lanes the lanes across which shards are distributed
-   * @param loader runs loads, which block on disk I/O, in parallel if it has several threads
-   * @param factory creates an empty shard
    * @param compression the compression of appended batches
    */
   public CoordinatorRuntime(
-      String topic,
-      LaneGroup lanes,
-      Executor loader,
-      Supplier<S> factory,
-      CoordinatorLog shardLog,
-      CoordinatorCheckpointStore checkpoints,
-      Compression compression) {
-    this.topic = topic;
+      LaneGroup lanes, CoordinatorShardLoader<S> loader, Compression compression) {
+    this.topic = loader.topic();
     this.lanes = lanes;
     this.loader = loader;
-    this.factory = factory;
-    this.shardLog = shardLog;
-    this.checkpoints = checkpoints;
+    this.shardLog = loader.log();
     this.compression = compression;
   }
 
@@ -176,13 +159,12 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     context.timer.cancel();
     context.timer = new CoordinatorTimer(context.lane, () -> onTimer(context));
     int generation = ++context.loadGeneration;
-    loader.execute(() -> load(context, generation));
+    loader.load(context.partition, result -> onShardRead(context, generation, result));
   }
 
-  private void load(PartitionContext context, int generation) {
-    CoordinatorLoadResult<S> loadResult =
-        CoordinatorLoadResult.load(
-            topic, context.partition, factory, checkpoints, shardLog, unreadable);
+  /** Hands a loaded shard to its lane. Runs on the loading thread. */
+  private void onShardRead(
+      PartitionContext context, int generation, CoordinatorLoadResult<S> loadResult) {
     Consumer<ErrorCode> onLoaded =
         outcome ->
             context.lane.execute(
@@ -311,7 +293,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     context.recordsInRound += (int) Math.min(records, CoordinatorCheckpointStore.RECORDS_PER_ROUND);
     if (context.recordsInRound >= CoordinatorCheckpointStore.RECORDS_PER_ROUND) {
       context.recordsInRound = 0;
-      context.lane.schedule(CHECKPOINT_DELAY_MS, () -> checkpoints.onRound(context.partition));
+      context.lane.schedule(CHECKPOINT_DELAY_MS, () -> loader.onCheckpointRound(context.partition));
     }
   }
 
@@ -335,7 +317,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
 
   /** Returns the number of unreadable records skipped since startup. Thread-safe. */
   public long unreadableCount() {
-    return unreadable.sum();
+    return loader.unreadableCount();
   }
 
   // ---- requests ----
@@ -438,8 +420,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   private void endTransaction(PartitionContext context, S shard, Marker marker) {
-    SkippingRecordSink records =
-        new SkippingRecordSink(topic, context.partition, shard, unreadable);
+    SkippingRecordSink records = loader.sinkFor(context.partition, shard);
     int count =
         context.openTransactions.completeTransaction(
             marker.producerId, marker.offset, marker.committed, records);

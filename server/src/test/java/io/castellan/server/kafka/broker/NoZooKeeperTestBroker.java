@@ -22,6 +22,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorCheckpointStore;
 import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
+import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
 import io.castellan.server.kafka.coordinator.PartitionCoordinatorLog;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterLookup;
@@ -210,15 +211,16 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
             TransactionStateTopic.NAME, replicaManager.table(), AppendRequest.ACKS_ALL, 1000, 1000);
     return new CoordinatorRouter<>(
         new CoordinatorRuntime<>(
-            TransactionStateTopic.NAME,
             lanes,
-            idLane,
-            () ->
-                new TransactionCoordinatorShard(
-                    new TxnCoordinatorOptions(1000, 1000, 1000), markers -> {}, () -> false),
-            log,
-            new CoordinatorCheckpointStore(
-                TransactionStateTopic.NAME, dir.resolve("none"), log, Runnable::run),
+            new CoordinatorShardLoader<>(
+                TransactionStateTopic.NAME,
+                idLane,
+                () ->
+                    new TransactionCoordinatorShard(
+                        new TxnCoordinatorOptions(1000, 1000, 1000), markers -> {}, () -> false),
+                log,
+                new CoordinatorCheckpointStore(
+                    TransactionStateTopic.NAME, dir.resolve("none"), log, Runnable::run)),
             Compression.NONE),
         () -> 0);
   }

@@ -42,12 +42,13 @@ class CoordinatorLeadershipListenerTest {
   private final FakeCoordinatorLog log = new FakeCoordinatorLog();
   private final CoordinatorRuntime<CoordinatorShard> runtime =
       new CoordinatorRuntime<>(
-          "internal",
           lanes,
-          Runnable::run,
-          EmptyShard::new,
-          log,
-          CoordinatorCheckpointStore.none("internal", log),
+          new CoordinatorShardLoader<>(
+              "internal",
+              Runnable::run,
+              EmptyShard::new,
+              log,
+              CoordinatorCheckpointStore.none("internal", log)),
           Compression.NONE);
   private final FakeHost host = new FakeHost();
   private final CoordinatorLeadershipListener leadership =

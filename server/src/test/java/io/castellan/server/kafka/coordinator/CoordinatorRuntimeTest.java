@@ -51,12 +51,14 @@ class CoordinatorRuntimeTest {
   @TempDir static Path directory;
   private final CoordinatorRuntime<FakeShard> runtime =
       new CoordinatorRuntime<>(
-          "topic",
           lanes,
-          loads::add,
-          this::makeShard,
-          log,
-          new CoordinatorCheckpointStore("topic", directory.resolve("none"), log, Runnable::run),
+          new CoordinatorShardLoader<>(
+              "topic",
+              loads::add,
+              this::makeShard,
+              log,
+              new CoordinatorCheckpointStore(
+                  "topic", directory.resolve("none"), log, Runnable::run)),
           Compression.NONE);
   private final List<String> results = new ArrayList<>();
 

@@ -6,6 +6,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorCheckpointStore;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
+import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
 import io.castellan.server.kafka.coordinator.InMemoryCompactedLog;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.common.CommitterIdentity;
@@ -41,12 +42,13 @@ public final class SimulatedOffsetCoordinator {
           });
   private final CoordinatorRuntime<GroupCoordinatorShard> runtime =
       new CoordinatorRuntime<>(
-          "offsets",
           lanes,
-          Runnable::run,
-          SimulatedOffsetCoordinator::shard,
-          log,
-          CoordinatorCheckpointStore.none("offsets", log),
+          new CoordinatorShardLoader<>(
+              "offsets",
+              Runnable::run,
+              SimulatedOffsetCoordinator::shard,
+              log,
+              CoordinatorCheckpointStore.none("offsets", log)),
           Compression.NONE);
   private int epoch;
 

@@ -10,6 +10,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorCheckpointStore;
 import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
+import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
 import io.castellan.server.kafka.coordinator.LogPrefix;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.handler.HandlerTestHarness;
@@ -64,14 +65,15 @@ class SyncGroupHandlerTest {
     CoordinatorLog log = new UnloadedLog();
     CoordinatorRuntime<GroupCoordinatorShard> runtime =
         new CoordinatorRuntime<>(
-            "topic",
             lanes,
-            load -> {},
-            () -> {
-              throw new AssertionError("unexpected shard creation");
-            },
-            log,
-            CoordinatorCheckpointStore.none("topic", log),
+            new CoordinatorShardLoader<>(
+                "topic",
+                load -> {},
+                () -> {
+                  throw new AssertionError("unexpected shard creation");
+                },
+                log,
+                CoordinatorCheckpointStore.none("topic", log)),
             Compression.NONE);
     try (HandlerTestHarness harness = new HandlerTestHarness()) {
       lanes.start();
