@@ -7,11 +7,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The effective log config of one topic: its overrides on top of the broker's defaults.
+ * The effective log config of one topic: its overrides on top of the broker's defaults. Immutable;
+ * a config change replaces the instance.
  *
- * @param compact whether the cleanup policy includes compaction
+ * @param compact whether the cleanup policy includes compaction, so that every record needs a key
  * @param delete whether the cleanup policy deletes old segments
- * @param deleteRetentionMs how long a tombstone is retained in a compacted log
+ * @param deleteRetentionMs how long a tombstone is retained after the first compaction that sees it
  * @param minCleanableDirtyRatio the dirty ratio at which a log is compacted
  * @param minCompactionLagMs the minimum time that a record stays uncompacted
  * @param maxCompactionLagMs the maximum time that a record stays uncompacted
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param flushMessages the number of records between fsyncs
  * @param flushMs the maximum time between fsyncs
  * @param indexIntervalBytes the approximate number of bytes between index entries
- * @param maxMessageBytes the maximum batch size
+ * @param maxMessageBytes the maximum batch size after compression
  * @param logAppendTime whether records get the broker's timestamp instead of the producer's
  * @param timestampBeforeMaxMs how far a record's timestamp may be in the past
  * @param timestampAfterMaxMs how far a record's timestamp may be in the future
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param retentionBytes the retention size; -1 for no limit
  * @param retentionMs the retention time; -1 for no limit
  * @param segmentBytes the size at which a segment rolls
- * @param segmentIndexBytes the maximum size of an index
+ * @param segmentIndexBytes the maximum size of an index; a full index rolls the segment
  * @param segmentMs the age at which a segment rolls
  * @param segmentJitterMs the maximum random jitter subtracted from that age
  * @param conversion the recompression and down-conversion config

@@ -2,7 +2,6 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.CleanerSettings;
-import io.castellan.server.config.LogConfig;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.ProducerStateSettings;
 import io.castellan.server.kafka.log.cleaner.CleanerWorkspace;
@@ -105,7 +104,7 @@ record BrokerStorage(
     return new ReplicaManager.Config(
         brokerId,
         LogSettings.of(settings.effective()).recoveryThreadsPerDir(),
-        LogConfig.of(config.topicDefaults()),
+        config.topicDefaults(),
         (topic, stored) -> logConfigs.resolve(topic, stored, settings.effective()));
   }
 

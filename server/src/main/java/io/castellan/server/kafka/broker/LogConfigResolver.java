@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.server.config.LogConfig;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TopicConfig;
 import java.util.ArrayList;
@@ -24,7 +23,7 @@ final class LogConfigResolver {
    *     null if it applies to any topic with the same overrides
    */
   private record CacheEntry(
-      @Nullable String topic, Map<String, String> overrides, Settings broker, LogConfig config) {
+      @Nullable String topic, Map<String, String> overrides, Settings broker, TopicConfig config) {
     boolean matches(String otherTopic, Map<String, String> otherOverrides, Settings currentBroker) {
       return broker == currentBroker
           && overrides.equals(otherOverrides)
@@ -44,7 +43,7 @@ final class LogConfigResolver {
    *
    * @param overrides the overrides from the topic's znode
    */
-  LogConfig resolve(String topic, Map<String, String> overrides, Settings broker) {
+  TopicConfig resolve(String topic, Map<String, String> overrides, Settings broker) {
     CacheEntry cached = last;
     if (cached != null && cached.matches(topic, overrides, broker)) {
       return cached.config;
@@ -54,7 +53,7 @@ final class LogConfigResolver {
     for (String problem : problems) {
       log.error("Skipping invalid topic config topic={} reason={}", topic, problem);
     }
-    LogConfig config = LogConfig.of(TopicConfig.of(usable, broker));
+    TopicConfig config = TopicConfig.of(usable, broker);
     last = new CacheEntry(problems.isEmpty() ? null : topic, Map.copyOf(overrides), broker, config);
     return config;
   }

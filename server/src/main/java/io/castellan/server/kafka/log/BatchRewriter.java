@@ -7,7 +7,7 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.netty.buffer.ByteBuf;
 
 /**
@@ -18,7 +18,7 @@ final class BatchRewriter {
   private BatchRewriter() {}
 
   /** Returns the size limit for a decompressed record that is held in memory during a rewrite. */
-  static int maxRecordBytes(int storedBytes, LogConfig config) {
+  static int maxRecordBytes(int storedBytes, TopicConfig config) {
     return Math.min(
         config.conversion().maxDecompressedBytes(), Expansion.maxForRequest(storedBytes));
   }
@@ -27,10 +27,10 @@ final class BatchRewriter {
    * Rewrites the readable bytes of {@code from} into {@code to}. Stops one record after the output
    * exceeds {@code max.message.bytes}; the caller must reject such an incomplete batch.
    */
-  static void rewrite(ByteBuf from, ByteBuf to, Compression codec, LogConfig config)
+  static void rewrite(ByteBuf from, ByteBuf to, Compression codec, TopicConfig config)
       throws InvalidRecordException {
     RecordBatchBuilder builder =
-        new RecordBatchBuilder(to).compression(codec, config.levelOf(codec));
+        new RecordBatchBuilder(to).compression(codec, CompressionPolicy.level(config, codec));
     boolean finished = false;
     Records entries = new Records().wrap(from);
     try (EntryReader reader = new EntryReader(maxRecordBytes(from.readableBytes(), config))) {

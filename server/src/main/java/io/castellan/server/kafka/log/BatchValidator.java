@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordReader;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.record.TimestampType;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.AppendResult.RecordError;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.netty.buffer.ByteBuf;
@@ -63,7 +63,7 @@ final class BatchValidator {
   }
 
   /** Validates the readable bytes of a buffer. */
-  Result validate(ByteBuf buf, AppendOrigin origin, LogConfig config, long nowMs) {
+  Result validate(ByteBuf buf, AppendOrigin origin, TopicConfig config, long nowMs) {
     records.wrap(buf);
     Result result = null;
     int batches = 0;
@@ -118,7 +118,7 @@ final class BatchValidator {
   }
 
   private static @Nullable Result validateHeader(
-      RecordBatch batch, AppendOrigin origin, LogConfig config) throws InvalidRecordException {
+      RecordBatch batch, AppendOrigin origin, TopicConfig config) throws InvalidRecordException {
     if (origin == AppendOrigin.CLIENT && batch.baseOffset() != 0) {
       return Result.reject(
           ErrorCode.INVALID_RECORD, "base offset: " + batch.baseOffset() + " (expected: 0)");
@@ -170,14 +170,14 @@ final class BatchValidator {
   }
 
   private Result validateRecords(
-      RecordBatch batch, AppendOrigin origin, LogConfig config, long nowMs)
+      RecordBatch batch, AppendOrigin origin, TopicConfig config, long nowMs)
       throws InvalidRecordException {
     Compression codec = codecOf(batch);
     RecordValidator recordValidator =
         new RecordValidator(
             config,
-            origin == AppendOrigin.CLIENT && !config.isLogAppendTime(),
-            config.cleanupCompact() && !batch.isControl(),
+            origin == AppendOrigin.CLIENT && !config.logAppendTime(),
+            config.compact() && !batch.isControl(),
             nowMs);
     TimestampType timestampType = batch.timestampType();
     boolean inPlace = true;
@@ -196,7 +196,7 @@ final class BatchValidator {
     if (rejection != null) {
       return rejection;
     }
-    Compression targetCodec = config.targetCodec(codec);
+    Compression targetCodec = CompressionPolicy.targetCodec(config, codec);
     boolean keep = batch.isControl() || (inPlace && targetCodec == codec);
     return new Result(
         ErrorCode.NONE,

@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.record.TimestampType;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.log.producer.ProducerStateEntry;
 import io.castellan.server.kafka.log.producer.ProducerStateManager;
@@ -32,7 +32,7 @@ final class LeaderAppender {
    * @param leaderEpoch this broker's current leader epoch
    */
   record Context(
-      LogConfig config,
+      TopicConfig config,
       AppendOrigin origin,
       @Nullable VerificationGuard guard,
       int leaderEpoch,
@@ -187,7 +187,7 @@ final class LeaderAppender {
     return AppendResult.appended(
         context.logEndOffset,
         offset - 1,
-        context.config.isLogAppendTime() ? context.nowMs : RecordBatch.NO_TIMESTAMP,
+        context.config.logAppendTime() ? context.nowMs : RecordBatch.NO_TIMESTAMP,
         context.logStartOffset);
   }
 
@@ -214,7 +214,7 @@ final class LeaderAppender {
   private static void assign(RecordBatch batch, long offset, long maxTimestamp, Context context) {
     batch.setBaseOffset(offset);
     batch.setPartitionLeaderEpoch(context.leaderEpoch);
-    if (context.config.isLogAppendTime()) {
+    if (context.config.logAppendTime()) {
       batch.setMaxTimestamp(TimestampType.LOG_APPEND_TIME, context.nowMs);
     } else if (context.origin == AppendOrigin.CLIENT) {
       batch.setMaxTimestamp(TimestampType.CREATE_TIME, maxTimestamp);
@@ -225,7 +225,7 @@ final class LeaderAppender {
   private static AppendResult duplicate(
       ProducerStateEntry.BatchMetadata original, Context context) {
     long appendTime =
-        context.config.isLogAppendTime() ? original.timestamp() : RecordBatch.NO_TIMESTAMP;
+        context.config.logAppendTime() ? original.timestamp() : RecordBatch.NO_TIMESTAMP;
     return AppendResult.duplicate(
         original.firstOffset(), original.lastOffset(), appendTime, context.logStartOffset);
   }

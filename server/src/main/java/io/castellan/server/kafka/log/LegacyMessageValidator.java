@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.record.LegacyReader;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.record.TimestampType;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -29,10 +29,10 @@ final class LegacyMessageValidator {
    * @throws InvalidRecordException if the bytes are not a valid entry
    */
   static BatchValidator.Result validate(
-      Records entries, int maxRecordBytes, LogConfig config, long nowMs)
+      Records entries, int maxRecordBytes, TopicConfig config, long nowMs)
       throws InvalidRecordException {
     RecordValidator recordValidator =
-        new RecordValidator(config, !config.isLogAppendTime(), config.cleanupCompact(), nowMs);
+        new RecordValidator(config, !config.logAppendTime(), config.compact(), nowMs);
     Compression sourceCodec = Compression.NONE;
     int count = 0;
     int index = 0;
@@ -76,10 +76,10 @@ final class LegacyMessageValidator {
             entries.position(),
             1,
             recordValidator.maxTimestamp(),
-            config.targetCodec(sourceCodec));
+            CompressionPolicy.targetCodec(config, sourceCodec));
   }
 
-  private static BatchValidator.@Nullable Result validateEntry(Records entries, LogConfig config)
+  private static BatchValidator.@Nullable Result validateEntry(Records entries, TopicConfig config)
       throws InvalidRecordException {
     if (entries.magic() >= RecordBatch.MAGIC) {
       return BatchValidator.Result.reject(

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.log;
 
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.producer.ProducerSnapshot;
 import io.castellan.server.kafka.log.producer.ProducerStateManager;
 import io.castellan.server.kafka.log.segment.LogSegment;
@@ -78,7 +78,7 @@ final class LogFlusher {
    * Seals the active segment before a roll. Recovery skips a fully flushed segment, so in that case
    * the trimming of its preallocated space must be fsynced too, or a power loss could undo it.
    */
-  void seal(LogSegment active, long endOffset, LogConfig config) {
+  void seal(LogSegment active, long endOffset, TopicConfig config) {
     active.seal();
     if (config.preallocate() && recoveryPoint == endOffset) {
       active.fsync();
@@ -131,7 +131,7 @@ final class LogFlusher {
     }
   }
 
-  boolean isFlushDue(LogConfig config, long nowMs) {
+  boolean isFlushDue(TopicConfig config, long nowMs) {
     return unflushedRecords >= config.flushMessages()
         || (unflushedSinceMs >= 0 && nowMs - unflushedSinceMs >= config.flushMs());
   }

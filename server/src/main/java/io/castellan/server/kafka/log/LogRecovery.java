@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.producer.ProducerSnapshot;
 import io.castellan.server.kafka.log.producer.ProducerStateManager;
@@ -99,7 +99,7 @@ public final class LogRecovery {
 
   private final TopicPartition topicPartition;
   private final Path directory;
-  private final LogConfig config;
+  private final TopicConfig config;
   private final CheckpointState checkpoints;
   private final ProgressListener progress;
   private final long nowMs;
@@ -119,7 +119,7 @@ public final class LogRecovery {
   private LogRecovery(
       TopicPartition topicPartition,
       Path directory,
-      LogConfig config,
+      TopicConfig config,
       CheckpointState checkpoints,
       ProgressListener progress,
       long nowMs) {
@@ -142,7 +142,7 @@ public final class LogRecovery {
   public static LoadedLog open(
       TopicPartition topicPartition,
       Path directory,
-      LogConfig config,
+      TopicConfig config,
       CheckpointState checkpoints,
       ProgressListener progress,
       long nowMs) {

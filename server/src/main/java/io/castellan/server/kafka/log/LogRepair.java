@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.log;
 
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.segment.DeferredCrcCheck;
 import io.castellan.server.kafka.log.segment.LogSegment;
@@ -29,7 +29,7 @@ final class LogRepair {
   private final TopicPartition partition;
   private final Path directory;
   private final LogSegments segments;
-  private final LogConfig config;
+  private final TopicConfig config;
   private final PartitionLogOwner owner;
   private final long endOffset;
   private final Runnable publish;

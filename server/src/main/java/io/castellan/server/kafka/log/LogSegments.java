@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.log;
 
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.segment.LogSegment;
 import io.castellan.server.kafka.log.segment.OpenSegmentCache;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
@@ -50,9 +50,9 @@ final class LogSegments {
   }
 
   /** Returns the active segment, creating its files if necessary. */
-  LogSegment writable(LogConfig config) {
+  LogSegment writable(TopicConfig config) {
     LogSegment active = active();
-    active.createFilesIfAbsent(config.preallocatedBytes());
+    active.createFilesIfAbsent(preallocatedBytes(config));
     return active;
   }
 
@@ -61,8 +61,8 @@ final class LogSegments {
   }
 
   /** Adds a new, empty active segment. */
-  void add(long baseOffset, LogConfig config, long nowMs) {
-    LogSegment next = LogSegment.create(directory, baseOffset, config.preallocatedBytes(), nowMs);
+  void add(long baseOffset, TopicConfig config, long nowMs) {
+    LogSegment next = LogSegment.create(directory, baseOffset, preallocatedBytes(config), nowMs);
     next.setOpenSegmentCache(openFiles);
     segments = Arrays.copyOf(segments, segments.length + 1);
     segments[segments.length - 1] = next;
@@ -106,13 +106,13 @@ final class LogSegments {
    * Marks all segments for deletion and replaces them with one empty segment. Returns the old
    * segments.
    */
-  List<LogSegment> replaceAll(long baseOffset, LogConfig config, long nowMs) {
+  List<LogSegment> replaceAll(long baseOffset, TopicConfig config, long nowMs) {
     List<LogSegment> removed = List.of(segments);
     // Rename first, because the new segment may have the same name as an old one.
     removed.forEach(segment -> segment.renameTo(SegmentFiles.DELETED));
     segments =
         new LogSegment[] {
-          LogSegment.create(directory, baseOffset, config.preallocatedBytes(), nowMs)
+          LogSegment.create(directory, baseOffset, preallocatedBytes(config), nowMs)
         };
     segments[0].setOpenSegmentCache(openFiles);
     return removed;
@@ -180,5 +180,10 @@ final class LogSegments {
     for (LogSegment segment : segments) {
       segment.releaseByOwner();
     }
+  }
+
+  /** Returns the initial size of a new segment file, or 0 without preallocation. */
+  private static int preallocatedBytes(TopicConfig config) {
+    return config.preallocate() ? config.segmentBytes() : 0;
   }
 }

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
@@ -67,7 +67,7 @@ public final class PartitionLog {
   private final TxnVerificationState guards = new TxnVerificationState();
   private final LeaderAppender leaderAppender;
   private final FollowerAppender followerAppender;
-  private LogConfig config;
+  private TopicConfig config;
   private final LogOffsets offsets;
   private final SegmentRollAge rollAge;
   private final long checkpointedHighWatermark;
@@ -95,7 +95,7 @@ public final class PartitionLog {
   /** Creates a log from the result of {@link LogRecovery}. */
   public PartitionLog(
       LogRecovery.LoadedLog opened,
-      LogConfig config,
+      TopicConfig config,
       FileDeletionQueue deletions,
       Runnable ownerCheck) {
     this.topicPartition = opened.topicPartition();
@@ -145,7 +145,7 @@ public final class PartitionLog {
     return next == null ? view : next.latestView();
   }
 
-  public LogConfig config() {
+  public TopicConfig config() {
     return config;
   }
 
@@ -168,7 +168,7 @@ public final class PartitionLog {
   }
 
   /** Applies a new topic config. */
-  public void updateConfig(LogConfig newConfig) {
+  public void updateConfig(TopicConfig newConfig) {
     ownerCheck.run();
     config = newConfig;
     rollAge.recompute(config);

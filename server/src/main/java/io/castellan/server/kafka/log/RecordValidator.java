@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.TimestampType;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.AppendResult.RecordError;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +20,7 @@ final class RecordValidator {
   /** The maximum number of record errors in one response. */
   private static final int MAX_RECORD_ERRORS = 100;
 
-  private final LogConfig config;
+  private final TopicConfig config;
   private final long nowMs;
   private final boolean requireKey;
   private final boolean validateTimestamps;
@@ -34,7 +34,7 @@ final class RecordValidator {
    * @param validateTimestamps whether the timestamps come from a producer and will be kept
    * @param requireKey whether every record must have a key
    */
-  RecordValidator(LogConfig config, boolean validateTimestamps, boolean requireKey, long nowMs) {
+  RecordValidator(TopicConfig config, boolean validateTimestamps, boolean requireKey, long nowMs) {
     this.config = config;
     this.validateTimestamps = validateTimestamps;
     this.requireKey = requireKey;

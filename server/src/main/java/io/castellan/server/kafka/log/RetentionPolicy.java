@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.log;
 
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.segment.LogSegment;
 
 /**
@@ -26,13 +26,13 @@ final class RetentionPolicy {
    */
   static int deletableCount(
       LogSegment[] segments,
-      LogConfig config,
+      TopicConfig config,
       long logStartOffset,
       long highWatermark,
       long logEndOffset,
       long nowMs) {
     int count = countBelowLogStart(segments, logStartOffset);
-    if (config.cleanupDelete()) {
+    if (config.delete()) {
       count = Math.max(count, countByAge(segments, config, nowMs));
       count = Math.max(count, countBySize(segments, config));
     }
@@ -44,7 +44,7 @@ final class RetentionPolicy {
 
   /** Returns the retention rule that makes this many segments deletable, for logging. */
   static String deletionReason(
-      LogSegment[] segments, int count, LogConfig config, long logStartOffset, long nowMs) {
+      LogSegment[] segments, int count, TopicConfig config, long logStartOffset, long nowMs) {
     if (countBelowLogStart(segments, logStartOffset) >= count) {
       return REASON_BELOW_LOG_START;
     }
@@ -57,8 +57,8 @@ final class RetentionPolicy {
    * Returns true if the oldest segment was last written more than {@code retention.ms} ago, but a
    * future timestamp keeps it and all later segments from being deleted.
    */
-  static boolean isBlockedByFutureTimestamp(LogSegment oldest, LogConfig config, long nowMs) {
-    return config.cleanupDelete()
+  static boolean isBlockedByFutureTimestamp(LogSegment oldest, TopicConfig config, long nowMs) {
+    return config.delete()
         && config.retentionMs() >= 0
         && oldest.maxTimestamp().timestamp() > nowMs + CLOCK_SKEW_MS
         && nowMs - oldest.lastModifiedMs() > config.retentionMs();
@@ -73,7 +73,7 @@ final class RetentionPolicy {
     return count;
   }
 
-  private static int countByAge(LogSegment[] segments, LogConfig config, long nowMs) {
+  private static int countByAge(LogSegment[] segments, TopicConfig config, long nowMs) {
     if (config.retentionMs() < 0) {
       return 0;
     }
@@ -91,7 +91,7 @@ final class RetentionPolicy {
     return index == segments.length - 1 && segments[index].sizeInBytes() == 0;
   }
 
-  private static int countBySize(LogSegment[] segments, LogConfig config) {
+  private static int countBySize(LogSegment[] segments, TopicConfig config) {
     if (config.retentionBytes() < 0) {
       return 0;
     }

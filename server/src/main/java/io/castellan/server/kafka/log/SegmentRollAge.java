@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.log;
 
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import java.util.SplittableRandom;
 
@@ -12,19 +12,29 @@ final class SegmentRollAge {
   private final SplittableRandom random;
   private long maxAgeMs;
 
-  SegmentRollAge(TopicPartition topicPartition, LogConfig config) {
+  SegmentRollAge(TopicPartition topicPartition, TopicConfig config) {
     // The jitter only spreads partitions apart, so a fixed seed per partition is enough.
     this.random = new SplittableRandom(topicPartition.hashCode());
     recompute(config);
   }
 
   /** Picks a new jitter, after a roll or a config change. */
-  void recompute(LogConfig config) {
+  void recompute(TopicConfig config) {
     long jitter = Math.min(config.segmentJitterMs(), config.segmentMs());
-    maxAgeMs = config.rollMs() - (jitter == 0 ? 0 : random.nextLong(jitter));
+    maxAgeMs = rollMs(config) - (jitter == 0 ? 0 : random.nextLong(jitter));
   }
 
   long maxAgeMs() {
     return maxAgeMs;
+  }
+
+  /**
+   * Returns the age without jitter. For a compacted log, {@code segment.ms} is capped at {@code
+   * max.compaction.lag.ms} because the active segment is never compacted.
+   */
+  private static long rollMs(TopicConfig config) {
+    return config.compact()
+        ? Math.min(config.segmentMs(), config.maxCompactionLagMs())
+        : config.segmentMs();
   }
 }

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.AppendResult;
 import io.castellan.server.kafka.log.LogView;
@@ -57,7 +57,7 @@ public final class Partition {
   private final PartitionProxy proxy;
 
   private volatile PartitionRole role = PartitionRole.UNASSIGNED;
-  private volatile LogConfig config;
+  private volatile TopicConfig config;
   private final TopicIdState topicIdState = new TopicIdState();
   private volatile long readableBytes;
   private volatile long appendedBytes;
@@ -139,7 +139,7 @@ public final class Partition {
     return role;
   }
 
-  public LogConfig config() {
+  public TopicConfig config() {
     return config;
   }
 
@@ -252,7 +252,7 @@ public final class Partition {
    * Becomes leader or follower as a LeaderAndIsr request says. Its leader epoch must be newer than
    * the current one.
    */
-  void applyLeaderAndIsr(LeaderAndIsrState partitionState, LogConfig config) {
+  void applyLeaderAndIsr(LeaderAndIsrState partitionState, TopicConfig config) {
     commitAppends(); // staged appends complete under the role that accepted them
     onConfig(config);
     PartitionRole next = PartitionRole.of(partitionState, brokerId);
@@ -393,7 +393,7 @@ public final class Partition {
    * Applies a new topic config. A lower {@code min.insync.replicas} may let the high watermark
    * advance.
    */
-  void onConfig(LogConfig newConfig) {
+  void onConfig(TopicConfig newConfig) {
     lane.assertOwner();
     partitionLog.updateConfig(newConfig);
     config = newConfig;
@@ -464,7 +464,7 @@ public final class Partition {
    * run the lane itself. Thread-safe.
    */
   boolean canAppendWithoutBlocking() {
-    LogConfig current = config;
+    TopicConfig current = config;
     return current.flushMessages() == Long.MAX_VALUE
         && current.flushMs() == Long.MAX_VALUE
         && topicIdState.isOnDisk()

@@ -4,8 +4,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.CompressionPolicy;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.network.LaneTaskBatcher;
@@ -69,7 +70,7 @@ public final class PartitionProxy implements DelayedFetchSource {
   }
 
   /** Returns the topic config. */
-  public LogConfig config() {
+  public TopicConfig config() {
     return partition.config();
   }
 
@@ -154,7 +155,7 @@ public final class PartitionProxy implements DelayedFetchSource {
   private boolean canAppendInline(AppendRequest append) {
     return partition.canAppendWithoutBlocking()
         && !Records.beginsCompressed(append.records())
-        && config().targetCodec(Compression.NONE) == Compression.NONE;
+        && CompressionPolicy.targetCodec(config(), Compression.NONE) == Compression.NONE;
   }
 
   /**
@@ -218,7 +219,7 @@ public final class PartitionProxy implements DelayedFetchSource {
   }
 
   /** Applies a new topic config. */
-  void updateConfig(LogConfig config) {
+  void updateConfig(TopicConfig config) {
     partition.lane().execute(() -> partition.onConfig(config));
   }
 }

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogRecovery;
 import io.castellan.server.kafka.log.PartitionLog;
@@ -50,8 +50,8 @@ public final class ReplicaManager implements ReplicaLifecycle {
   public record Config(
       int brokerId,
       int recoveryThreadsPerDirectory,
-      LogConfig defaults,
-      BiFunction<String, Map<String, String>, LogConfig> topicConfig) {}
+      TopicConfig defaults,
+      BiFunction<String, Map<String, String>, TopicConfig> topicConfig) {}
 
   /** Observes the replicas of this broker. Called on the storage lane of the partition. */
   public interface Listener {
@@ -252,7 +252,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
     if (!partitionState.replicas().contains(managerConfig.brokerId())) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
-    LogConfig config =
+    TopicConfig config =
         managerConfig.topicConfig().apply(topicPartition.topic(), partitionState.topicConfig());
     LogDirectory currentDirectory = directories.directoryOf(topicPartition);
     if (currentDirectory != null && directories.isOffline(currentDirectory)) {
@@ -321,7 +321,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
   }
 
   private StorageLane.@Nullable HostedPartition createPartition(
-      StorageLane owner, LeaderAndIsrState partitionState, LogConfig config) {
+      StorageLane owner, LeaderAndIsrState partitionState, TopicConfig config) {
     TopicPartition topicPartition = partitionState.topicPartition();
     // set if the log exists but a full disk prevented opening it
     LogDirectory currentDirectory = directories.directoryOf(topicPartition);
@@ -522,7 +522,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
 
   @Override
   public void updateTopicConfig(String topic, Map<String, String> topicConfig) {
-    LogConfig config = managerConfig.topicConfig().apply(topic, topicConfig);
+    TopicConfig config = managerConfig.topicConfig().apply(topic, topicConfig);
     for (PartitionProxy partition : table.ofTopic(topic)) {
       partition.updateConfig(config);
     }

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.dir.LogDirectory;
@@ -42,7 +42,7 @@ final class StartupLogLoader {
 
   private final LogDirectories directories;
   private final LaneAssigner laneAssigner;
-  private final LogConfig config;
+  private final TopicConfig config;
   private final Clock clock;
   private final ConcurrentLinkedQueue<LoadedLog> loaded = new ConcurrentLinkedQueue<>();
   private final Map<TopicPartition, StorageException> corruptLogs = new ConcurrentHashMap<>();
@@ -54,7 +54,7 @@ final class StartupLogLoader {
    * @param config the log config to use until the topic configs are known
    */
   StartupLogLoader(
-      LogDirectories directories, LaneAssigner laneAssigner, LogConfig config, Clock clock) {
+      LogDirectories directories, LaneAssigner laneAssigner, TopicConfig config, Clock clock) {
     this.directories = directories;
     this.laneAssigner = laneAssigner;
     this.config = config;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.cleaner.CleanableRange;
 import io.castellan.server.kafka.log.cleaner.CleanerWorkspace;
 import io.castellan.server.kafka.log.cleaner.LogCompaction;
@@ -72,7 +72,7 @@ final class CrashWorkload {
   private final Random random;
   private final FileJournal journal;
   private final LogDirectory directory;
-  private final LogConfig config;
+  private final TopicConfig config;
   private PartitionLog log;
   private final List<ExpectedState> expectedStates = new ArrayList<>();
   private final TreeMap<Long, String> records = new TreeMap<>();
@@ -83,7 +83,7 @@ final class CrashWorkload {
   private int values;
   private int epoch;
 
-  CrashWorkload(long seed, FileJournal journal, Path root, LogConfig config) {
+  CrashWorkload(long seed, FileJournal journal, Path root, TopicConfig config) {
     this.random = new Random(seed);
     this.journal = journal;
     this.config = config;

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +59,7 @@ class LogConfigBehaviorTest {
 
   @Test
   void segmentJitterSpreadsRollTimes() {
-    LogConfig config = TestLog.config("segment.ms", "10000", "segment.jitter.ms", "4000");
+    TopicConfig config = TestLog.config("segment.ms", "10000", "segment.jitter.ms", "4000");
     long[] ages =
         IntStream.range(0, 100)
             .mapToLong(i -> new SegmentRollAge(new TopicPartition("topic", i), config).maxAgeMs())

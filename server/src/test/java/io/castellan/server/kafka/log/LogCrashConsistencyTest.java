@@ -9,7 +9,7 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordReader;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.CrashWorkload.ExpectedState;
 import io.castellan.server.kafka.log.CrashWorkload.Step;
 import io.castellan.server.kafka.log.dir.LogDirectory;
@@ -113,7 +113,7 @@ class LogCrashConsistencyTest {
   @Test
   void processKillLosesNoRecords() throws Exception {
     verifyCrashPoints(ALL_STEPS, TestLog.config("segment.bytes", "600"), CrashReplay::afterKill);
-    LogConfig large = TestLog.config("segment.bytes", "5000", "index.interval.bytes", "100");
+    TopicConfig large = TestLog.config("segment.bytes", "5000", "index.interval.bytes", "100");
     verifyCrashPoints(ALL_STEPS, large, CrashReplay::afterKill);
   }
 
@@ -130,14 +130,14 @@ class LogCrashConsistencyTest {
 
   @Test
   void powerLossPreservesFlushedRecords() throws Exception {
-    LogConfig config = TestLog.config("segment.bytes", "600", "flush.messages", "1");
+    TopicConfig config = TestLog.config("segment.bytes", "600", "flush.messages", "1");
     verifyCrashPoints(ALL_STEPS, config, powerLoss());
     verifyCrashPoints(ALL_STEPS, config, powerLossWithTornWrites());
   }
 
   @Test
   void powerLossPreservesFlushedRecordsInPreallocatedSegment() throws Exception {
-    LogConfig config =
+    TopicConfig config =
         TestLog.config("segment.bytes", "600", "flush.messages", "1", "preallocate", "true");
     verifyCrashPoints(ALL_STEPS, config, powerLoss());
     verifyCrashPoints(ALL_STEPS, config, powerLossWithTornWrites());
@@ -145,7 +145,7 @@ class LogCrashConsistencyTest {
 
   @Test
   void powerLossDuringCompactionPreservesFlushedRecords() throws Exception {
-    LogConfig config = compacted("flush.messages", "1");
+    TopicConfig config = compacted("flush.messages", "1");
     verifyCrashPoints(COMPACTION_STEPS, config, powerLoss());
     verifyCrashPoints(COMPACTION_STEPS, config, powerLossWithTornWrites());
   }
@@ -155,7 +155,7 @@ class LogCrashConsistencyTest {
     // Unflushed records may be lost, but the surviving ones must keep their offsets and have no
     // gaps.
     FaultyDisk disk = FaultyDisk.over(Files.createDirectory(root.resolve("work")));
-    LogConfig config = TestLog.config("segment.bytes", "20000");
+    TopicConfig config = TestLog.config("segment.bytes", "20000");
     new CrashWorkload(seed, disk.journal(), disk.root(), config).run(3 * STEPS, ALL_STEPS);
     CrashReplay replay = new CrashReplay(disk.journal());
     while (replay.crashPoint() < replay.end()) {
@@ -170,7 +170,7 @@ class LogCrashConsistencyTest {
   @Test
   void processKillDuringTruncationLeavesLogPrefix() throws Exception {
     FaultyDisk disk = FaultyDisk.over(Files.createDirectory(root.resolve("work")));
-    LogConfig config = TestLog.config("segment.bytes", "100");
+    TopicConfig config = TestLog.config("segment.bytes", "100");
     try (TestLog test = TestLog.create(disk.root(), "segment.bytes", "100")) {
       for (int i = 0; i < 5; i++) {
         test.appendValues(TestLog.NOW, "value " + i);
@@ -208,7 +208,7 @@ class LogCrashConsistencyTest {
     }
   }
 
-  private static LogConfig compacted(String... more) {
+  private static TopicConfig compacted(String... more) {
     String[] all = {"cleanup.policy", "compact", "segment.bytes", "600"};
     String[] both = Stream.concat(Stream.of(all), Stream.of(more)).toArray(String[]::new);
     return TestLog.config(both);
@@ -236,7 +236,7 @@ class LogCrashConsistencyTest {
     Files.writeString(directory.resolve(BootIdFile.FILE), "another start");
   }
 
-  private void verifyCrashPoints(List<Step> steps, LogConfig config, CrashMode crash)
+  private void verifyCrashPoints(List<Step> steps, TopicConfig config, CrashMode crash)
       throws IOException {
     Path work = Files.createDirectory(root.resolve("work" + directoryCount++));
     FaultyDisk disk = FaultyDisk.over(work);
@@ -277,7 +277,7 @@ class LogCrashConsistencyTest {
   /** Crashes the recovery itself at random points and verifies the next recovery. */
   private void verifyCrashDuringRecovery(
       Path crashedDirectory,
-      LogConfig config,
+      TopicConfig config,
       CrashMode crash,
       Random random,
       ExpectedState before,
@@ -381,7 +381,7 @@ class LogCrashConsistencyTest {
     return directory;
   }
 
-  private static PartitionLog openLog(LogDirectory directory, LogConfig config) {
+  private static PartitionLog openLog(LogDirectory directory, TopicConfig config) {
     return directory.openLog(
         TestLog.PARTITION,
         config,
@@ -395,7 +395,7 @@ class LogCrashConsistencyTest {
    * Recovers the log, reads it at both isolation levels, appends to it and checks that it reopens
    * cleanly.
    */
-  private RecoveredLog recoverAndVerify(Path crashedDirectory, LogConfig config, int crashPoint)
+  private RecoveredLog recoverAndVerify(Path crashedDirectory, TopicConfig config, int crashPoint)
       throws IOException {
     // The simulated disk skips real fsyncs, which keeps the test fast.
     Path fastDirectory = FaultyDisk.over(crashedDirectory).root();
@@ -456,7 +456,7 @@ class LogCrashConsistencyTest {
           RecordBatch batch = records.batch();
           batch.ensureValid();
           assertTrue(
-              batch.baseOffset() <= at || log.config().cleanupCompact(),
+              batch.baseOffset() <= at || log.config().compact(),
               () -> "offset gap after " + found);
           int epoch = log.view().leaderEpochForOffset(Math.max(at, batch.baseOffset()));
           assertTrue(

@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.fuzz.FuzzTarget;
 import io.castellan.server.kafka.log.dir.MetaProperties;
 import io.castellan.server.kafka.log.dir.OffsetCheckpointFile;
@@ -37,7 +37,7 @@ import java.util.zip.CRC32C;
  */
 class LogRecoveryFuzzTest implements FuzzTarget {
   private static final String CHECKPOINT_FILE = "recovery-point-offset-checkpoint";
-  private static final LogConfig CONFIG = TestLog.config("index.interval.bytes", "1");
+  private static final TopicConfig CONFIG = TestLog.config("index.interval.bytes", "1");
   private static final List<LogRecovery.CheckpointState> SHUTDOWN_STATES =
       List.of(
           new LogRecovery.CheckpointState(true, false, 11, 0, 11, -1),

@@ -12,7 +12,7 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.fuzz.FuzzTarget;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.log.producer.ProducerStateManager;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 class RecordBatchFuzzTest implements FuzzTarget {
   private static final int MAX_RECORD_BYTES = 1 << 20;
   private static final Compression[] CODECS = Compression.values();
-  private static final List<LogConfig> CONFIGS =
+  private static final List<TopicConfig> CONFIGS =
       List.of(
           TestLog.config(),
           TestLog.config("compression.type", "uncompressed"),
@@ -97,7 +97,7 @@ class RecordBatchFuzzTest implements FuzzTarget {
       return false;
     }
     ByteBuf sent = Unpooled.wrappedBuffer(input);
-    LogConfig config = CONFIGS.get(sent.readUnsignedByte() % CONFIGS.size());
+    TopicConfig config = CONFIGS.get(sent.readUnsignedByte() % CONFIGS.size());
     Compression codec = CODECS[sent.readUnsignedByte() % CODECS.length];
     BatchCrcFixer.fixCrcs(sent, true);
     if (codec != Compression.NONE && sent.readableBytes() >= RecordBatch.HEADER_SIZE) {

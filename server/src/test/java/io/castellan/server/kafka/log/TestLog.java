@@ -9,7 +9,7 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordReader;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.netty.buffer.ByteBuf;
@@ -29,11 +29,11 @@ public final class TestLog implements AutoCloseable {
   public static final long NOW = 1_700_000_000_000L;
 
   public final Path directory;
-  public final LogConfig config;
+  public final TopicConfig config;
   public final FileDeletionQueue deletions = new FileDeletionQueue();
   public PartitionLog log;
 
-  private TestLog(Path directory, LogConfig config, LogRecovery.CheckpointState checkpoints) {
+  private TestLog(Path directory, TopicConfig config, LogRecovery.CheckpointState checkpoints) {
     this.directory = directory;
     this.config = config;
     this.log = open(checkpoints);
@@ -50,7 +50,7 @@ public final class TestLog implements AutoCloseable {
     return new TestLog(root.resolve(PARTITION.toString()), config(), checkpoints);
   }
 
-  public static LogConfig config(String... overrides) {
+  public static TopicConfig config(String... overrides) {
     Map<String, String> map = new java.util.HashMap<>();
     for (int i = 0; i < overrides.length; i += 2) {
       map.put(overrides[i], overrides[i + 1]);

@@ -1,7 +1,6 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.server.config.ConfigTable;
-import io.castellan.server.config.LogConfig;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TopicConfig;
 import java.util.Map;
@@ -9,12 +8,12 @@ import java.util.Map;
 /** Creates log configs for tests, using the default broker config. */
 public final class TestLogConfigs {
   /** The config of a topic with no overrides. */
-  public static final LogConfig DEFAULTS = with(Map.of());
+  public static final TopicConfig DEFAULTS = with(Map.of());
 
   private TestLogConfigs() {}
 
   /** Returns the config of a topic with these overrides. */
-  public static LogConfig with(Map<String, String> topic) {
-    return LogConfig.of(TopicConfig.of(topic, Settings.of(ConfigTable.broker(), Map.of())));
+  public static TopicConfig with(Map<String, String> topic) {
+    return TopicConfig.of(topic, Settings.of(ConfigTable.broker(), Map.of()));
   }
 }

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.log.cleaner;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.LogSegment;
@@ -27,7 +27,7 @@ public record CleanableRange(
     int truncationCount) {
 
   /** Computes the cleanable range of a log view. Thread-safe. */
-  public static CleanableRange of(LogView view, LogConfig config, long nowMs) {
+  public static CleanableRange of(LogView view, TopicConfig config, long nowMs) {
     LogSegment[] segments = view.segments();
     long dirty = findFirstDirtyOffset(view);
     long limit = Math.min(view.lastStableOffset(), segments[segments.length - 1].baseOffset());
@@ -78,7 +78,7 @@ public record CleanableRange(
     return Long.MAX_VALUE;
   }
 
-  private static long computeOverdueMs(LogView view, long dirty, LogConfig config, long nowMs) {
+  private static long computeOverdueMs(LogView view, long dirty, TopicConfig config, long nowMs) {
     if (config.maxCompactionLagMs() > nowMs) {
       return 0;
     }
@@ -119,7 +119,7 @@ public record CleanableRange(
   /**
    * Returns true if {@code min.cleanable.dirty.ratio} or {@code max.compaction.lag.ms} is exceeded.
    */
-  public boolean needsCleaning(LogConfig config) {
+  public boolean needsCleaning(TopicConfig config) {
     return dirtyBytes > 0 && (overdueMs > 0 || dirtyRatio() > config.minCleanableDirtyRatio());
   }
 }

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.record.Expansion;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.CleanedGroup;
 import io.castellan.server.kafka.log.CompactionPass;
@@ -41,7 +41,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
   private final TopicPartition topicPartition;
   private final Path directory;
   private final LogView view;
-  private final LogConfig config;
+  private final TopicConfig config;
   private final CleanerWorkspace workspace;
   private final long nowMs;
   private final List<AbortedTxn> retainedAborted = new ArrayList<>();
@@ -53,7 +53,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
   private long legacyDeleteHorizonMs;
 
   private LogCompaction(
-      PartitionLog log, LogConfig config, CleanerWorkspace workspace, long nowMs) {
+      PartitionLog log, TopicConfig config, CleanerWorkspace workspace, long nowMs) {
     this.log = log;
     this.topicPartition = log.topicPartition();
     this.directory = log.directory();
@@ -74,7 +74,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
    */
   public static LogCompaction begin(
       PartitionLog log,
-      LogConfig config,
+      TopicConfig config,
       CleanableRange range,
       CleanerWorkspace workspace,
       long nowMs) {

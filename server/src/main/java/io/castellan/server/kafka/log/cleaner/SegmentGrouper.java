@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.log.cleaner;
 
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.segment.LogSegment;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +18,7 @@ final class SegmentGrouper {
    * @param limitOffset the offset after the last segment
    */
   static List<List<LogSegment>> groupBySize(
-      List<LogSegment> segments, long limitOffset, LogConfig config) {
+      List<LogSegment> segments, long limitOffset, TopicConfig config) {
     List<List<LogSegment>> groups = new ArrayList<>();
     List<LogSegment> group = new ArrayList<>();
     long bytes = 0;

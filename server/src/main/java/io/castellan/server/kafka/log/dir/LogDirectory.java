@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.log.dir;
 
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.BootIdFile;
 import io.castellan.server.kafka.log.CheckpointOffsets;
@@ -493,7 +493,7 @@ public final class LogDirectory implements AutoCloseable {
    */
   public PartitionLog openLog(
       TopicPartition topicPartition,
-      LogConfig config,
+      TopicConfig config,
       FileDeletionQueue deletions,
       Runnable ownerCheck,
       LogRecovery.ProgressListener progress,
@@ -591,7 +591,7 @@ public final class LogDirectory implements AutoCloseable {
   public PartitionLog openFuture(
       TopicPartition topicPartition,
       @Nullable Path existingDirectory,
-      LogConfig config,
+      TopicConfig config,
       FileDeletionQueue deletions,
       Runnable ownerCheck,
       long nowMs) {
@@ -631,7 +631,7 @@ public final class LogDirectory implements AutoCloseable {
       PartitionLog future,
       long logStartOffset,
       long highWatermark,
-      LogConfig config,
+      TopicConfig config,
       FileDeletionQueue deletions,
       Runnable ownerCheck,
       long nowMs) {

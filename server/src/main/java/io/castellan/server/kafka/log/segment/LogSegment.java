@@ -2,7 +2,7 @@ package io.castellan.server.kafka.log.segment;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.config.LogConfig;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.LogRecovery;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
@@ -518,7 +518,7 @@ public final class LogSegment {
 
   /** Returns true if the next append must go to a new segment. */
   public boolean shouldRoll(
-      LogConfig config,
+      TopicConfig config,
       long rollMs,
       int appendBytes,
       long appendTimestamp,

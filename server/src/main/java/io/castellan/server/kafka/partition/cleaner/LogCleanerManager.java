@@ -66,7 +66,7 @@ public final class LogCleanerManager {
   }
 
   private @Nullable LogToClean toCandidate(Partition partition, long nowMs) {
-    if (!partition.config().cleanupCompact()
+    if (!partition.config().compact()
         || inProgress.contains(partition.topicPartition())
         || backoffUntilMs.containsKey(partition.topicPartition())
         || uncleanable.containsKey(partition)

@@ -262,7 +262,6 @@ class LogCompactionTest {
           CleanableRange.of(test.log.view(), test.config, nowMs + 5000).needsCleaning(test.config));
       assertTrue(
           CleanableRange.of(test.log.view(), test.config, nowMs + 5001).needsCleaning(test.config));
-      assertEquals(5000, test.config.rollMs());
     } finally {
       workspace.close();
     }

@@ -1,0 +1,34 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.server.config.TopicConfig;
+
+/** Chooses the codec and compression level with which a topic's batches are stored. */
+public final class CompressionPolicy {
+  /** The value of {@code compression.type} that keeps the producer's codec. */
+  private static final String PRODUCER = "producer";
+
+  private CompressionPolicy() {}
+
+  /**
+   * Returns the codec in which to store a batch that the producer compressed with {@code
+   * sourceCodec}.
+   */
+  public static Compression targetCodec(TopicConfig config, Compression sourceCodec) {
+    if (config.compressionType().equals(PRODUCER)) {
+      return sourceCodec;
+    }
+    Compression configured = Compression.ofName(config.compressionType());
+    return configured == null ? sourceCodec : configured;
+  }
+
+  /** Returns the configured compression level for a codec (KIP-390). */
+  static int level(TopicConfig config, Compression codec) {
+    return switch (codec) {
+      case NONE, SNAPPY -> codec.defaultLevel();
+      case GZIP -> config.conversion().gzipLevel();
+      case LZ4 -> config.conversion().lz4Level();
+      case ZSTD -> config.conversion().zstdLevel();
+    };
+  }
+}
