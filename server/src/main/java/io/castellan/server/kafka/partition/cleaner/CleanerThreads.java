@@ -4,6 +4,7 @@ import io.castellan.server.kafka.log.cleaner.CleanerWorkspace;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.Throttler;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import java.util.ArrayList;
@@ -51,7 +52,7 @@ final class CleanerThreads implements AutoCloseable {
   void start() {
     double rate = config.bytesPerSecond() / lanes.all().size();
     for (Lane lane : lanes.all()) {
-      Throttler throttler = new Throttler(rate, lane.clock()::nanoTime);
+      Throttler throttler = new Throttler(() -> rate, lane.clock()::nanoTime);
       throttlers.add(throttler);
       CleanerWorkspace workspace =
           new CleanerWorkspace(

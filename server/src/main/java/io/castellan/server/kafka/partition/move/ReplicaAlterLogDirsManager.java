@@ -13,6 +13,7 @@ import io.castellan.server.kafka.partition.Partition;
 import io.castellan.server.kafka.partition.PartitionProxy;
 import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.partition.ReplicaManager;
+import io.castellan.server.kafka.partition.Throttler;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
@@ -49,7 +50,7 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
   private final PartitionTable table;
   private final Lane lane;
   private final FutureLogCopier copier = new FutureLogCopier();
-  private final LogMoveThrottler throttler;
+  private final Throttler throttler;
   private final ConcurrentHashMap<TopicPartition, LogDirMove> moves = new ConcurrentHashMap<>();
   private boolean stopped;
 
@@ -57,7 +58,8 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
    * Creates a manager.
    *
    * @param lane the owning lane, already started, which may block on disk
-   * @param bytesPerSecond a thread-safe supplier of the rate limit for all moves, {@link
+   * @param bytesPerSecond a thread-safe supplier of {@code
+   *     replica.alter.log.dirs.io.max.bytes.per.second}, the combined limit for all moves; {@link
    *     Long#MAX_VALUE} for none
    */
   public ReplicaAlterLogDirsManager(
@@ -65,7 +67,9 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
     this.logManager = logManager;
     this.table = table;
     this.lane = lane;
-    this.throttler = new LogMoveThrottler(bytesPerSecond);
+    this.throttler =
+        new Throttler(
+            () -> (double) Math.max(0, bytesPerSecond.getAsLong()), lane.clock()::nanoTime);
   }
 
   /** Returns the moves in progress. Thread-safe. */
@@ -194,7 +198,7 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
       discard(move);
       return;
     }
-    long throttleMs = throttler.throttleTimeMs(lane.clock().nanoTime());
+    long throttleMs = throttler.throttleTimeMs();
     if (throttleMs > 0) {
       lane.schedule(
           Math.min(throttleMs, THROTTLE_RECHECK_MS),
@@ -203,7 +207,7 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
     }
     int copied = copier.copyChunk(move, lane.clock().wallClockMs());
     if (copied != FutureLogCopier.CAUGHT_UP) {
-      throttler.record(copied, lane.clock().nanoTime());
+      throttler.record(copied);
       lane.execute(() -> runStep(move, () -> copyNextChunk(move)));
       return;
     }

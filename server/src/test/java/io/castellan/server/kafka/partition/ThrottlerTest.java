@@ -1,11 +1,13 @@
-package io.castellan.server.kafka.partition.cleaner;
+package io.castellan.server.kafka.partition;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.lane.ManualClock;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class ThrottlerTest {
@@ -13,7 +15,7 @@ class ThrottlerTest {
 
   @Test
   void sleepsToCompensateForExcessRate() {
-    Throttler throttler = new Throttler(10_000, clock::nanoTime);
+    Throttler throttler = new Throttler(() -> 10_000, clock::nanoTime);
     clock.advanceMs(400);
     long start = System.nanoTime();
     throttler.maybeThrottle(5_000); // 500 ms worth of bytes
@@ -22,7 +24,7 @@ class ThrottlerTest {
 
   @Test
   void stopInterruptsSleep() throws Exception {
-    Throttler throttler = new Throttler(1, clock::nanoTime);
+    Throttler throttler = new Throttler(() -> 1, clock::nanoTime);
     CountDownLatch start = new CountDownLatch(1);
     Thread cleaner =
         new Thread(
@@ -42,7 +44,7 @@ class ThrottlerTest {
 
   @Test
   void doesNotSleepBelowRateLimit() throws Exception {
-    Throttler throttler = new Throttler(1, clock::nanoTime);
+    Throttler throttler = new Throttler(() -> 1, clock::nanoTime);
     Thread cleaner =
         new Thread(
             () -> {
@@ -54,5 +56,31 @@ class ThrottlerTest {
     cleaner.start();
     cleaner.join(TimeUnit.SECONDS.toMillis(60));
     assertFalse(cleaner.isAlive());
+  }
+
+  @Test
+  void throttleTimeGivesNoCreditForIdleTime() {
+    Throttler throttler = new Throttler(() -> 1_000, clock::nanoTime);
+    clock.advanceMs(60_000);
+    throttler.record(500);
+    assertEquals(500, throttler.throttleTimeMs());
+    clock.advanceMs(200);
+    throttler.record(500);
+    assertEquals(800, throttler.throttleTimeMs());
+    clock.advanceMs(800);
+    assertEquals(0, throttler.throttleTimeMs());
+  }
+
+  @Test
+  void throttleTimeFollowsRateChanges() {
+    AtomicLong rate = new AtomicLong(1_000);
+    Throttler throttler = new Throttler(rate::doubleValue, clock::nanoTime);
+    throttler.record(1_000);
+    rate.set(2_000);
+    assertEquals(500, throttler.throttleTimeMs());
+    rate.set(0);
+    assertEquals(Long.MAX_VALUE, throttler.throttleTimeMs());
+    rate.set(Long.MAX_VALUE);
+    assertEquals(0, throttler.throttleTimeMs());
   }
 }
