@@ -115,7 +115,7 @@ final class CheckpointWriter {
   void writeHighWatermarks() {
     for (LogDirectory directory : logManager.directories().online()) {
       write(directory, () -> directory.restoreMeta(lane.clock().wallClockMs()));
-      if (directory.isCheckpointMissing()) {
+      if (directory.checkpoints().isFileMissing()) {
         log.warn(
             "Checkpoint was deleted while the server was running; writing it again directory={}",
             directory.path());
@@ -142,17 +142,21 @@ final class CheckpointWriter {
 
   private boolean writeHighWatermarks(LogDirectory directory, Set<CheckpointOffsets> logOffsets) {
     return writeChanged(
-        directory, logOffsets, writtenHighWatermarks, directory::writeHighWatermarks);
+        directory, logOffsets, writtenHighWatermarks, directory.checkpoints()::writeHighWatermarks);
   }
 
   private boolean writeOffsets(LogDirectory directory, Set<CheckpointOffsets> logOffsets) {
-    return writeChanged(directory, logOffsets, writtenOffsets, directory::writeCheckpoints)
+    return writeChanged(
+            directory,
+            logOffsets,
+            writtenOffsets,
+            directory.checkpoints()::writeRecoveryPointsAndStartOffsets)
         && writeCleanerCheckpoint(directory, logOffsets);
   }
 
   private boolean writeCleanerCheckpoint(
       LogDirectory directory, Set<CheckpointOffsets> logOffsets) {
-    return write(directory, () -> directory.writeCleanerCheckpoint(logOffsets));
+    return write(directory, () -> directory.checkpoints().writeCleanerOffsets(logOffsets));
   }
 
   /**

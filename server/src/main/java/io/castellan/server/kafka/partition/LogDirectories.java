@@ -105,7 +105,7 @@ public final class LogDirectories implements AutoCloseable {
 
   /** Treats logs that were deleted while the broker was down like those of a replaced disk. */
   private void handleMissingLogs(LogDirectory directory) {
-    Map<TopicPartition, Long> missing = new TreeMap<>(directory.missingLogs());
+    Map<TopicPartition, Long> missing = new TreeMap<>(directory.checkpoints().missingLogs());
     missing.keySet().removeIf(locations::containsKey); // these were moved to another directory
     if (missing.isEmpty()) {
       return;
@@ -142,8 +142,8 @@ public final class LogDirectories implements AutoCloseable {
       assign(partition, directory);
     } else {
       conflictingLogs.put(partition, directory);
-      other.leaveUnopened(partition);
-      directory.leaveUnopened(partition);
+      other.checkpoints().markUnopened(partition);
+      directory.checkpoints().markUnopened(partition);
     }
   }
 

@@ -367,9 +367,9 @@ public final class LogManager implements AutoCloseable {
     }
     try {
       directory.restoreMeta(clock.wallClockMs());
-      directory.writeCheckpoints(positions);
-      directory.writeHighWatermarks(positions);
-      directory.writeCleanerCheckpoint(positions);
+      directory.checkpoints().writeRecoveryPointsAndStartOffsets(positions);
+      directory.checkpoints().writeHighWatermarks(positions);
+      directory.checkpoints().writeCleanerOffsets(positions);
       if (!uncleanDirectories.contains(directory)) {
         directory.markCleanShutdown();
       }

@@ -367,7 +367,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
               directory.directoryOf(topicPartition));
     }
     boolean hasStaleCheckpoint =
-        currentDirectory == null && directory.hasCheckpointEntry(topicPartition);
+        currentDirectory == null && directory.checkpoints().hasEntry(topicPartition);
     PartitionLog created =
         directory.openLog(
             topicPartition,

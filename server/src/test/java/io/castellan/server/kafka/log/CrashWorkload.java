@@ -133,9 +133,9 @@ final class CrashWorkload {
   }
 
   private void checkpoint(List<CheckpointOffsets> positions) {
-    directory.writeCheckpoints(positions);
-    directory.writeHighWatermarks(positions);
-    directory.writeCleanerCheckpoint(positions);
+    directory.checkpoints().writeRecoveryPointsAndStartOffsets(positions);
+    directory.checkpoints().writeHighWatermarks(positions);
+    directory.checkpoints().writeCleanerOffsets(positions);
   }
 
   private void recordExpectedState() {

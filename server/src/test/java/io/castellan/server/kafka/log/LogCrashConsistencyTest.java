@@ -419,8 +419,8 @@ class LogCrashConsistencyTest {
       assertEquals(ErrorCode.NONE, result.error());
       assertEquals(end, result.firstOffset());
       log.close();
-      directory.writeCheckpoints(List.of(log.checkpointOffsets()));
-      directory.writeHighWatermarks(List.of(log.checkpointOffsets()));
+      directory.checkpoints().writeRecoveryPointsAndStartOffsets(List.of(log.checkpointOffsets()));
+      directory.checkpoints().writeHighWatermarks(List.of(log.checkpointOffsets()));
       directory.clearDataLossFlag();
       directory.markCleanShutdown();
     }

@@ -3,32 +3,24 @@ package io.castellan.server.kafka.log.dir;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.BootIdFile;
-import io.castellan.server.kafka.log.CheckpointOffsets;
 import io.castellan.server.kafka.log.FileDeletionQueue;
 import io.castellan.server.kafka.log.LogRecovery;
 import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.storage.DirectoryLock;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,27 +28,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One of the broker's {@code log.dirs}: its lock, {@code meta.properties}, checkpoint files and
- * partition directories.
+ * One of the broker's {@code log.dirs}: its lock, {@code meta.properties}, shutdown state and
+ * partition directories. The checkpoint files belong to its {@link OffsetCheckpoints}.
  *
  * <p>Lifecycle: {@link #open} locks the directory and reads the checkpoints. After {@link
- * #markInUse}, any number of threads may call {@link #openLog} concurrently. One thread calls
- * {@link #writeCheckpoints} periodically. Once all logs are closed, call {@link #markCleanShutdown}
- * and {@link #close}.
+ * #markInUse}, any number of threads may call {@link #openLog} concurrently. Once all logs are
+ * closed and the checkpoints written, call {@link #markCleanShutdown} and {@link #close}.
  */
 public final class LogDirectory implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
 
   private static final String LOCK_FILE = ".lock";
-  private static final String RECOVERY_POINT_CHECKPOINT = "recovery-point-offset-checkpoint";
-  private static final String LOG_START_OFFSET_CHECKPOINT = "log-start-offset-checkpoint";
-  private static final String CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
-  private static final String HIGH_WATERMARK_CHECKPOINT = "replication-offset-checkpoint";
 
   private final Path path;
   private final DirectoryLock lock;
   private final boolean hadCleanShutdown;
   private final boolean hostCrashed;
+  private final OffsetCheckpoints checkpoints;
 
   /**
    * Whether records may have been lost and the controller has not been notified. The flag survives
@@ -70,36 +58,10 @@ public final class LogDirectory implements AutoCloseable {
    */
   private volatile boolean needsFullRecovery;
 
-  /**
-   * False if the recovery point checkpoint was lost. Without it, offset gaps left by old
-   * compactions cannot be distinguished from records lost in a power failure.
-   */
-  private final boolean recoveryPointsKnown;
-
-  private final Map<TopicPartition, Long> recoveryPoints;
-  private final Map<TopicPartition, Long> logStartOffsets;
-  private final Map<TopicPartition, Long> highWatermarks;
-  private final Map<TopicPartition, Long> cleanerOffsets;
-  private final Set<TopicPartition> unopened = ConcurrentHashMap.newKeySet();
-  private Map<TopicPartition, Long> writtenCleanerOffsets;
-
-  /**
-   * The checkpointed high watermarks of non-empty logs whose directories were missing at startup.
-   */
-  private final Map<TopicPartition, Long> missingLogs = new TreeMap<>();
-
-  /** The checkpoint files that could not be parsed at startup. */
-  private final Set<String> corruptCheckpoints = new HashSet<>();
-
   /** The directory's device and inode, or null if the file system has no file keys. */
   private final @Nullable Object fileKey;
 
   private volatile @Nullable MetaProperties knownMeta;
-
-  /**
-   * The checkpoint files that this process has read or written, and that should therefore exist.
-   */
-  private final Set<String> expectedCheckpoints = ConcurrentHashMap.newKeySet();
 
   private LogDirectory(Path path, DirectoryLock lock) {
     this.path = path;
@@ -108,15 +70,8 @@ public final class LogDirectory implements AutoCloseable {
     Set<String> names = listNames();
     boolean hasLogs = names.stream().anyMatch(LogDirectory::isLog);
     this.hadCleanShutdown = CleanShutdownFile.exists(path);
-    this.recoveryPoints = loadCheckpoint(RECOVERY_POINT_CHECKPOINT, names, hasLogs);
-    this.recoveryPointsKnown =
-        !hasLogs
-            || (names.contains(RECOVERY_POINT_CHECKPOINT)
-                && !corruptCheckpoints.contains(RECOVERY_POINT_CHECKPOINT));
-    this.logStartOffsets = loadCheckpoint(LOG_START_OFFSET_CHECKPOINT, names, hasLogs);
-    this.cleanerOffsets = loadCheckpoint(CLEANER_CHECKPOINT, names, hasLogs);
-    this.writtenCleanerOffsets = Map.copyOf(cleanerOffsets);
-    this.highWatermarks = loadCheckpoint(HIGH_WATERMARK_CHECKPOINT, names, hasLogs);
+    this.checkpoints =
+        new OffsetCheckpoints(path, names, hasLogs, hadCleanShutdown, this::isInPlace);
     this.hostCrashed =
         !hadCleanShutdown
             && (BootIdFile.hasRebootedSinceLastUse(path)
@@ -132,111 +87,6 @@ public final class LogDirectory implements AutoCloseable {
 
   private static boolean isLog(String name) {
     return PartitionDirectoryName.parse(name).state() == PartitionDirectoryName.State.LIVE;
-  }
-
-  /**
-   * Loads a checkpoint and returns the entries of the logs that exist. Entries of deleted logs,
-   * left by a crash, are also removed from the file at once. Otherwise, after another crash, a new
-   * log with the same name would inherit them and lose its first records.
-   */
-  private Map<TopicPartition, Long> loadCheckpoint(
-      String checkpoint, Set<String> names, boolean hasLogs) {
-    OffsetCheckpointFile file = new OffsetCheckpointFile(path.resolve(checkpoint));
-    Map<TopicPartition, Long> all = new ConcurrentHashMap<>();
-    try {
-      all.putAll(file.read());
-      if (names.contains(checkpoint)) {
-        expectedCheckpoints.add(checkpoint);
-      }
-    } catch (StorageException e) {
-      if (e.getCause() != null) {
-        throw e;
-      }
-      corruptCheckpoints.add(checkpoint);
-      LOG.warn(
-          "Checkpoint is damaged and is rebuilt; {} reason={}",
-          consequence(checkpoint),
-          e.getMessage());
-      SegmentFiles.delete(path.resolve(checkpoint));
-    }
-    // A clean shutdown writes an entry for every log to these two checkpoints.
-    boolean complete =
-        checkpoint.equals(RECOVERY_POINT_CHECKPOINT)
-            || checkpoint.equals(HIGH_WATERMARK_CHECKPOINT);
-    boolean lost =
-        complete
-            ? all.isEmpty()
-            : checkpoint.equals(LOG_START_OFFSET_CHECKPOINT) && !names.contains(checkpoint);
-    if (lost
-        && hasLogs
-        && !corruptCheckpoints.contains(checkpoint)
-        && (hadCleanShutdown
-            || (checkpoint.equals(RECOVERY_POINT_CHECKPOINT) && !names.contains(checkpoint)))) {
-      LOG.warn(
-          "Checkpoint is missing or empty and is rebuilt; {} file={}",
-          consequence(checkpoint),
-          path.resolve(checkpoint));
-    }
-    Map<TopicPartition, Long> present = new ConcurrentHashMap<>(all);
-    present.keySet().removeIf(partition -> !names.contains(partition.toString()));
-    if (checkpoint.equals(HIGH_WATERMARK_CHECKPOINT) && present.size() < all.size()) {
-      findMissingLogs(all, names);
-    }
-    // A new directory gets a recovery point checkpoint at once, so that a missing file later means
-    // it was lost.
-    boolean initialized =
-        !checkpoint.equals(RECOVERY_POINT_CHECKPOINT) || names.contains(checkpoint);
-    if (present.size() < all.size() || (!initialized && !hasLogs)) {
-      try {
-        file.write(present);
-      } catch (StorageException e) {
-        if (e.isFull()) {
-          return all; // see hasCheckpointEntry()
-        }
-        throw e;
-      }
-    }
-    return present;
-  }
-
-  private static String consequence(String checkpoint) {
-    return switch (checkpoint) {
-      case RECOVERY_POINT_CHECKPOINT -> "crash recovery will scan every segment";
-      case LOG_START_OFFSET_CHECKPOINT ->
-          "records that DeleteRecords removed from the oldest segment of a log can be read again,"
-              + " so repeat that request if it matters";
-      case CLEANER_CHECKPOINT -> "compacted logs will be compacted again from the log start offset";
-      default ->
-          "consumers see the records of a replicated partition once its followers have fetched";
-    };
-  }
-
-  /**
-   * Finds checkpointed logs whose directories are missing. A log that this broker renamed with a
-   * suffix, such as {@code -delete} or {@code -stray}, does not count.
-   */
-  private void findMissingLogs(Map<TopicPartition, Long> offsets, Set<String> names) {
-    Set<String> known = new HashSet<>(names);
-    for (String name : names) {
-      if (PartitionDirectoryName.parse(name).state() != PartitionDirectoryName.State.LIVE
-          && name.contains(".")) {
-        known.add(name.substring(0, name.lastIndexOf('.')));
-      }
-    }
-    offsets.forEach(
-        (partition, offset) -> {
-          if (offset > 0 && !known.contains(partition.toString())) {
-            missingLogs.put(partition, offset);
-          }
-        });
-  }
-
-  /**
-   * Returns the non-empty logs whose directories were missing at startup, with their checkpointed
-   * high watermarks.
-   */
-  public Map<TopicPartition, Long> missingLogs() {
-    return Collections.unmodifiableMap(missingLogs);
   }
 
   private static @Nullable Object fileKey(Path directory) {
@@ -259,17 +109,6 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** Returns true if a checkpoint file has been deleted externally since it was read or written. */
-  public boolean isCheckpointMissing() {
-    return Stream.of(
-            RECOVERY_POINT_CHECKPOINT,
-            LOG_START_OFFSET_CHECKPOINT,
-            HIGH_WATERMARK_CHECKPOINT,
-            CLEANER_CHECKPOINT)
-        .anyMatch(
-            name -> expectedCheckpoints.contains(name) && Files.notExists(path.resolve(name)));
-  }
-
   /** Rewrites {@code meta.properties} if it has been deleted externally since it was read. */
   public void restoreMeta(long nowMs) {
     MetaProperties known = knownMeta;
@@ -279,18 +118,6 @@ public final class LogDirectory implements AutoCloseable {
           "File was deleted while the server was running; wrote it again file={}",
           path.resolve(MetaProperties.FILE));
     }
-  }
-
-  private void write(String checkpoint, Map<TopicPartition, Long> offsets) {
-    if (!isInPlace()) {
-      throw StorageException.failed(
-          "find",
-          path,
-          new NoSuchFileException(
-              path.toString(), null, "the directory was removed or its volume unmounted"));
-    }
-    new OffsetCheckpointFile(path.resolve(checkpoint)).write(offsets);
-    expectedCheckpoints.add(checkpoint);
   }
 
   private Set<String> listNames() {
@@ -325,6 +152,10 @@ public final class LogDirectory implements AutoCloseable {
     return path;
   }
 
+  public OffsetCheckpoints checkpoints() {
+    return checkpoints;
+  }
+
   /** Returns true if the previous process shut down cleanly. */
   public boolean hadCleanShutdown() {
     return hadCleanShutdown;
@@ -351,7 +182,8 @@ public final class LogDirectory implements AutoCloseable {
    * host's current boot id.
    */
   public void clearDataLossFlag() {
-    boolean marked = BootIdFile.write(path, unopened.stream().map(this::directoryOf).toList());
+    boolean marked =
+        BootIdFile.write(path, checkpoints.unopenedLogs().stream().map(this::directoryOf).toList());
     possibleDataLoss &= !marked; // if the disk is full, the flag stays set for the next startup
     needsFullRecovery &= !marked;
   }
@@ -500,7 +332,7 @@ public final class LogDirectory implements AutoCloseable {
       long nowMs) {
     Path directory = directoryOf(topicPartition);
     if (!Files.isDirectory(directory)) {
-      removeCheckpointEntries(topicPartition);
+      checkpoints.remove(topicPartition);
       // The new directory is fsynced with its first records, so that creating a topic does not cost
       // one fsync per partition.
       createDirectory(directory);
@@ -510,26 +342,18 @@ public final class LogDirectory implements AutoCloseable {
           deletions,
           ownerCheck);
     }
-    unopened.add(topicPartition);
+    checkpoints.markUnopened(topicPartition);
     // A host crash also counts if it was detected by an earlier process that never opened this log.
     boolean logHostCrashed =
         hostCrashed || (!hadCleanShutdown && BootIdFile.hasRebootedSinceLastUse(directory));
-    long cleanerOffset = cleanerOffsets.getOrDefault(topicPartition, -1L);
+    long cleanerOffset = checkpoints.cleanerOffset(topicPartition);
     PartitionLog log =
         new PartitionLog(
             LogRecovery.open(
                 topicPartition,
                 directory,
                 config,
-                new LogRecovery.CheckpointState(
-                    hadCleanShutdown,
-                    logHostCrashed,
-                    recoveryPoints.getOrDefault(topicPartition, -1L),
-                    logStartOffsets.getOrDefault(topicPartition, 0L),
-                    highWatermarks.getOrDefault(topicPartition, -1L),
-                    recoveryPointsKnown && !corruptCheckpoints.contains(CLEANER_CHECKPOINT)
-                        ? cleanerOffset
-                        : Long.MAX_VALUE),
+                checkpoints.stateOf(topicPartition, logHostCrashed),
                 progress,
                 nowMs),
             config,
@@ -539,46 +363,8 @@ public final class LogDirectory implements AutoCloseable {
     if (logHostCrashed) {
       BootIdFile.delete(directory);
     }
-    unopened.remove(topicPartition);
+    checkpoints.markOpened(topicPartition);
     return log;
-  }
-
-  /**
-   * Returns true if the checkpoints may have an entry for this partition. The entry can belong to a
-   * deleted log if the disk was too full to rewrite them at startup. Creating a new log clears it.
-   */
-  public boolean hasCheckpointEntry(TopicPartition topicPartition) {
-    return recoveryPoints.containsKey(topicPartition)
-        || logStartOffsets.containsKey(topicPartition)
-        || highWatermarks.containsKey(topicPartition)
-        || cleanerOffsets.containsKey(topicPartition);
-  }
-
-  /** Marks a log as not opened, so that its checkpoint entries are preserved. */
-  public void leaveUnopened(TopicPartition topicPartition) {
-    unopened.add(topicPartition);
-  }
-
-  /**
-   * Drops a log's checkpointed offsets, so that a new log with the same name does not inherit them.
-   */
-  private void removeCheckpointEntries(TopicPartition topicPartition) {
-    unopened.remove(topicPartition);
-    recoveryPoints.remove(topicPartition);
-    logStartOffsets.remove(topicPartition);
-    highWatermarks.remove(topicPartition);
-    cleanerOffsets.remove(topicPartition);
-  }
-
-  /** Carries the checkpoint entries of unopened logs over into a new checkpoint. */
-  private void preserveUnopenedEntries(
-      Map<TopicPartition, Long> known, Map<TopicPartition, Long> checkpoint) {
-    for (TopicPartition partition : unopened) {
-      Long offset = known.get(partition);
-      if (offset != null) {
-        checkpoint.putIfAbsent(partition, offset);
-      }
-    }
   }
 
   /**
@@ -717,64 +503,20 @@ public final class LogDirectory implements AutoCloseable {
     log.flushForClose();
     DurableFileOps.rename(log.directory(), to);
     log.closeWithoutFlush();
-    removeCheckpointEntries(log.topicPartition());
+    checkpoints.remove(log.topicPartition());
     return to;
   }
 
   /** Schedules the deletion of a partition directory whose log is not open. */
   public void deleteUnopened(
       TopicPartition topicPartition, FileDeletionQueue deletions, long dueMs) {
-    removeCheckpointEntries(topicPartition);
+    checkpoints.remove(topicPartition);
     Path from = directoryOf(topicPartition);
     if (Files.isDirectory(from)) {
       Path to = path.resolve(PartitionDirectoryName.deleting(topicPartition, UUID.randomUUID()));
       DurableFileOps.rename(from, to);
       deletions.add(dueMs, () -> deleteTree(to));
     }
-  }
-
-  /** Durably replaces the recovery point and log start offset checkpoints. */
-  public void writeCheckpoints(Collection<CheckpointOffsets> logs) {
-    Map<TopicPartition, Long> points = new HashMap<>();
-    Map<TopicPartition, Long> starts = new HashMap<>();
-    for (CheckpointOffsets log : logs) {
-      points.put(log.topicPartition(), log.recoveryPoint());
-      if (log.logStartOffset() >= 0) {
-        starts.put(log.topicPartition(), log.logStartOffset());
-      }
-    }
-    preserveUnopenedEntries(recoveryPoints, points);
-    preserveUnopenedEntries(logStartOffsets, starts);
-    write(RECOVERY_POINT_CHECKPOINT, points);
-    write(LOG_START_OFFSET_CHECKPOINT, starts);
-  }
-
-  /** Durably replaces the cleaner offset checkpoint if it has changed. */
-  public void writeCleanerCheckpoint(Collection<CheckpointOffsets> logs) {
-    Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (CheckpointOffsets log : logs) {
-      if (log.cleanerOffset() >= 0) {
-        offsets.put(log.topicPartition(), log.cleanerOffset());
-      }
-    }
-    preserveUnopenedEntries(cleanerOffsets, offsets);
-    // Skip unchanged content, so that an idle broker does no disk writes.
-    if (!offsets.equals(writtenCleanerOffsets)
-        || (expectedCheckpoints.contains(CLEANER_CHECKPOINT)
-            && Files.notExists(path.resolve(CLEANER_CHECKPOINT)))) {
-      write(CLEANER_CHECKPOINT, offsets);
-      writtenCleanerOffsets = offsets;
-    }
-  }
-
-  /** Durably replaces the high watermark checkpoint. */
-  public void writeHighWatermarks(Collection<CheckpointOffsets> logs) {
-    Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (CheckpointOffsets log : logs) {
-      offsets.put(log.topicPartition(), log.highWatermark());
-    }
-    preserveUnopenedEntries(highWatermarks, offsets);
-    write(HIGH_WATERMARK_CHECKPOINT, offsets);
   }
 
   /**
@@ -791,7 +533,7 @@ public final class LogDirectory implements AutoCloseable {
       // because the next process may be Apache Kafka, which would leave it stale.
       BootIdFile.delete(path);
     }
-    if (unopened.isEmpty()) {
+    if (checkpoints.unopenedLogs().isEmpty()) {
       CleanShutdownFile.write(path, possibleDataLoss);
     }
   }

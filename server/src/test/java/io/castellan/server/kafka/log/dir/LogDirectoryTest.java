@@ -49,8 +49,8 @@ class LogDirectoryTest {
       append(log);
       log.advanceLogStartOffset(1, TestLog.NOW);
       log.close();
-      directory.writeCheckpoints(List.of(log.checkpointOffsets()));
-      directory.writeHighWatermarks(List.of(log.checkpointOffsets()));
+      directory.checkpoints().writeRecoveryPointsAndStartOffsets(List.of(log.checkpointOffsets()));
+      directory.checkpoints().writeHighWatermarks(List.of(log.checkpointOffsets()));
       directory.markCleanShutdown();
     }
     assertEquals(
@@ -209,7 +209,7 @@ class LogDirectoryTest {
       try (BrokerLogCapture lines = new BrokerLogCapture();
           LogDirectory directory = LogDirectory.open(root)) {
         assertEquals(1, lines.containing("WARN Checkpoint is damaged", file.toString()).size());
-        assertFalse(directory.hasCheckpointEntry(new TopicPartition("t", 0)));
+        assertFalse(directory.checkpoints().hasEntry(new TopicPartition("t", 0)));
         assertFalse(Files.exists(file));
       }
     }

@@ -1,0 +1,332 @@
+package io.castellan.server.kafka.log.dir;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.CheckpointOffsets;
+import io.castellan.server.kafka.log.LogRecovery;
+import io.castellan.server.kafka.log.segment.SegmentFiles;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The four checkpoint files of a log directory: recovery points, log start offsets, high watermarks
+ * and cleaner offsets. They are read once, at startup. Each write replaces a whole file with the
+ * offsets of the open logs, plus the entries read at startup for the logs that were not opened.
+ *
+ * <p>One thread at a time may call the write methods. The other methods are thread-safe.
+ */
+public final class OffsetCheckpoints {
+  private static final Logger LOG = LoggerFactory.getLogger(OffsetCheckpoints.class);
+
+  private static final String RECOVERY_POINT_CHECKPOINT = "recovery-point-offset-checkpoint";
+  private static final String LOG_START_OFFSET_CHECKPOINT = "log-start-offset-checkpoint";
+  private static final String CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
+  private static final String HIGH_WATERMARK_CHECKPOINT = "replication-offset-checkpoint";
+
+  private final Path path;
+  private final boolean hadCleanShutdown;
+  private final BooleanSupplier isDirectoryInPlace;
+
+  /**
+   * False if the recovery point checkpoint was lost. Without it, offset gaps left by old
+   * compactions cannot be distinguished from records lost in a power failure.
+   */
+  private final boolean recoveryPointsKnown;
+
+  private final Map<TopicPartition, Long> recoveryPoints;
+  private final Map<TopicPartition, Long> logStartOffsets;
+  private final Map<TopicPartition, Long> highWatermarks;
+  private final Map<TopicPartition, Long> cleanerOffsets;
+  private final Set<TopicPartition> unopened = ConcurrentHashMap.newKeySet();
+  private Map<TopicPartition, Long> writtenCleanerOffsets;
+
+  /**
+   * The checkpointed high watermarks of non-empty logs whose directories were missing at startup.
+   */
+  private final Map<TopicPartition, Long> missingLogs = new TreeMap<>();
+
+  /** The checkpoint files that could not be parsed at startup. */
+  private final Set<String> corruptCheckpoints = new HashSet<>();
+
+  /**
+   * The checkpoint files that this process has read or written, and that should therefore exist.
+   */
+  private final Set<String> expectedCheckpoints = ConcurrentHashMap.newKeySet();
+
+  /**
+   * Reads the checkpoints of a locked log directory.
+   *
+   * @param names the names of the directory's entries
+   * @param hasLogs whether any of them is a live partition log
+   * @param isDirectoryInPlace see {@link LogDirectory#isInPlace}; checked before each later write
+   */
+  OffsetCheckpoints(
+      Path path,
+      Set<String> names,
+      boolean hasLogs,
+      boolean hadCleanShutdown,
+      BooleanSupplier isDirectoryInPlace) {
+    this.path = path;
+    this.hadCleanShutdown = hadCleanShutdown;
+    this.isDirectoryInPlace = isDirectoryInPlace;
+    this.recoveryPoints = loadCheckpoint(RECOVERY_POINT_CHECKPOINT, names, hasLogs);
+    this.recoveryPointsKnown =
+        !hasLogs
+            || (names.contains(RECOVERY_POINT_CHECKPOINT)
+                && !corruptCheckpoints.contains(RECOVERY_POINT_CHECKPOINT));
+    this.logStartOffsets = loadCheckpoint(LOG_START_OFFSET_CHECKPOINT, names, hasLogs);
+    this.cleanerOffsets = loadCheckpoint(CLEANER_CHECKPOINT, names, hasLogs);
+    this.writtenCleanerOffsets = Map.copyOf(cleanerOffsets);
+    this.highWatermarks = loadCheckpoint(HIGH_WATERMARK_CHECKPOINT, names, hasLogs);
+  }
+
+  /**
+   * Returns the non-empty logs whose directories were missing at startup, with their checkpointed
+   * high watermarks.
+   */
+  public Map<TopicPartition, Long> missingLogs() {
+    return Collections.unmodifiableMap(missingLogs);
+  }
+
+  /** Returns true if a checkpoint file has been deleted externally since it was read or written. */
+  public boolean isFileMissing() {
+    return Stream.of(
+            RECOVERY_POINT_CHECKPOINT,
+            LOG_START_OFFSET_CHECKPOINT,
+            HIGH_WATERMARK_CHECKPOINT,
+            CLEANER_CHECKPOINT)
+        .anyMatch(
+            name -> expectedCheckpoints.contains(name) && Files.notExists(path.resolve(name)));
+  }
+
+  /** Returns the state from which to recover a log. */
+  LogRecovery.CheckpointState stateOf(TopicPartition topicPartition, boolean hostCrashed) {
+    return new LogRecovery.CheckpointState(
+        hadCleanShutdown,
+        hostCrashed,
+        recoveryPoints.getOrDefault(topicPartition, -1L),
+        logStartOffsets.getOrDefault(topicPartition, 0L),
+        highWatermarks.getOrDefault(topicPartition, -1L),
+        recoveryPointsKnown && !corruptCheckpoints.contains(CLEANER_CHECKPOINT)
+            ? cleanerOffset(topicPartition)
+            : Long.MAX_VALUE);
+  }
+
+  /** Returns a log's cleaner offset as read at startup, or -1 if it has none. */
+  long cleanerOffset(TopicPartition topicPartition) {
+    return cleanerOffsets.getOrDefault(topicPartition, -1L);
+  }
+
+  /**
+   * Returns true if the checkpoints may have an entry for this partition. The entry can belong to a
+   * deleted log if the disk was too full to rewrite them at startup. Creating a new log clears it.
+   */
+  public boolean hasEntry(TopicPartition topicPartition) {
+    return recoveryPoints.containsKey(topicPartition)
+        || logStartOffsets.containsKey(topicPartition)
+        || highWatermarks.containsKey(topicPartition)
+        || cleanerOffsets.containsKey(topicPartition);
+  }
+
+  /** Marks a log as not opened, so that its checkpoint entries are preserved. */
+  public void markUnopened(TopicPartition topicPartition) {
+    unopened.add(topicPartition);
+  }
+
+  /** Marks a log as opened, so that its entries come from the log itself from now on. */
+  void markOpened(TopicPartition topicPartition) {
+    unopened.remove(topicPartition);
+  }
+
+  Set<TopicPartition> unopenedLogs() {
+    return Collections.unmodifiableSet(unopened);
+  }
+
+  /**
+   * Drops a log's checkpointed offsets, so that a new log with the same name does not inherit them.
+   */
+  void remove(TopicPartition topicPartition) {
+    unopened.remove(topicPartition);
+    recoveryPoints.remove(topicPartition);
+    logStartOffsets.remove(topicPartition);
+    highWatermarks.remove(topicPartition);
+    cleanerOffsets.remove(topicPartition);
+  }
+
+  /** Durably replaces the recovery point and log start offset checkpoints. */
+  public void writeRecoveryPointsAndStartOffsets(Collection<CheckpointOffsets> logs) {
+    Map<TopicPartition, Long> points = new HashMap<>();
+    Map<TopicPartition, Long> starts = new HashMap<>();
+    for (CheckpointOffsets log : logs) {
+      points.put(log.topicPartition(), log.recoveryPoint());
+      if (log.logStartOffset() >= 0) {
+        starts.put(log.topicPartition(), log.logStartOffset());
+      }
+    }
+    preserveUnopenedEntries(recoveryPoints, points);
+    preserveUnopenedEntries(logStartOffsets, starts);
+    write(RECOVERY_POINT_CHECKPOINT, points);
+    write(LOG_START_OFFSET_CHECKPOINT, starts);
+  }
+
+  /** Durably replaces the cleaner offset checkpoint if it has changed. */
+  public void writeCleanerOffsets(Collection<CheckpointOffsets> logs) {
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    for (CheckpointOffsets log : logs) {
+      if (log.cleanerOffset() >= 0) {
+        offsets.put(log.topicPartition(), log.cleanerOffset());
+      }
+    }
+    preserveUnopenedEntries(cleanerOffsets, offsets);
+    // Skip unchanged content, so that an idle broker does no disk writes.
+    if (!offsets.equals(writtenCleanerOffsets)
+        || (expectedCheckpoints.contains(CLEANER_CHECKPOINT)
+            && Files.notExists(path.resolve(CLEANER_CHECKPOINT)))) {
+      write(CLEANER_CHECKPOINT, offsets);
+      writtenCleanerOffsets = offsets;
+    }
+  }
+
+  /** Durably replaces the high watermark checkpoint. */
+  public void writeHighWatermarks(Collection<CheckpointOffsets> logs) {
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    for (CheckpointOffsets log : logs) {
+      offsets.put(log.topicPartition(), log.highWatermark());
+    }
+    preserveUnopenedEntries(highWatermarks, offsets);
+    write(HIGH_WATERMARK_CHECKPOINT, offsets);
+  }
+
+  /** Carries the checkpoint entries of unopened logs over into a new checkpoint. */
+  private void preserveUnopenedEntries(
+      Map<TopicPartition, Long> known, Map<TopicPartition, Long> checkpoint) {
+    for (TopicPartition partition : unopened) {
+      Long offset = known.get(partition);
+      if (offset != null) {
+        checkpoint.putIfAbsent(partition, offset);
+      }
+    }
+  }
+
+  private void write(String checkpoint, Map<TopicPartition, Long> offsets) {
+    if (!isDirectoryInPlace.getAsBoolean()) {
+      throw StorageException.failed(
+          "find",
+          path,
+          new NoSuchFileException(
+              path.toString(), null, "the directory was removed or its volume unmounted"));
+    }
+    new OffsetCheckpointFile(path.resolve(checkpoint)).write(offsets);
+    expectedCheckpoints.add(checkpoint);
+  }
+
+  /**
+   * Loads a checkpoint and returns the entries of the logs that exist. Entries of deleted logs,
+   * left by a crash, are also removed from the file at once. Otherwise, after another crash, a new
+   * log with the same name would inherit them and lose its first records.
+   */
+  private Map<TopicPartition, Long> loadCheckpoint(
+      String checkpoint, Set<String> names, boolean hasLogs) {
+    OffsetCheckpointFile file = new OffsetCheckpointFile(path.resolve(checkpoint));
+    Map<TopicPartition, Long> all = new ConcurrentHashMap<>();
+    try {
+      all.putAll(file.read());
+      if (names.contains(checkpoint)) {
+        expectedCheckpoints.add(checkpoint);
+      }
+    } catch (StorageException e) {
+      if (e.getCause() != null) {
+        throw e;
+      }
+      corruptCheckpoints.add(checkpoint);
+      LOG.warn(
+          "Checkpoint is damaged and is rebuilt; {} reason={}",
+          consequence(checkpoint),
+          e.getMessage());
+      SegmentFiles.delete(path.resolve(checkpoint));
+    }
+    // A clean shutdown writes an entry for every log to these two checkpoints.
+    boolean complete =
+        checkpoint.equals(RECOVERY_POINT_CHECKPOINT)
+            || checkpoint.equals(HIGH_WATERMARK_CHECKPOINT);
+    boolean lost =
+        complete
+            ? all.isEmpty()
+            : checkpoint.equals(LOG_START_OFFSET_CHECKPOINT) && !names.contains(checkpoint);
+    if (lost
+        && hasLogs
+        && !corruptCheckpoints.contains(checkpoint)
+        && (hadCleanShutdown
+            || (checkpoint.equals(RECOVERY_POINT_CHECKPOINT) && !names.contains(checkpoint)))) {
+      LOG.warn(
+          "Checkpoint is missing or empty and is rebuilt; {} file={}",
+          consequence(checkpoint),
+          path.resolve(checkpoint));
+    }
+    Map<TopicPartition, Long> present = new ConcurrentHashMap<>(all);
+    present.keySet().removeIf(partition -> !names.contains(partition.toString()));
+    if (checkpoint.equals(HIGH_WATERMARK_CHECKPOINT) && present.size() < all.size()) {
+      findMissingLogs(all, names);
+    }
+    // A new directory gets a recovery point checkpoint at once, so that a missing file later means
+    // it was lost.
+    boolean initialized =
+        !checkpoint.equals(RECOVERY_POINT_CHECKPOINT) || names.contains(checkpoint);
+    if (present.size() < all.size() || (!initialized && !hasLogs)) {
+      try {
+        file.write(present);
+      } catch (StorageException e) {
+        if (e.isFull()) {
+          return all; // see hasEntry()
+        }
+        throw e;
+      }
+    }
+    return present;
+  }
+
+  private static String consequence(String checkpoint) {
+    return switch (checkpoint) {
+      case RECOVERY_POINT_CHECKPOINT -> "crash recovery will scan every segment";
+      case LOG_START_OFFSET_CHECKPOINT ->
+          "records that DeleteRecords removed from the oldest segment of a log can be read again,"
+              + " so repeat that request if it matters";
+      case CLEANER_CHECKPOINT -> "compacted logs will be compacted again from the log start offset";
+      default ->
+          "consumers see the records of a replicated partition once its followers have fetched";
+    };
+  }
+
+  /**
+   * Finds checkpointed logs whose directories are missing. A log that this broker renamed with a
+   * suffix, such as {@code -delete} or {@code -stray}, does not count.
+   */
+  private void findMissingLogs(Map<TopicPartition, Long> offsets, Set<String> names) {
+    Set<String> known = new HashSet<>(names);
+    for (String name : names) {
+      if (PartitionDirectoryName.parse(name).state() != PartitionDirectoryName.State.LIVE
+          && name.contains(".")) {
+        known.add(name.substring(0, name.lastIndexOf('.')));
+      }
+    }
+    offsets.forEach(
+        (partition, offset) -> {
+          if (offset > 0 && !known.contains(partition.toString())) {
+            missingLogs.put(partition, offset);
+          }
+        });
+  }
+}
