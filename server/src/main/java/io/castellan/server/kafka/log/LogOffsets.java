@@ -1,8 +1,5 @@
 package io.castellan.server.kafka.log;
 
-import java.util.List;
-import java.util.function.Supplier;
-
 /**
  * A log's mutable offsets: start, end, high watermark and the position of the last append. Owned by
  * the partition's lane; readers see them through a {@link LogView}.
@@ -58,35 +55,5 @@ final class LogOffsets {
     logStartOffset = Math.min(logStartOffset, offset);
     highWatermark = Math.min(highWatermark, offset);
     lastAppendOffset = -1;
-  }
-
-  /**
-   * Creates a snapshot for readers. There must be no staged appends.
-   *
-   * @param firstUnstableOffset the first offset of the earliest open transaction, or -1 if there is
-   *     none
-   * @param latestView supplies the log's latest view
-   */
-  LogView view(
-      LogSegments segments,
-      long firstUnstableOffset,
-      List<LeaderEpochFileCache.Entry> epochs,
-      Supplier<LogView> latestView) {
-    long lastStableOffset =
-        firstUnstableOffset < 0 ? highWatermark : Math.min(firstUnstableOffset, highWatermark);
-    return new LogView(
-        segments.array(),
-        segments.active().sizeInBytes(),
-        lastAppendPosition,
-        lastAppendOffset,
-        logStartOffset,
-        highWatermark,
-        Math.max(lastStableOffset, logStartOffset),
-        logEndOffset,
-        cleanerOffset,
-        truncationCount,
-        segments.active().maxTimestamp(),
-        epochs,
-        latestView);
   }
 }

@@ -42,43 +42,40 @@ public final class LogView {
   private final long logEndOffset;
   private final long cleanerOffset;
   private final int truncationCount;
+
+  /** The largest timestamp in the visible part of the active segment. */
   private final TimestampOffset activeMaxTimestamp;
+
   private final List<LeaderEpochFileCache.Entry> leaderEpochs;
   private final Supplier<LogView> latestView;
 
   /**
-   * Creates a view.
+   * Takes a snapshot of a log. Runs on the log's lane, and there must be no staged appends.
    *
-   * @param truncationCount the number of truncations since the log was opened
-   * @param activeMaxTimestamp the largest timestamp in the visible part of the active segment
+   * @param firstUnstableOffset the first offset of the earliest open transaction, or -1 if there is
+   *     none
    * @param latestView supplies the log's latest view, to retry a read after a segment of this view
    *     is deleted
    */
   LogView(
-      LogSegment[] segments,
-      int activeBytes,
-      int lastAppendPosition,
-      long lastAppendOffset,
-      long logStartOffset,
-      long highWatermark,
-      long lastStableOffset,
-      long logEndOffset,
-      long cleanerOffset,
-      int truncationCount,
-      TimestampOffset activeMaxTimestamp,
+      LogOffsets offsets,
+      LogSegments segments,
+      long firstUnstableOffset,
       List<LeaderEpochFileCache.Entry> leaderEpochs,
       Supplier<LogView> latestView) {
-    this.segments = segments;
-    this.activeBytes = activeBytes;
-    this.lastAppendPosition = lastAppendPosition;
-    this.lastAppendOffset = lastAppendOffset;
-    this.logStartOffset = logStartOffset;
-    this.highWatermark = highWatermark;
-    this.lastStableOffset = lastStableOffset;
-    this.logEndOffset = logEndOffset;
-    this.cleanerOffset = cleanerOffset;
-    this.truncationCount = truncationCount;
-    this.activeMaxTimestamp = activeMaxTimestamp;
+    this.segments = segments.array();
+    this.activeBytes = segments.active().sizeInBytes();
+    this.activeMaxTimestamp = segments.active().maxTimestamp();
+    this.lastAppendPosition = offsets.lastAppendPosition;
+    this.lastAppendOffset = offsets.lastAppendOffset;
+    this.logStartOffset = offsets.logStartOffset;
+    this.highWatermark = offsets.highWatermark;
+    long stableOffset =
+        firstUnstableOffset < 0 ? highWatermark : Math.min(firstUnstableOffset, highWatermark);
+    this.lastStableOffset = Math.max(stableOffset, logStartOffset);
+    this.logEndOffset = offsets.logEndOffset;
+    this.cleanerOffset = offsets.cleanerOffset;
+    this.truncationCount = offsets.truncationCount;
     this.leaderEpochs = leaderEpochs;
     this.latestView = latestView;
   }

@@ -117,7 +117,8 @@ public final class PartitionLog {
     this.lastCheckedEndOffset = offsets.logEndOffset;
     producers.onHighWatermark(offsets.highWatermark);
     this.view =
-        offsets.view(segments, producers.firstUnstableOffset(), epochs.entries(), this::latestView);
+        new LogView(
+            offsets, segments, producers.firstUnstableOffset(), epochs.entries(), this::latestView);
   }
 
   public TopicPartition topicPartition() {
@@ -923,6 +924,7 @@ public final class PartitionLog {
 
   private void publish() {
     view =
-        offsets.view(segments, producers.firstUnstableOffset(), epochs.entries(), this::latestView);
+        new LogView(
+            offsets, segments, producers.firstUnstableOffset(), epochs.entries(), this::latestView);
   }
 }

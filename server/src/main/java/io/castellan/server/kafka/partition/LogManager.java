@@ -223,7 +223,7 @@ public final class LogManager implements AutoCloseable {
             owner.deletions(),
             owner.lane()::assertOwner,
             nowMs);
-    PartitionLog previous = partition.replaceLog(promoted, target.path(), diskSpace(target));
+    PartitionLog previous = partition.replaceLog(promoted, target);
     owner.put(target, partition);
     directories.assign(topicPartition, target);
     if (source != null) {

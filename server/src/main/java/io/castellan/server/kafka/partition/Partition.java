@@ -8,11 +8,11 @@ import io.castellan.server.kafka.log.AppendResult;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
+import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +43,7 @@ public final class Partition {
   private final TopicPartition topicPartition;
   private final int brokerId;
   private final Lane lane;
-  private final BiConsumer<PartitionLog, StorageException> onDiskFailure;
+  private final LogManager logManager;
   private final ReplicationContext context;
   private final StorageLane storage;
   private final StagedAppends staged = new StagedAppends();
@@ -86,34 +86,30 @@ public final class Partition {
    * Creates a partition with no role.
    *
    * @param brokerId this broker's id
-   * @param storage the owning lane, which is notified when {@link #commitAppends} is due
-   * @param partitionLog the log, opened on this lane or handed over to it
-   * @param logDirectory the entry of {@code log.dirs} that holds the log
-   * @param diskSpace the disk-full state of that directory
+   * @param logManager assigns the storage lane and handles full and failed disks
+   * @param directory the log directory that holds the log
+   * @param partitionLog the log, opened on the storage lane or handed over to it
    * @param context the broker's replication services
-   * @param onDiskFailure called on the lane when the log directory has failed
    * @param reportToController asks the controller to resend this broker's partition states
    */
   Partition(
       int brokerId,
-      StorageLane storage,
+      LogManager logManager,
+      LogDirectory directory,
       PartitionLog partitionLog,
-      Path logDirectory,
-      DiskSpaceMonitor diskSpace,
       ReplicationContext context,
-      BiConsumer<PartitionLog, StorageException> onDiskFailure,
       Runnable reportToController) {
-    this.dataLossHandler = new DataLossHandler(this, storage, brokerId, reportToController);
     this.topicPartition = partitionLog.topicPartition();
     this.brokerId = brokerId;
-    this.storage = storage;
+    this.logManager = logManager;
+    this.storage = logManager.owner(topicPartition);
+    this.dataLossHandler = new DataLossHandler(this, storage, brokerId, reportToController);
     this.lane = storage.lane();
     this.partitionLog = partitionLog;
     this.config = partitionLog.config();
-    this.logDirectory = logDirectory;
-    this.diskSpace = diskSpace;
+    this.logDirectory = directory.path();
+    this.diskSpace = logManager.diskSpace(directory);
     this.context = context;
-    this.onDiskFailure = onDiskFailure;
     this.delayedProduces = new DelayedProduceQueue(lane);
     this.proxy = new PartitionProxy(this);
   }
@@ -150,11 +146,10 @@ public final class Partition {
   /**
    * Replaces the log with a caught-up copy in another log directory.
    *
-   * @param directory the entry of {@code log.dirs} that holds the new log
-   * @param targetDiskSpace the disk-full state of that directory
+   * @param directory the log directory that holds the new log
    * @return the previous log
    */
-  PartitionLog replaceLog(PartitionLog next, Path directory, DiskSpaceMonitor targetDiskSpace) {
+  PartitionLog replaceLog(PartitionLog next, LogDirectory directory) {
     lane.assertOwner();
     commitAppends();
     PartitionLog previous = partitionLog;
@@ -163,8 +158,8 @@ public final class Partition {
     }
     next.updateConfig(config);
     next.updateHighWatermark(previous.highWatermark());
-    diskSpace = targetDiskSpace;
-    logDirectory = directory;
+    diskSpace = logManager.diskSpace(directory);
+    logDirectory = directory.path();
     partitionLog = next;
     previous.replacedBy(next);
     delayedFetches.parkedFollowers().onIsrChanged(isrManager);
@@ -529,7 +524,7 @@ public final class Partition {
       dataLossHandler.onOffline();
       return DIRECTORY_FAILED_MESSAGE;
     }
-    onDiskFailure.accept(partitionLog, e);
+    logManager.onLogFailure(partitionLog, e);
     return DIRECTORY_FAILED_MESSAGE;
   }
 

@@ -128,7 +128,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
         .forEach(
             (partition, cause) -> corruptLogs.put(partition, String.valueOf(cause.getMessage())));
     for (StartupLogLoader.LoadedLog entry : loader.loadedLogs()) {
-      Partition partition = newPartition(entry.owner(), entry.directory(), entry.partitionLog());
+      Partition partition = newPartition(entry.directory(), entry.partitionLog());
       entry.owner().put(entry.directory(), partition);
       partition.dataLossHandler().restore();
       checkForLostRecords(partition, entry.directory());
@@ -186,16 +186,13 @@ public final class ReplicaManager implements ReplicaLifecycle {
     return table;
   }
 
-  private Partition newPartition(
-      StorageLane owner, LogDirectory directory, PartitionLog partitionLog) {
+  private Partition newPartition(LogDirectory directory, PartitionLog partitionLog) {
     return new Partition(
         managerConfig.brokerId(),
-        owner,
+        logManager,
+        directory,
         partitionLog,
-        directory.path(),
-        logManager.diskSpace(directory),
         replicationContext,
-        logManager::onLogFailure,
         this::reportToController);
   }
 
@@ -376,7 +373,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
             owner.lane()::assertOwner,
             LogRecovery.ProgressListener.NONE,
             clock.wallClockMs());
-    owner.put(directory, newPartition(owner, directory, created));
+    owner.put(directory, newPartition(directory, created));
     if (hasStaleCheckpoint) {
       logManager.refreshCheckpoints(
           directory); // the disk was too full at startup to remove the previous log's entries
