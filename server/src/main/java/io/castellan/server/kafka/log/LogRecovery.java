@@ -191,7 +191,7 @@ public final class LogRecovery {
               : LogSegment.create(directory, checkpoints.logStartOffset, 0, nowMs));
     }
     boolean epochsMissing = epochs.entries().isEmpty();
-    long end = checkpoints.hadCleanShutdown ? loadAfterCleanShutdown() : recover();
+    long end = checkpoints.hadCleanShutdown ? loadAfterCleanShutdown() : loadAfterUncleanShutdown();
     if (epochsMissing && !resumedFromMark && !scannedFromStart && hasEpochs()) {
       LOG.warn(
           "Leader epoch checkpoint is missing or empty; rebuilding it from the log partition={}",
@@ -330,7 +330,7 @@ public final class LogRecovery {
       LogSegment segment = segments.get(i);
       if (!loadIndexes(i)) {
         LOG.warn("Index is missing or damaged; rebuilding it segment={}", segment.path());
-        long end = recover(i, i + 1);
+        long end = recoverSegments(i, i + 1);
         if (i == segments.size() - 1) {
           return end;
         }
@@ -347,15 +347,15 @@ public final class LogRecovery {
         end = cursor.lastOffset() + 1;
       }
     } catch (InvalidRecordException e) {
-      return recover(segments.size() - 1);
+      return recoverFrom(segments.size() - 1);
     }
     if (cursor.end() == active.sizeInBytes() && !active.indexes().allEntriesBelow(end)) {
       LOG.warn("Index is missing or damaged; rebuilding it segment={}", active.path());
-      return recover(segments.size() - 1);
+      return recoverFrom(segments.size() - 1);
     }
     // Trailing bytes despite a clean shutdown mean that the segment was not closed properly, so
     // recover it.
-    return cursor.end() == active.sizeInBytes() ? end : recover(segments.size() - 1);
+    return cursor.end() == active.sizeInBytes() ? end : recoverFrom(segments.size() - 1);
   }
 
   /**
@@ -370,16 +370,16 @@ public final class LogRecovery {
     for (int i = 0; i < first; i++) {
       if (!loadIndexes(i)) {
         LOG.warn("Index is missing or damaged; rebuilding it segment={}", segments.get(i).path());
-        recover(i, i + 1);
+        recoverSegments(i, i + 1);
       }
     }
     return first;
   }
 
-  private long recover() {
+  private long loadAfterUncleanShutdown() {
     int first = firstUnflushedIndex();
     long end = first == segments.size() - 1 ? recoverFromMark() : -1;
-    return end >= 0 ? end : recover(first);
+    return end >= 0 ? end : recoverFrom(first);
   }
 
   /**
@@ -445,8 +445,8 @@ public final class LogRecovery {
     return end == mark.offset() && epoch == mark.latestEpoch() ? cursor.end() : -1;
   }
 
-  private long recover(int first) {
-    return recover(first, segments.size());
+  private long recoverFrom(int first) {
+    return recoverSegments(first, segments.size());
   }
 
   /**
@@ -454,7 +454,7 @@ public final class LogRecovery {
    *
    * @return the offset after the last batch
    */
-  private long recover(int first, int until) {
+  private long recoverSegments(int first, int until) {
     // Producer state is needed to find the transactions that the markers in these segments abort.
     ProducerStateManager replayed = new ProducerStateManager(topicPartition.toString());
     LogSegment[] all = segments.toArray(new LogSegment[0]);
@@ -467,7 +467,7 @@ public final class LogRecovery {
     }
     for (int i = first; i < Math.min(until, segments.size()); i++) {
       progress.onSegment(topicPartition, all[i].path(), until - 1 - i);
-      end = recover(i, replayed);
+      end = recoverSegment(i, replayed);
       if (isMissingTailBatches(i, end)) {
         deleteSegmentsAfter(i);
       }
@@ -482,7 +482,7 @@ public final class LogRecovery {
     return end;
   }
 
-  private long recover(int index, ProducerStateManager replayed) {
+  private long recoverSegment(int index, ProducerStateManager replayed) {
     LogSegment segment = segments.get(index);
     SegmentIndexes indexes = segment.clearIndexes();
     long end = scanSegment(index, 0, segment.baseOffset(), replayed);

@@ -189,7 +189,7 @@ final class CheckpointWriter {
       writer.run();
       return true;
     } catch (StorageException e) {
-      logManager.onCheckpointFailure(directory, e);
+      logManager.onWriteFailure(directory, e);
       return logManager.directories().isOffline(directory);
     }
   }
@@ -209,10 +209,10 @@ final class CheckpointWriter {
           .lane()
           .execute(
               () -> {
-                List<CheckpointOffsets> positions = owner.checkpointOffsets(directory);
+                List<CheckpointOffsets> laneOffsets = owner.checkpointOffsets(directory);
                 lane.execute(
                     () -> {
-                      logOffsets.addAll(positions);
+                      logOffsets.addAll(laneOffsets);
                       if (--remaining[0] == 0) {
                         onCollected.accept(logOffsets);
                       }

@@ -139,7 +139,7 @@ final class DataLossHandler implements PartitionLogOwner {
       startReporting();
       return false;
     }
-    partition.onStop(-1);
+    partition.onStop();
     if (!inSync && partitionState.leader() < 0) {
       return true; // an unclean election may still need the records after the gap
     }

@@ -86,8 +86,9 @@ public final class LogMaintenance {
    * Creates the scheduler.
    *
    * @param producerExpirationMs a thread-safe supplier of {@code producer.id.expiration.ms}
-   * @param lane the owning lane; it must not block for longer than a checkpoint write, because
-   *     truncating followers and the controller wait for it
+   * @param lane the owning lane, which must be the checkpoint lane of {@code logManager}; it must
+   *     not block for longer than a checkpoint write, because truncating followers and the
+   *     controller wait for it
    * @param flushLanes the lanes that fsync segments, ideally one per log directory
    */
   public LogMaintenance(
@@ -334,8 +335,8 @@ public final class LogMaintenance {
           .partition()
           .runMaintenance(
               log -> {
+                // A closed log was deleted meanwhile and is ignored.
                 if (!log.isClosed() && log.maybeWriteRecoveryMark(RECOVERY_MARK_INTERVAL_BYTES)) {
-                  // a closed log was deleted meanwhile
                   marked[0]++;
                 }
               });
@@ -374,8 +375,8 @@ public final class LogMaintenance {
                         return;
                       }
                       log.onFlushed(task);
+                      // A closed log was deleted meanwhile and is ignored.
                       if (failed[0] != null && !log.isClosed()) {
-                        // a closed log was deleted meanwhile
                         throw failed[0];
                       }
                       if (!task.isDone()) {

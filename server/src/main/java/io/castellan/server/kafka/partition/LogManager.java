@@ -32,8 +32,8 @@ import org.slf4j.event.Level;
  * files current, handles full and failed disks, and closes all logs at shutdown. {@link
  * ReplicaManager#open} recovers the logs and starts the lanes.
  *
- * <p>Methods that take a partition run on its storage lane; the others may be called from any
- * thread.
+ * <p>Methods that change a partition's log or topic id run on its storage lane. {@link #start} and
+ * {@link #close} are each called once, off the storage lanes. The other methods are thread-safe.
  */
 public final class LogManager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LogManager.class);
@@ -43,7 +43,7 @@ public final class LogManager implements AutoCloseable {
   private final Clock clock;
   private final Executor diskExecutor;
   private final CheckpointWriter checkpoints;
-  private final Map<Lane, StorageLane> storage = new HashMap<>();
+  private final Map<Lane, StorageLane> storageLanes = new HashMap<>();
   private final Map<LogDirectory, DiskSpaceMonitor> diskSpaceMonitors = new ConcurrentHashMap<>();
   private final DeletedLogTracker deletedLogs = new DeletedLogTracker();
   private final Set<LogDirectory> uncleanDirectories = ConcurrentHashMap.newKeySet();
@@ -53,7 +53,8 @@ public final class LogManager implements AutoCloseable {
    *
    * @param directories the open log directories, whose broker and cluster ids have been checked
    * @param lanes the storage lanes, not yet started; closed with this object
-   * @param checkpointLane writes the checkpoint files, and may block on the disk
+   * @param checkpointLane writes the checkpoint files and may block on disk; also supplies the
+   *     clock
    * @param diskExecutor runs blocking writes that may be delayed a little
    */
   public LogManager(
@@ -65,7 +66,7 @@ public final class LogManager implements AutoCloseable {
     this.checkpoints = new CheckpointWriter(this, checkpointLane);
     int maxOpenSegments = OpenSegmentCache.defaultMaxOpenSegments() / lanes.all().size();
     for (Lane lane : lanes.all()) {
-      storage.put(lane, new StorageLane(lane, maxOpenSegments, checkpoints));
+      storageLanes.put(lane, new StorageLane(lane, maxOpenSegments, checkpoints));
     }
   }
 
@@ -73,9 +74,9 @@ public final class LogManager implements AutoCloseable {
   void start(long fileDeleteDelayMs) {
     int next = 0;
     for (LogDirectory directory : directories.online()) {
-      StorageLane any = storage.get(lanes.forHash(next++));
-      if (any != null) {
-        directory.resumeDeletions(any.deletions(), clock.wallClockMs() + fileDeleteDelayMs);
+      StorageLane owner = storageLanes.get(lanes.forHash(next++));
+      if (owner != null) {
+        directory.resumeDeletions(owner.deletions(), clock.wallClockMs() + fileDeleteDelayMs);
       }
     }
     lanes.start();
@@ -108,11 +109,12 @@ public final class LogManager implements AutoCloseable {
   }
 
   Iterable<StorageLane> storageLanes() {
-    return storage.values();
+    return storageLanes.values();
   }
 
+  /** Returns the storage lane that owns a partition, whether or not its log exists. */
   StorageLane owner(TopicPartition partition) {
-    StorageLane owner = storage.get(lanes.forHash(partition.hashCode()));
+    StorageLane owner = storageLanes.get(lanes.forHash(partition.hashCode()));
     if (owner == null) {
       throw new IllegalStateException("No storage lane found for partition " + partition);
     }
@@ -175,7 +177,7 @@ public final class LogManager implements AutoCloseable {
     try {
       partition.topicIdState().awaitPersisted();
     } catch (StorageException e) {
-      onCheckpointFailure(directory, e);
+      onWriteFailure(directory, e);
     }
   }
 
@@ -192,10 +194,10 @@ public final class LogManager implements AutoCloseable {
     }
   }
 
-  /** See {@link CheckpointWriter#refresh}. Any thread. */
+  /** See {@link CheckpointWriter#refresh}. */
   public void refreshCheckpoints(
-      LogDirectory directory, Runnable done, @Nullable Runnable onDiskFull) {
-    checkpoints.refresh(directory, done, onDiskFull);
+      LogDirectory directory, Runnable onWritten, @Nullable Runnable onDiskFull) {
+    checkpoints.refresh(directory, onWritten, onDiskFull);
   }
 
   void refreshCheckpoints(LogDirectory directory) {
@@ -230,7 +232,7 @@ public final class LogManager implements AutoCloseable {
       try {
         source.deleteLog(previous, owner.deletions(), nowMs);
       } catch (StorageException e) {
-        onCheckpointFailure(source, e); // the next startup finds both logs and keeps the new one
+        onWriteFailure(source, e); // the next startup finds both logs and keeps the new one
       }
       refreshCheckpoints(source);
     }
@@ -244,10 +246,10 @@ public final class LogManager implements AutoCloseable {
   }
 
   /**
-   * Handles a failed checkpoint write. If the disk is only full, the old checkpoint remains valid
-   * and the directory stays online.
+   * Handles a failure to write a checkpoint or metadata file, or to rename a log for deletion. If
+   * the disk is only full, the old files remain valid and the directory stays online.
    */
-  void onCheckpointFailure(LogDirectory directory, StorageException cause) {
+  void onWriteFailure(LogDirectory directory, StorageException cause) {
     if (cause.isFull()) {
       diskSpace(directory).onDiskFull(cause, clock.monotonicMs());
       deletedLogs.onDiskFull(directory, cause);
@@ -264,11 +266,11 @@ public final class LogManager implements AutoCloseable {
     if (cause.isMissing() && directory.isInPlace()) {
       log.warn("File was deleted while the server was running reason={}", cause.getMessage());
       Path file = Objects.requireNonNull(cause.path());
-      storage.values().forEach(owner -> owner.lane().execute(() -> owner.repair(file)));
+      storageLanes.values().forEach(owner -> owner.lane().execute(() -> owner.repair(file)));
       return;
     }
     directories.takeOffline(directory.path(), cause);
-    for (StorageLane owner : storage.values()) {
+    for (StorageLane owner : storageLanes.values()) {
       owner
           .lane()
           .execute(
@@ -290,19 +292,19 @@ public final class LogManager implements AutoCloseable {
   public void close() {
     Map<LogDirectory, List<CheckpointOffsets>> closed = new ConcurrentHashMap<>();
     directories.online().forEach(directory -> closed.put(directory, new ArrayList<>()));
-    CountDownLatch pending = new CountDownLatch(storage.size());
-    for (StorageLane owner : storage.values()) {
+    CountDownLatch pending = new CountDownLatch(storageLanes.size());
+    for (StorageLane owner : storageLanes.values()) {
       owner
           .lane()
           .execute(
               () -> {
                 try {
                   owner.closeLogs(
-                      (directory, positions) ->
+                      (directory, offsets) ->
                           closed.computeIfPresent(
                               directory,
                               (key, list) -> {
-                                list.add(positions);
+                                list.add(offsets);
                                 return list;
                               }),
                       this::onCloseFailure,
@@ -334,6 +336,7 @@ public final class LogManager implements AutoCloseable {
     return lanes.all().stream().allMatch(Lane::isTerminated);
   }
 
+  /** Handles an I/O error in a log as a failure of the directory that holds it. */
   void onLogFailure(PartitionLog failedLog, StorageException cause) {
     Path path = failedLog.directory().getParent();
     LogDirectory directory = path == null ? null : directories.online(path);
@@ -361,15 +364,15 @@ public final class LogManager implements AutoCloseable {
     }
   }
 
-  private void checkpointAndMarkClean(LogDirectory directory, List<CheckpointOffsets> positions) {
+  private void checkpointAndMarkClean(LogDirectory directory, List<CheckpointOffsets> offsets) {
     if (directories.isOffline(directory)) {
       return;
     }
     try {
       directory.restoreMeta(clock.wallClockMs());
-      directory.checkpoints().writeRecoveryPointsAndStartOffsets(positions);
-      directory.checkpoints().writeHighWatermarks(positions);
-      directory.checkpoints().writeCleanerOffsets(positions);
+      directory.checkpoints().writeRecoveryPointsAndStartOffsets(offsets);
+      directory.checkpoints().writeHighWatermarks(offsets);
+      directory.checkpoints().writeCleanerOffsets(offsets);
       if (!uncleanDirectories.contains(directory)) {
         directory.markCleanShutdown();
       }

@@ -553,8 +553,8 @@ public final class Partition {
   }
 
   private void fail(List<StagedAppends.Entry> unwritten, String reason) {
-    AppendResult e = rejected(ErrorCode.KAFKA_STORAGE_ERROR, reason);
-    unwritten.forEach(entry -> entry.append().onComplete().accept(e));
+    AppendResult result = rejected(ErrorCode.KAFKA_STORAGE_ERROR, reason);
+    unwritten.forEach(entry -> entry.append().onComplete().accept(result));
   }
 
   private void completeOrDelay(AppendRequest append, AppendResult result) {
@@ -663,9 +663,8 @@ public final class Partition {
     commitAppends();
     try {
       work.accept(partitionLog);
-      delayedFetches
-          .parkedFollowers()
-          .onLogChanged(view(), isrManager); // the log start offset may have changed
+      // The log start offset may have changed.
+      delayedFetches.parkedFollowers().onLogChanged(view(), isrManager);
     } catch (StorageException e) {
       onFailure(e);
     }
@@ -716,7 +715,7 @@ public final class Partition {
   }
 
   /** Stops serving the partition. The log stays open. */
-  void onStop(int leaderEpoch) {
+  void onStop() {
     lane.assertOwner();
     commitAppends();
     role = role.stopped();

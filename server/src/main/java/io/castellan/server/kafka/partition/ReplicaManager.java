@@ -58,7 +58,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
     /** Called after a partition has become a leader or a follower. */
     default void onRoleChanged(Partition partition) {}
 
-    /** Called before the log of a partition is deleted or set aside. */
+    /** Called before the log of a partition is deleted, or after it is renamed to stray. */
     default void onDeleted(TopicPartition topicPartition) {}
   }
 
@@ -69,7 +69,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
   private final LogManager logManager;
   private final PartitionTable table;
   private final Listener listener;
-  private final Runnable requestRoles;
+  private final Runnable requestLeaderAndIsr;
   private final ReplicationContext replicationContext;
   private final Map<TopicPartition, String> corruptLogs = new ConcurrentHashMap<>();
   private final DeletedLogTracker deletedLogs;
@@ -82,13 +82,13 @@ public final class ReplicaManager implements ReplicaLifecycle {
       PartitionTable table,
       ReplicationContext replicationContext,
       Listener listener,
-      Runnable requestRoles) {
+      Runnable requestLeaderAndIsr) {
     this.managerConfig = managerConfig;
     this.logManager = logManager;
     this.table = table;
     this.replicationContext = replicationContext;
     this.listener = listener;
-    this.requestRoles = requestRoles;
+    this.requestLeaderAndIsr = requestLeaderAndIsr;
     this.directories = logManager.directories();
     this.deletedLogs = logManager.deletedLogs();
     this.clock = logManager.clock();
@@ -101,8 +101,9 @@ public final class ReplicaManager implements ReplicaLifecycle {
    * logManager} must not be closed, since that would mark the directories as cleanly shut down.
    *
    * @param table an empty table, which receives the partitions that are served
-   * @param requestRoles makes the controller send this broker's roles again, as is needed once logs
-   *     that failed on a full disk have been created; called on any lane
+   * @param requestLeaderAndIsr asks the controller to resend this broker's partition states, as is
+   *     needed after a replica goes offline, a deletion fails, or a log that failed on a full disk
+   *     is created; called on any lane
    */
   public static ReplicaManager open(
       Config managerConfig,
@@ -110,10 +111,10 @@ public final class ReplicaManager implements ReplicaLifecycle {
       PartitionTable table,
       ReplicationContext replicationContext,
       Listener listener,
-      Runnable requestRoles) {
+      Runnable requestLeaderAndIsr) {
     ReplicaManager replicaManager =
         new ReplicaManager(
-            managerConfig, logManager, table, replicationContext, listener, requestRoles);
+            managerConfig, logManager, table, replicationContext, listener, requestLeaderAndIsr);
     replicaManager.recoverLogs();
     logManager.start(managerConfig.defaults().fileDeleteDelayMs());
     return replicaManager;
@@ -172,7 +173,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
                   REPORT_DELAY_MS,
                   () -> {
                     reportScheduled.set(false);
-                    requestRoles.run();
+                    requestLeaderAndIsr.run();
                   }));
     }
   }
@@ -294,7 +295,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
             .add(
                 partitionState,
                 again -> applyLeaderAndIsr(owner, again) != ErrorCode.KAFKA_STORAGE_ERROR,
-                requestRoles)) {
+                requestLeaderAndIsr)) {
           owner
               .logger()
               .log(
@@ -320,7 +321,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
   private StorageLane.@Nullable HostedPartition createPartition(
       StorageLane owner, LeaderAndIsrState partitionState, TopicConfig config) {
     TopicPartition topicPartition = partitionState.topicPartition();
-    // set if the log exists but a full disk prevented opening it
+    // not null if the log exists but is corrupt, or a full disk prevented opening it
     LogDirectory currentDirectory = directories.directoryOf(topicPartition);
     String cause = corruptLogs.getOrDefault(topicPartition, "");
     if (cause.isEmpty() && currentDirectory == null) {
@@ -375,8 +376,8 @@ public final class ReplicaManager implements ReplicaLifecycle {
             clock.wallClockMs());
     owner.put(directory, newPartition(directory, created));
     if (hasStaleCheckpoint) {
-      logManager.refreshCheckpoints(
-          directory); // the disk was too full at startup to remove the previous log's entries
+      // The disk was too full at startup to remove the previous log's entries.
+      logManager.refreshCheckpoints(directory);
     }
     return owner.get(topicPartition);
   }
@@ -472,12 +473,11 @@ public final class ReplicaManager implements ReplicaLifecycle {
           return ErrorCode.FENCED_LEADER_EPOCH;
         }
         table.remove(topicPartition);
-        partition.onStop(leaderEpoch);
+        partition.onStop();
         if (delete) {
           listener.onDeleted(topicPartition);
-          partition
-              .topicIdState()
-              .cancelPendingWrite(); // before a recreated topic can reuse the directory name
+          // Cancel before a recreated topic can reuse the directory name.
+          partition.topicIdState().cancelPendingWrite();
           hosted.directory().deleteLog(partition.log(), owner.deletions(), clock.wallClockMs());
           owner.remove(topicPartition);
         }
@@ -507,7 +507,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
       return ErrorCode.NONE;
     } catch (StorageException e) {
       if (currentDirectory != null) {
-        logManager.onCheckpointFailure(currentDirectory, e);
+        logManager.onWriteFailure(currentDirectory, e);
       }
       if (e.isRetriable()) {
         // the controller then resends StopReplica

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.replication.core.IsrEligibility;
 
 /**
@@ -18,25 +17,4 @@ public record ReplicationContext(
     IsrEligibility isrEligibility,
     IsrChangeSubmitter isrChangeSubmitter,
     ReplicaFetcherService fetchers,
-    ReplicationStats stats) {
-  /** The context of a broker that does not replicate. */
-  static final ReplicationContext STANDALONE =
-      new ReplicationContext(
-          30_000,
-          IsrEligibility.ALLOW_ALL,
-          (topicPartition, topicId, change, callback) ->
-              callback.accept(new AlterPartitionResult.Unknown()),
-          new ReplicaFetcherService() {
-            @Override
-            public boolean truncateOnFetch() {
-              return true;
-            }
-
-            @Override
-            public void addPartition(FollowerPartitionProxy follower) {}
-
-            @Override
-            public void onPartitionRemoved(TopicPartition partition, int leader) {}
-          },
-          new ReplicationStats());
-}
+    ReplicationStats stats) {}

@@ -53,7 +53,6 @@ final class StorageLane {
    * Creates the state of one storage lane.
    *
    * @param maxOpenSegments the limit on segments with open files
-   * @param checkpoints supplies the service that rewrites checkpoints
    */
   StorageLane(Lane lane, int maxOpenSegments, CheckpointWriter checkpoints) {
     this.lane = lane;
@@ -172,28 +171,28 @@ final class StorageLane {
   /** Returns the checkpoint offsets of this lane's logs in a directory. */
   List<CheckpointOffsets> checkpointOffsets(LogDirectory directory) {
     lane.assertOwner();
-    List<CheckpointOffsets> positions = new ArrayList<>();
+    List<CheckpointOffsets> offsets = new ArrayList<>();
     for (HostedPartition entry : hosted.values()) {
       if (entry.directory() == directory) {
-        positions.add(entry.partition().log().checkpointOffsets());
+        offsets.add(entry.partition().log().checkpointOffsets());
       }
     }
-    return positions;
+    return offsets;
   }
 
   /**
    * Rewrites the checkpoints of the directory that holds a partition.
    *
-   * @param done run on this lane once they are written
+   * @param onWritten run on this lane once they are written
    * @param onDiskFull run on this lane instead if the disk is full
    */
-  void refreshCheckpoints(TopicPartition topicPartition, Runnable done, Runnable onDiskFull) {
+  void refreshCheckpoints(TopicPartition topicPartition, Runnable onWritten, Runnable onDiskFull) {
     HostedPartition entry = get(topicPartition);
     if (entry == null) {
-      done.run();
+      onWritten.run();
     } else {
       checkpoints.refresh(
-          entry.directory(), () -> lane.execute(done), () -> lane.execute(onDiskFull));
+          entry.directory(), () -> lane.execute(onWritten), () -> lane.execute(onDiskFull));
     }
   }
 
@@ -221,7 +220,7 @@ final class StorageLane {
       PartitionLog partitionLog = entry.partition().log();
       try {
         boolean online = !entry.partition().isOffline();
-        entry.partition().onStop(-1);
+        entry.partition().onStop();
         partitionLog.close();
         if (!online || partitionLog.pendingVerification() != null) {
           onUnclean.accept(entry.directory());

@@ -105,7 +105,7 @@ class ExternallyDeletedLogFilesTest {
   void replicaThatLostRecordsLeavesIsrAndTruncates() throws Exception {
     fill();
     try (ReplicaManagerFixture broker = start()) {
-      AtomicInteger reports = broker.roleRequests;
+      AtomicInteger reports = broker.leaderAndIsrRequests;
       broker.becomeLeader(PARTITION, 2, BOTH, BOTH);
       delete(root.resolve("one-0/00000000000000000002.log"));
       broker.find(PARTITION).onReadFailure();

@@ -311,7 +311,7 @@ class FollowerPartitionTest {
   }
 
   private ReplicationContext contextWith(BlockingQueue<FollowerPartitionProxy> followers) {
-    ReplicationContext standalone = ReplicationContext.STANDALONE;
+    ReplicationContext standalone = TestReplicas.STANDALONE;
     return new ReplicationContext(
         standalone.maxLagMs(),
         standalone.isrEligibility(),

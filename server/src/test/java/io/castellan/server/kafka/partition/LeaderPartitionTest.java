@@ -54,7 +54,7 @@ class LeaderPartitionTest {
                 (brokerId, brokerEpoch) -> true,
                 (partition, topicId, change, callback) ->
                     submitted.add(new SubmittedChange(change, callback)),
-                ReplicationContext.STANDALONE.fetchers(),
+                TestReplicas.STANDALONE.fetchers(),
                 stats));
   }
 

@@ -158,7 +158,7 @@ class LogDirFailureTest {
     FaultyDisk disk = FaultyDisk.over(root);
     Path a = disk.root().resolve("a");
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), Map.of())) {
-      AtomicInteger reports = broker.roleRequests;
+      AtomicInteger reports = broker.leaderAndIsrRequests;
       disk.failWhen(FileOperation.of(Kind.CREATE_DIRECTORY), FaultyDisk.NO_SPACE);
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 1));
       disk.heal();

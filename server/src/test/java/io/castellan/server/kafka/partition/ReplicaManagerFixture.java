@@ -35,8 +35,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * A test fixture with a replica manager, its log directories, storage lanes and log mover, but no
- * broker. Checkpoints are written only on demand and at shutdown.
+ * A test fixture with a replica manager, its log manager, log directories, storage lanes and log
+ * mover, but no broker. Checkpoints are written only on demand and at shutdown.
  */
 public final class ReplicaManagerFixture implements AutoCloseable {
   static final int BROKER = 7;
@@ -45,7 +45,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   public final LogDirectories directories;
   public final ReplicaManager replicaManager;
   final LogManager logManager;
-  final AtomicInteger roleRequests = new AtomicInteger();
+  final AtomicInteger leaderAndIsrRequests = new AtomicInteger();
   public final ReplicaAlterLogDirsManager mover;
   final CheckpointWriter checkpoints;
   public final AtomicLong moveBytesPerSecond = new AtomicLong(Long.MAX_VALUE);
@@ -55,7 +55,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   private final Lane moverLane;
 
   public ReplicaManagerFixture(List<Path> dirs, Map<String, String> topicConfig) {
-    this(dirs, topicConfig, ReplicationContext.STANDALONE);
+    this(dirs, topicConfig, TestReplicas.STANDALONE);
   }
 
   ReplicaManagerFixture(
@@ -89,7 +89,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
             table,
             context,
             mover,
-            roleRequests::incrementAndGet);
+            leaderAndIsrRequests::incrementAndGet);
     directories.onOffline(offline::add);
   }
 
@@ -177,7 +177,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
     return LogContents.values(find(partition).view());
   }
 
-  /** Runs a task on the lane that owns {@link #checkpoints}. */
+  /** Runs a task on the lane that owns {@link #checkpoints}, which the mover shares. */
   void onCheckpointLane(Runnable task) {
     moverLane.execute(task);
   }

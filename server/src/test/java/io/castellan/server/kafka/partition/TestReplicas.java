@@ -1,10 +1,33 @@
 package io.castellan.server.kafka.partition;
 
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.TestLogConfigs;
+import io.castellan.server.kafka.replication.core.IsrEligibility;
 import io.castellan.server.lane.LaneGroup;
 
 /** Opens a replica manager for a broker that has no cluster. */
 public final class TestReplicas {
+  /** The context of a broker that does not replicate. */
+  static final ReplicationContext STANDALONE =
+      new ReplicationContext(
+          30_000,
+          IsrEligibility.ALLOW_ALL,
+          (topicPartition, topicId, change, callback) ->
+              callback.accept(new AlterPartitionResult.Unknown()),
+          new ReplicaFetcherService() {
+            @Override
+            public boolean truncateOnFetch() {
+              return true;
+            }
+
+            @Override
+            public void addPartition(FollowerPartitionProxy follower) {}
+
+            @Override
+            public void onPartitionRemoved(TopicPartition partition, int leader) {}
+          },
+          new ReplicationStats());
+
   private TestReplicas() {}
 
   /** Opens the logs; checkpoints are written on the first of the storage lanes. */
@@ -17,7 +40,7 @@ public final class TestReplicas {
             (topic, overrides) -> TestLogConfigs.with(overrides)),
         new LogManager(directories, lanes, lanes.forHash(0), Runnable::run),
         new PartitionTable(),
-        ReplicationContext.STANDALONE,
+        STANDALONE,
         new ReplicaManager.Listener() {},
         () -> {});
   }

@@ -57,7 +57,7 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
   /**
    * Creates a manager.
    *
-   * @param lane the owning lane, already started, which may block on disk
+   * @param lane the owning lane, which may block on disk; it must be running before {@link #close}
    * @param bytesPerSecond a thread-safe supplier of {@code
    *     replica.alter.log.dirs.io.max.bytes.per.second}, the combined limit for all moves; {@link
    *     Long#MAX_VALUE} for none
