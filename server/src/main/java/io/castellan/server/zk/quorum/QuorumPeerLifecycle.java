@@ -174,7 +174,7 @@ final class QuorumPeerLifecycle {
     LeaderRole leaderRole = roleFactory.newLeader(diskState);
     leaderRole.setElectionView(electionDriver::historyEpoch, electionDriver::wasLookingSince);
     ensemble.setRole(leaderRole);
-    ensemble.execute(leaderRole.begin(lane.clock().wallClockMs()));
+    ensemble.execute(leaderRole.begin(nowMs(), lane.clock().wallClockMs()));
     connections.setAcceptMode(ZabConnectionManager.AcceptMode.ACCEPTING);
   }
 

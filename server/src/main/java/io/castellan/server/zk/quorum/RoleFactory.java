@@ -1,5 +1,6 @@
 package io.castellan.server.zk.quorum;
 
+import io.castellan.server.zk.zab.LearnerSync;
 import io.castellan.server.config.LocalSessions;
 import io.castellan.server.config.ZooRoles;
 import io.castellan.server.lane.Lane;
@@ -44,7 +45,6 @@ final class RoleFactory {
   }
 
   LeaderRole newLeader(PeerDiskState diskState) {
-    Lane lane = ensemble.lane();
     ensemble.sessions().collectTouches(false);
     return new LeaderRole(
         diskState,
@@ -53,9 +53,8 @@ final class RoleFactory {
         ensemble.tree(),
         committedLog,
         new LeaderSessionTrackerAdapter(
-            ensemble.sessions(), lane.clock(), this::mayBeRemoteLocalSession),
-        planners,
-        lane.clock().monotonicMs());
+            ensemble.sessions(), ensemble.lane().clock(), this::mayBeRemoteLocalSession),
+        planners);
   }
 
   /**
@@ -71,11 +70,7 @@ final class RoleFactory {
     ensemble.sessions().collectTouches(true);
     FollowerRole follower =
         new FollowerRole(
-            diskState,
-            config.timeouts(),
-            committedLog,
-            ensemble.tree().image().rules(),
-            new LearnerReconfigHandler(config.quorumConfig(), config.serverId(), leader),
+            newSync(diskState, leader), config.timeouts(),
             ensemble.sessions()::drainTouched,
             ensemble.lane().clock().monotonicMs());
     if (roleConfig.observerMasterPort() > 0) {
@@ -88,16 +83,16 @@ final class RoleFactory {
     ensemble.sessions().collectTouches(true);
     ObserverRole observer =
         new ObserverRole(
-            diskState,
-            config.timeouts(),
-            committedLog,
-            ensemble.tree().image().rules(),
-            new LearnerReconfigHandler(config.quorumConfig(), config.serverId(), leader),
+            newSync(diskState, leader), config.timeouts(),
             ensemble.sessions()::drainTouched,
             ensemble.lane().clock().monotonicMs());
     if (!roleConfig.observerLogs()) {
       observer.disableTxnLog();
     }
     return observer;
+  }
+
+  private LearnerSync newSync(PeerDiskState diskState, long leader) {
+    return new LearnerSync(diskState, committedLog, ensemble.tree().image().rules(), new LearnerReconfigHandler(config.quorumConfig(), config.serverId(), leader));
   }
 }

@@ -38,22 +38,19 @@ public final class FollowerRole implements ZabRole {
   /**
    * Creates the role.
    *
+   * @param sync a sync that has not begun
    * @param clients supplies the local sessions to report in ping responses
    * @param nowMs the monotonic clock
    */
   public FollowerRole(
-      PeerDiskState diskState,
-      QuorumTimeouts timeouts,
-      CommittedLog committedLog,
-      DataTreeOptions rules,
-      LearnerReconfigHandler reconfigHandler,
+      LearnerSync sync, QuorumTimeouts timeouts,
       TouchedSessionSource clients,
       long nowMs) {
-    this.sync = new LearnerSync(diskState, false, committedLog, rules, reconfigHandler);
-    this.reconfigHandler = reconfigHandler;
+    this.sync = sync;
+    this.reconfigHandler = sync.reconfigHandler();
     this.link = new LearnerToLeaderLink(timeouts, () -> touchedSessions(clients), nowMs);
     this.timeouts = timeouts;
-    this.committedLog = committedLog;
+    this.committedLog = sync.committedLog();
   }
 
   /** Makes this follower accept observers on behalf of its leader. */
@@ -79,7 +76,7 @@ public final class FollowerRole implements ZabRole {
 
   /** Starts discovery once the connection to the leader is open. */
   public List<ZabStep> begin() {
-    return sync.begin();
+    return sync.begin(/* observer= */ false);
   }
 
   @Override

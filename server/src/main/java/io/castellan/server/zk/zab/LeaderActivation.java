@@ -23,11 +23,9 @@ final class LeaderActivation {
 
   private final PeerDiskState diskState;
   private final ZabLeaderConfig config;
-  private final ZnodeTree tree;
   private final EpochNegotiator epochNegotiator;
   private final LearnerTable learners;
   private final LeaderReconfigHandler quorumConfig;
-  private final OutstandingProposals proposals;
   private final LearnerSyncSender syncSender;
   private final LeaderBroadcast broadcast;
   private final Set<Long> synced = new HashSet<>();
@@ -41,27 +39,22 @@ final class LeaderActivation {
   LeaderActivation(
       PeerDiskState diskState,
       ZabLeaderConfig config,
-      ZnodeTree tree,
       LearnerTable learners,
       LeaderReconfigHandler quorumConfig,
-      OutstandingProposals proposals,
       LearnerSyncSender syncSender,
-      LeaderBroadcast broadcast,
-      long nowMs) {
+      LeaderBroadcast broadcast) {
     this.diskState = diskState;
     this.config = config;
-    this.tree = tree;
     this.epochNegotiator = new EpochNegotiator(quorumConfig.quorumVerifier());
     this.learners = learners;
     this.quorumConfig = quorumConfig;
-    this.proposals = proposals;
     this.syncSender = syncSender;
     this.broadcast = broadcast;
-    this.phaseStartMs = nowMs;
-    this.lastProgressMs = nowMs;
   }
 
   void begin(long nowMs, List<ZabStep> steps) {
+    phaseStartMs = nowMs;
+    lastProgressMs = nowMs;
     recordAcceptedEpoch(diskState.serverId(), diskState.acceptedEpoch(), nowMs, steps);
   }
 
@@ -266,7 +259,6 @@ final class LeaderActivation {
       return;
     }
     boolean remainsLeader = quorumConfig.activate(steps);
-    quorumConfig.publishConfig(tree);
     phase = ZabPhase.BROADCAST;
     phaseStartMs = nowMs;
     broadcast.begin(Zxid.first(epoch()));
@@ -308,7 +300,7 @@ final class LeaderActivation {
   void removeLearner(long connection) {
     ConnectedLearner removed = learners.remove(connection);
     if (removed != null) {
-      proposals.clearAcks(removed.serverId);
+      broadcast.onLearnerRemoved(removed.serverId);
       if (!isEstablished()) {
         synced.remove(removed.serverId);
       }

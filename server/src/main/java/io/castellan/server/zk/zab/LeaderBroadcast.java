@@ -25,7 +25,7 @@ final class LeaderBroadcast {
   private final SessionOwners owners;
   private final TxnPlanner planner;
   private final LeaderReconfigHandler quorumConfig;
-  private final OutstandingProposals proposals;
+  private final OutstandingProposals proposals = new OutstandingProposals();
   private final LearnerTable learners;
 
   /** Connections with a pending sync request, keyed by the zxid whose commit completes it. */
@@ -37,7 +37,7 @@ final class LeaderBroadcast {
   /**
    * Creates the broadcast state for a new leader.
    *
-   * @param lastZxid the last zxid of the leader's initial history
+   * @param tree the data tree, with the leader's whole history applied
    */
   LeaderBroadcast(
       ZnodeTree tree,
@@ -45,9 +45,7 @@ final class LeaderBroadcast {
       LeaderSessionTracker sessions,
       Function<SessionValidator, TxnPlanner> planners,
       LeaderReconfigHandler quorumConfig,
-      OutstandingProposals proposals,
-      LearnerTable learners,
-      long lastZxid) {
+      LearnerTable learners) {
     this.tree = tree;
     this.committedLog = committedLog;
     this.sessions = sessions;
@@ -55,14 +53,14 @@ final class LeaderBroadcast {
     this.planner = planners.apply(owners);
     planner.setReconfigValidator(quorumConfig);
     this.quorumConfig = quorumConfig;
-    this.proposals = proposals;
     this.learners = learners;
     this.pending = new OutstandingChanges(tree);
-    this.lastZxid = lastZxid;
+    this.lastZxid = tree.lastZxid();
   }
 
-  /** Starts the broadcast phase. The whole history must already be applied to the tree. */
+  /** Starts the broadcast phase and publishes the active config in the tree. The whole history must already be applied to the tree. */
   void begin(long firstZxid) {
+    quorumConfig.publishConfig(tree);
     pending = new OutstandingChanges(tree);
     lastZxid = firstZxid;
   }
@@ -70,6 +68,16 @@ final class LeaderBroadcast {
   /** Resets the pending changes after the tree was replaced. No proposal may be outstanding. */
   void onTreeReplaced() {
     pending = new OutstandingChanges(tree);
+  }
+
+  /** Discards the ACKs of a learner that has disconnected. */
+  void onLearnerRemoved(long serverId) {
+    proposals.clearAcks(serverId);
+  }
+
+  /** Returns the proposals that are not yet committed. */
+  OutstandingProposals proposals() {
+    return proposals;
   }
 
   /** Returns the last proposed zxid. */

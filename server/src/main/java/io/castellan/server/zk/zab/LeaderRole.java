@@ -22,9 +22,8 @@ public final class LeaderRole implements ZabRole {
   private final ZabLeaderConfig config;
   private final ZnodeTree tree;
   private final LeaderSessionTracker sessions;
-  private final LearnerTable learners = new LearnerTable();
+  private final LearnerTable learners;
   private final LeaderReconfigHandler quorumConfig;
-  private final OutstandingProposals proposals = new OutstandingProposals();
   private final LeaderBroadcast broadcast;
   private final LeaderActivation activation;
   private final QuorumLivenessCheck livenessCheck;
@@ -35,7 +34,6 @@ public final class LeaderRole implements ZabRole {
    *
    * @param tree the data tree, with the whole transaction log applied
    * @param planners creates the planner, given this role's session check
-   * @param nowMs the monotonic clock
    */
   public LeaderRole(
       PeerDiskState diskState,
@@ -44,13 +42,12 @@ public final class LeaderRole implements ZabRole {
       ZnodeTree tree,
       CommittedLog committedLog,
       LeaderSessionTracker sessions,
-      Function<SessionValidator, TxnPlanner> planners,
-      long nowMs) {
+      Function<SessionValidator, TxnPlanner> planners) {
     this.serverId = diskState.serverId();
     this.config = config;
     this.tree = tree;
     this.sessions = sessions;
-    this.nowMs = nowMs;
+    this.learners = new LearnerTable(config.syncLimits());
     this.quorumConfig = new LeaderReconfigHandler(quorumConfig, serverId, config, learners);
     this.broadcast =
         new LeaderBroadcast(
@@ -59,13 +56,11 @@ public final class LeaderRole implements ZabRole {
             sessions,
             planners,
             this.quorumConfig,
-            proposals,
-            learners,
-            diskState.lastZxid());
+            learners);
+    OutstandingProposals proposals = broadcast.proposals();
     LearnerSyncSender syncSender =
         new LearnerSyncSender(
             config.forceSnapshotSync(),
-            config.syncLimits(),
             this.quorumConfig::configText,
             tree,
             committedLog,
@@ -75,13 +70,7 @@ public final class LeaderRole implements ZabRole {
         new LeaderActivation(
             diskState,
             config,
-            tree,
-            learners,
-            this.quorumConfig,
-            proposals,
-            syncSender,
-            broadcast,
-            nowMs);
+            learners, this.quorumConfig, syncSender, broadcast);
     this.livenessCheck =
         new QuorumLivenessCheck(
             serverId, config.timeouts(), this.quorumConfig, learners, proposals);
@@ -90,9 +79,11 @@ public final class LeaderRole implements ZabRole {
   /**
    * Starts the discovery phase.
    *
+   * @param nowMs the monotonic clock
    * @param wallClockMs milliseconds since the Unix epoch
    */
-  public List<ZabStep> begin(long wallClockMs) {
+  public List<ZabStep> begin(long nowMs, long wallClockMs) {
+    this.nowMs = nowMs;
     List<ZabStep> steps = new ArrayList<>();
     tree.deleteOrphanedEphemerals();
     quorumConfig.setWallClock(wallClockMs);
@@ -310,7 +301,7 @@ public final class LeaderRole implements ZabRole {
 
   @Override
   public int outstanding() {
-    return proposals.count();
+    return broadcast.proposals().count();
   }
 
   @Override

@@ -22,9 +22,8 @@ import org.jspecify.annotations.Nullable;
  * the new one. ZOOKEEPER-3911, ZOOKEEPER-4643, ZOOKEEPER-4646 and ZOOKEEPER-4785 each result from
  * running one of these steps too early.
  */
-final class LearnerSync {
+public final class LearnerSync {
   private final PeerDiskState diskState;
-  private final boolean observer;
   private final CommittedLog committedLog;
   private final DataTreeOptions rules;
   private final LearnerReconfigHandler reconfigHandler;
@@ -61,21 +60,26 @@ final class LearnerSync {
   /** The last reconfig committed during the sync, if any. */
   private ZabMessage.@Nullable InformAndActivate reconfig;
 
-  LearnerSync(
-      PeerDiskState diskState,
-      boolean observer,
+  public LearnerSync(PeerDiskState diskState,
       CommittedLog committedLog,
       DataTreeOptions rules,
       LearnerReconfigHandler reconfigHandler) {
     this.diskState = diskState;
     this.reconfigHandler = reconfigHandler;
     this.rules = rules;
-    this.observer = observer;
     this.committedLog = committedLog;
     this.lastZxid = diskState.lastZxid();
   }
 
-  List<ZabStep> begin() {
+  CommittedLog committedLog() {
+    return committedLog;
+  }
+
+  LearnerReconfigHandler reconfigHandler() {
+    return reconfigHandler;
+  }
+
+  List<ZabStep> begin(boolean observer) {
     return List.of(
         toLeader(
             new ZabMessage.LearnerInfo(

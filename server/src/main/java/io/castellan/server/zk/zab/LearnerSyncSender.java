@@ -23,7 +23,6 @@ import java.util.function.Supplier;
  */
 final class LearnerSyncSender {
   private final boolean forceSnapshotSync;
-  private final ObserverSyncLimits limits;
   private final Supplier<String> configText;
   private final ZnodeTree tree;
   private final CommittedLog committedLog;
@@ -38,14 +37,12 @@ final class LearnerSyncSender {
    */
   LearnerSyncSender(
       boolean forceSnapshotSync,
-      ObserverSyncLimits limits,
       Supplier<String> configText,
       ZnodeTree tree,
       CommittedLog committedLog,
       OutstandingProposals proposals,
       LearnerTable learners) {
     this.forceSnapshotSync = forceSnapshotSync;
-    this.limits = limits;
     this.configText = configText;
     this.tree = tree;
     this.committedLog = committedLog;
@@ -92,7 +89,7 @@ final class LearnerSyncSender {
       ConnectedLearner learner, LearnerSyncPlan plan, long epoch, List<ZabStep> steps) {
     List<Long> to = List.of(learner.connection);
     if (learner.observer
-        && learners.observersSyncing(plan.kind()) >= limits.limitFor(plan.kind())) {
+        && learners.isAtObserverSyncLimit(plan.kind())) {
       learners.remove(learner.connection);
       steps.add(
           new ZabStep.DropLearner(

@@ -13,8 +13,13 @@ import org.jspecify.annotations.Nullable;
 /** The learners connected to a leader or an observer master. */
 public final class LearnerTable {
   private final Map<Long, ConnectedLearner> byConnection = new LinkedHashMap<>();
+  private final ObserverSyncLimits syncLimits;
   private List<Long> followers = List.of();
   private List<Long> observers = List.of();
+
+  LearnerTable(ObserverSyncLimits syncLimits) {
+    this.syncLimits = syncLimits;
+  }
 
   void add(ConnectedLearner learner) {
     byConnection.put(learner.connection, learner);
@@ -57,15 +62,13 @@ public final class LearnerTable {
     return (int) syncingLearners(snap).count();
   }
 
-  /**
-   * Returns the number of observer syncs in progress in the same category (SNAP or not) as {@code
-   * kind}.
-   */
-  int observersSyncing(LearnerSyncPlan.Kind kind) {
-    return (int)
+  /** Returns whether another observer sync of this category (SNAP or not) would be too many. */
+  boolean isAtObserverSyncLimit(LearnerSyncPlan.Kind kind) {
+    long syncing =
         syncingLearners(kind == LearnerSyncPlan.Kind.SNAP)
             .filter(learner -> learner.observer)
             .count();
+    return syncing >= syncLimits.limitFor(kind);
   }
 
   private Stream<ConnectedLearner> syncingLearners(boolean snap) {

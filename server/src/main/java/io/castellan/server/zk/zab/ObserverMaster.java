@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * route the responses.
  */
 final class ObserverMaster {
-  private final LearnerTable observers = new LearnerTable();
+  private final LearnerTable observers = new LearnerTable(ObserverSyncLimits.DEFAULT);
   private final LearnerSyncSender syncSender;
   private final QuorumTimeouts timeouts;
   private final Deque<Long> syncs = new ArrayDeque<>();
@@ -39,7 +39,6 @@ final class ObserverMaster {
     this.syncSender =
         new LearnerSyncSender(
             false,
-            ObserverSyncLimits.DEFAULT,
             configText,
             tree,
             committedLog,

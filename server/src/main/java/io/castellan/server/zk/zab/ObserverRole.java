@@ -20,21 +20,18 @@ public final class ObserverRole implements ZabRole {
   /**
    * Creates the role.
    *
+   * @param sync a sync that has not begun
    * @param clients supplies the local sessions to report in ping responses
    * @param nowMs the monotonic clock
    */
   public ObserverRole(
-      PeerDiskState diskState,
-      QuorumTimeouts timeouts,
-      CommittedLog committedLog,
-      DataTreeOptions rules,
-      LearnerReconfigHandler reconfigHandler,
+      LearnerSync sync, QuorumTimeouts timeouts,
       TouchedSessionSource clients,
       long nowMs) {
-    this.sync = new LearnerSync(diskState, true, committedLog, rules, reconfigHandler);
-    this.reconfigHandler = reconfigHandler;
+    this.sync = sync;
+    this.reconfigHandler = sync.reconfigHandler();
     this.link = new LearnerToLeaderLink(timeouts, clients, nowMs);
-    this.committedLog = committedLog;
+    this.committedLog = sync.committedLog();
   }
 
   /**
@@ -48,7 +45,7 @@ public final class ObserverRole implements ZabRole {
 
   /** Starts discovery once the connection to the leader is open. */
   public List<ZabStep> begin() {
-    return sync.begin();
+    return sync.begin(/* observer= */ true);
   }
 
   @Override

@@ -28,12 +28,10 @@ class FollowerRoleTest {
 
   private final FollowerRole follower =
       new FollowerRole(
-          new PeerDiskState(1, 0, 0, 0, 0, false),
-          new QuorumTimeouts(2000, 10, 5),
+          new LearnerSync(new PeerDiskState(1, 0, 0, 0, 0, false),
           new CommittedLog(500),
           RULES,
-          new LearnerReconfigHandler(new QuorumConfigState(MEMBERS, MEMBERS, false), 1, 2),
-          Map::of,
+          new LearnerReconfigHandler(new QuorumConfigState(MEMBERS, MEMBERS, false), 1, 2)), new QuorumTimeouts(2000, 10, 5), Map::of,
           0);
 
   private static LoggedTxn txn(long zxid) {
@@ -132,12 +130,10 @@ class FollowerRoleTest {
     QuorumConfigState quorumConfig = new QuorumConfigState(MEMBERS, MEMBERS, true);
     FollowerRole learner =
         new FollowerRole(
-            new PeerDiskState(1, 0, 0, 0, 0, false),
-            new QuorumTimeouts(2000, 10, 5),
+            new LearnerSync(new PeerDiskState(1, 0, 0, 0, 0, false),
             new CommittedLog(500),
             RULES,
-            new LearnerReconfigHandler(quorumConfig, 1, 2),
-            Map::of,
+            new LearnerReconfigHandler(quorumConfig, 1, 2)), new QuorumTimeouts(2000, 10, 5), Map::of,
             0);
     List<ZabStep> steps = new ArrayList<>();
     for (ZabMessage message :

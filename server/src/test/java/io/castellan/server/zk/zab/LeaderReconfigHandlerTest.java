@@ -31,7 +31,7 @@ final class LeaderReconfigHandlerTest {
     Membership last = at(2888, 1);
     LeaderReconfigHandler handler =
         new LeaderReconfigHandler(
-            new QuorumConfigState(last, last, true), SELF, CONFIG, new LearnerTable());
+            new QuorumConfigState(last, last, true), SELF, CONFIG, new LearnerTable(ObserverSyncLimits.DEFAULT));
     String newMembers = "server.1=a:1:2;9,server.2=b:1:2;9,group.1=1:2,weight.1=0,weight.2=0";
 
     assertEquals(
@@ -46,7 +46,7 @@ final class LeaderReconfigHandlerTest {
             new QuorumConfigState(at(2888, 1), at(2889, 2), true),
             SELF,
             CONFIG,
-            new LearnerTable());
+            new LearnerTable(ObserverSyncLimits.DEFAULT));
     LoggedTxn reconfig =
         new LoggedTxn(
             new TxnHeader(7, 1, 2, 0, OpCode.RECONFIG.code()),

@@ -59,9 +59,8 @@ class LeaderRoleTest {
                 new TxnPlanner(
                     new ZkAclChecker(true, AuthSchemeRegistry.DEFAULT),
                     check,
-                    new TxnPlannerConfig(true, true, false, ZooRequestLimits.DEFAULT)),
-            0);
-    leader.begin(0);
+                    new TxnPlannerConfig(true, true, false, ZooRequestLimits.DEFAULT)));
+    leader.begin(0, 0);
     return leader;
   }
 

@@ -28,33 +28,24 @@ record SimulatedRoleFactory(
             new TxnPlanner(
                 new ZkAclChecker(true, AuthSchemeRegistry.DEFAULT),
                 check,
-                new TxnPlannerConfig(true, cluster.reconfigures, false, ZooRequestLimits.DEFAULT)),
-        cluster.simulation.nowMs());
+                new TxnPlannerConfig(true, cluster.reconfigures, false, ZooRequestLimits.DEFAULT)));
   }
 
   FollowerRole newFollower(long leader, DataTreeOptions rules) {
     return new FollowerRole(
-        diskState,
-        SimulatedZabServer.TIMES,
-        committedLog,
-        rules,
-        reconfigHandler(leader),
+        newSync(leader, rules), SimulatedZabServer.TIMES,
         sessions::takeTouchedSessions,
         cluster.simulation.nowMs());
   }
 
   ObserverRole newObserver(long leader, DataTreeOptions rules) {
     return new ObserverRole(
-        diskState,
-        SimulatedZabServer.TIMES,
-        committedLog,
-        rules,
-        reconfigHandler(leader),
+        newSync(leader, rules), SimulatedZabServer.TIMES,
         sessions::takeTouchedSessions,
         cluster.simulation.nowMs());
   }
 
-  private LearnerReconfigHandler reconfigHandler(long leader) {
-    return new LearnerReconfigHandler(quorumConfig, diskState.serverId(), leader);
+  private LearnerSync newSync(long leader, DataTreeOptions rules) {
+ return new LearnerSync(diskState, committedLog, rules, new LearnerReconfigHandler(quorumConfig, diskState.serverId(), leader));
   }
 }

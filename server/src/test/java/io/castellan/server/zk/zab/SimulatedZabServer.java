@@ -255,7 +255,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
         FastLeaderElection current = Objects.requireNonNull(election);
         leaderRole.setElectionView(current::historyEpoch, current::wasLookingSince);
         role = leaderRole;
-        execute(leaderRole.begin(host.nowMs()));
+        execute(leaderRole.begin(simulation.nowMs(), host.nowMs()));
       }
       case FOLLOWING -> {
         peers.connect(leader);
