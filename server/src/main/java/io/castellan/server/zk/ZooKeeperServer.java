@@ -1,14 +1,12 @@
 package io.castellan.server.zk;
 
 import io.castellan.server.config.LocalSessions;
-import io.castellan.server.config.ZooAudit;
 import io.castellan.server.config.ZooAuth;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooEnsemble;
 import io.castellan.server.config.ZooLimits;
 import io.castellan.server.config.ZooNodeKinds;
 import io.castellan.server.config.ZooRequestLimits;
-import io.castellan.server.config.ZooRoles;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.CloseStack;
@@ -32,10 +30,13 @@ import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.pipeline.GroupCommitPolicy;
 import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
 import io.castellan.server.zk.pipeline.QuorumChannelSecurity;
-import io.castellan.server.zk.pipeline.SessionCloseListener;
 import io.castellan.server.zk.pipeline.SnapshotScheduler;
 import io.castellan.server.zk.pipeline.SnapshotTrigger;
+import io.castellan.server.zk.pipeline.TxnLogAppender;
+import io.castellan.server.zk.quorum.PeerDiskStateManager;
 import io.castellan.server.zk.quorum.QuorumPeer;
+import io.castellan.server.zk.quorum.QuorumPeerConfig;
+import io.castellan.server.zk.quorum.RoleFactory;
 import io.castellan.server.zk.request.IdleConnectionReaper;
 import io.castellan.server.zk.request.ZkClientPolicy;
 import io.castellan.server.zk.request.ZkClientRegistry;
@@ -43,10 +44,11 @@ import io.castellan.server.zk.request.handler.ZkHandlerRegistry;
 import io.castellan.server.zk.session.SessionIdGenerator;
 import io.castellan.server.zk.session.SessionTracker;
 import io.castellan.server.zk.store.DeletedFileMonitor;
+import io.castellan.server.zk.store.QuorumPeerStore;
 import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.DataTreeOptions;
-import io.castellan.server.zk.tree.ZnodeChange;
 import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.txn.SessionValidator;
 import io.castellan.server.zk.txn.TxnPlanner;
 import io.castellan.server.zk.txn.TxnPlannerConfig;
 import io.castellan.server.zk.zab.CommittedLog;
@@ -63,13 +65,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A ZooKeeper server, either standalone or a member of an ensemble. It opens the data directories,
- * replays the transaction log, and serves clients until it is closed.
+ * replays the transaction log, and serves clients until it is closed. {@link #startComponents}
+ * lists the phases of the start.
  *
  * <p>It may be started and closed by different threads, but not concurrently.
  */
@@ -84,19 +88,64 @@ public final class ZooKeeperServer implements AutoCloseable {
   private static final int LANE_CAPACITY = 1 << 20;
   private static final int KIB = 1024;
 
+  private final ZooCfg config;
+  private final NetworkTransport transport;
+  private final Clock clock;
+  private final BiConsumer<Lane, Throwable> onFailure;
+  private final ZooKeeperMetrics metrics = new ZooKeeperMetrics();
+
   /** The client listener and JMX. Closed first, so that no request reaches a closed component. */
   private final CloseStack endpoints = new CloseStack();
 
   private final CloseStack resources = new CloseStack();
 
   /** The lanes that use the data directories. */
-  private final List<Lane> lanes = new ArrayList<>();
+  private final List<Lane> storageLanes = new ArrayList<>();
 
   private @Nullable ZkListener listener;
   private @Nullable ZkAdminServices adminServices;
   private @Nullable AuditLog audit;
 
-  private ZooKeeperServer() {}
+  /**
+   * The recovered data.
+   *
+   * @param committedLog the last transactions replayed; empty on a standalone server
+   */
+  private record Storage(
+      ZkDataDirectories directories, ZnodeTree tree, CommittedLog committedLog) {}
+
+  /** The lanes that every server runs. */
+  private record Lanes(Lane snapshot, Lane txnLog, Lane ensemble, Lane admin) {
+    void start() {
+      admin.start();
+      snapshot.start();
+      txnLog.start();
+      ensemble.start();
+    }
+  }
+
+  /**
+   * The components that take a request from a client to the log and the tree.
+   *
+   * @param planners creates a transaction planner, given a role's session check
+   */
+  private record Pipeline(
+      EnsembleDriver ensemble,
+      ZkClientRegistry clients,
+      SnapshotScheduler snapshots,
+      ZkAclChecker acls,
+      Function<SessionValidator, TxnPlanner> planners) {}
+
+  private ZooKeeperServer(
+      ZooCfg config,
+      NetworkTransport transport,
+      Clock clock,
+      BiConsumer<Lane, Throwable> onFailure) {
+    this.config = config;
+    this.transport = transport;
+    this.clock = clock;
+    this.onFailure = onFailure;
+  }
 
   /**
    * Starts a server, which accepts client connections by the time this method returns.
@@ -111,9 +160,9 @@ public final class ZooKeeperServer implements AutoCloseable {
   public static ZooKeeperServer start(
       ZooCfg config, NetworkTransport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure)
       throws IOException {
-    ZooKeeperServer server = new ZooKeeperServer();
+    ZooKeeperServer server = new ZooKeeperServer(config, transport, clock, onFailure);
     try {
-      server.open(config, transport, clock, onFailure);
+      server.startComponents();
       server.auditServerStart(true);
       return server;
     } catch (IOException | RuntimeException e) {
@@ -123,25 +172,62 @@ public final class ZooKeeperServer implements AutoCloseable {
     }
   }
 
-  private void open(
-      ZooCfg config, NetworkTransport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure)
-      throws IOException {
-    openAudit(config.audit(), clock, onFailure);
-    ZooKeeperMetrics metrics = new ZooKeeperMetrics();
+  /** Runs the phases of the start. Each close stack closes in the reverse of this order. */
+  private void startComponents() throws IOException {
+    openAudit();
     ZkSaslAuthenticator sasl = ZkSaslAuthenticator.open(config.auth());
     ZooRequestLimits requestLimits =
         ZooRequestLimits.of(config.limits().maxRequestBytes(), System::getProperty);
-    bind(config, transport);
-    var disk = config.disk();
+    bindClientPorts();
+
+    // Storage and the request pipeline.
+    Storage storage = recoverStorage();
+    Lanes lanes = createLanes();
+    Pipeline pipeline = createPipeline(storage, lanes, requestLimits);
+
+    // Quorum: the peer is created before the lanes start, but joins the ensemble last.
+    ZooEnsemble ensembleConfig = config.ensemble();
+    QuorumPeer peer = null;
+    if (ensembleConfig == null) {
+      pipeline.snapshots().take(pipeline.ensemble().snapshotImage());
+    } else {
+      peer = createQuorumPeer(ensembleConfig, storage, lanes, pipeline);
+    }
+
+    // Background work: session expiry, maintenance and the pause monitor.
+    scheduleMaintenance(storage.directories(), lanes, pipeline);
+    AdminContext admin = createAdminContext(storage.directories(), lanes, pipeline);
+    ZkAdminServices services = resources.add(new ZkAdminServices(admin, transport));
+    services.startPauseMonitor(config.monitoring(), clock, onFailure);
+    DataTreeOptions treeOptions = storage.tree().image().rules();
+    lanes.start();
+
+    // Network: serve clients.
+    serveClients(admin, sasl);
+
+    // Administration: the AdminServer, Prometheus and JMX.
+    services.startAdminServer(
+        config, pipeline.acls(), storage.directories(), () -> new ZnodeTree(treeOptions));
+    services.startPrometheus(config.monitoring());
+    registerMBeans(admin, lanes.admin());
+    adminServices = services;
+
+    if (peer != null && ensembleConfig != null) {
+      joinEnsemble(peer, ensembleConfig, lanes);
+    }
+  }
+
+  /** Locks the data directories, loads the newest snapshot and replays the transaction log. */
+  private Storage recoverStorage() {
     ZooNodeKinds kinds = config.nodeKinds();
-    DataTreeOptions rules =
-        new DataTreeOptions(disk.digest(), kinds.timeToLive(), kinds.timeToLiveOf353());
-    ZnodeTree tree = new ZnodeTree(rules);
+    ZnodeTree tree =
+        new ZnodeTree(
+            new DataTreeOptions(
+                config.disk().digest(), kinds.timeToLive(), kinds.timeToLiveOf353()));
     ZkDataDirectories directories =
         resources.addUnlessInUse(
-            ZkDataDirectories.open(disk, clock, metrics), this::hasRunningLane);
+            ZkDataDirectories.open(config.disk(), clock, metrics), this::hasRunningLane);
     ZooEnsemble ensembleConfig = config.ensemble();
-    ZooRoles roles = config.roles();
     CommittedLog committedLog =
         new CommittedLog(ensembleConfig == null ? 0 : ensembleConfig.commitLogCount());
     if (ensembleConfig == null) {
@@ -154,132 +240,156 @@ public final class ZooKeeperServer implements AutoCloseable {
     // Runs at shutdown, after the lanes have stopped.
     resources.addUnlessInUse(
         () -> directories.snapshotIfFilesAreMissing(tree), this::hasRunningLane);
-    Lane snapshotLane = newLane("zk-snapshot", clock, onFailure);
-    Lane logLane = newLane("zk-txnlog", clock, onFailure);
-    Lane lane = newLane("zk-ensemble", clock, onFailure);
-    Lane adminLane = newLane("zk-admin", clock, onFailure);
+    return new Storage(directories, tree, committedLog);
+  }
 
+  /** Creates the lanes without starting them. They close in reverse, which is pipeline order. */
+  private Lanes createLanes() {
+    Lane snapshot = newLane("zk-snapshot");
+    Lane txnLog = newLane("zk-txnlog");
+    Lane ensemble = newLane("zk-ensemble");
+    Lane admin = newLane("zk-admin");
+    return new Lanes(snapshot, txnLog, ensemble, admin);
+  }
+
+  /** Creates the pipeline in the standalone role, which a quorum peer replaces. */
+  private Pipeline createPipeline(Storage storage, Lanes lanes, ZooRequestLimits requestLimits) {
     SessionTracker sessions = new SessionTracker(config.sessions().tickTimeMs());
     ZkAclChecker acls =
         new ZkAclChecker(config.auth().skipAcl(), AuthSchemeFactory.of(config.auth()));
-    TxnPlannerConfig plannerSettings =
+    TxnPlannerConfig plannerConfig =
         new TxnPlannerConfig(
-            disk.closeSessionTxn(),
+            config.disk().closeSessionTxn(),
             config.writes().reconfigEnabled(),
             config.writes().enforceQuota(),
             requestLimits);
-    TxnPlanner planner =
-        new TxnPlanner(acls, session -> EnsembleDriver.check(sessions, session), plannerSettings);
+    Function<SessionValidator, TxnPlanner> planners =
+        check -> new TxnPlanner(acls, check, plannerConfig);
+    StandaloneRole role =
+        new StandaloneRole(
+            planners.apply(session -> EnsembleDriver.check(sessions, session)),
+            storage.tree(),
+            new LeaderSessionTrackerAdapter(sessions, clock));
     SnapshotScheduler snapshots =
         new SnapshotScheduler(
-            snapshotLane,
-            image -> directories.writeSnapshot(image, snapshotLane::hasPendingWork),
+            lanes.snapshot(),
+            image -> storage.directories().writeSnapshot(image, lanes.snapshot()::hasPendingWork),
             metrics.store());
-    SessionCloseNotifier sessionCloseNotifier = new SessionCloseNotifier();
+    TxnLogAppender appender = createAppender(storage.directories(), lanes.txnLog());
     EnsembleDriver ensemble =
         new EnsembleDriver(
-            lane,
-            logLane,
-            tree,
-            sessions,
-            new StandaloneRole(planner, tree, new LeaderSessionTrackerAdapter(sessions, clock)),
-            directories.log(),
-            new SnapshotTrigger(
-                disk.snapCount(),
-                disk.snapSizeLimitKib() * KIB,
-                limit -> ThreadLocalRandom.current().nextLong(limit)),
-            new GroupCommitPolicy(config.flush()),
-            snapshots,
-            sessionCloseNotifier,
-            metrics);
+            lanes.ensemble(), storage.tree(), sessions, role, appender, snapshots, metrics);
+    ZkClientRegistry clients = createClientRegistry(ensemble, acls, requestLimits);
+    ensemble.setClients(clients);
+    return new Pipeline(ensemble, clients, snapshots, acls, planners);
+  }
+
+  private TxnLogAppender createAppender(ZkDataDirectories directories, Lane txnLogLane) {
+    SnapshotTrigger trigger =
+        new SnapshotTrigger(
+            config.disk().snapCount(),
+            config.disk().snapSizeLimitKib() * KIB,
+            limit -> ThreadLocalRandom.current().nextLong(limit));
+    return new TxnLogAppender(
+        txnLogLane,
+        directories.log(),
+        trigger,
+        new GroupCommitPolicy(config.flush()),
+        metrics.log());
+  }
+
+  private ZkClientRegistry createClientRegistry(
+      EnsembleDriver ensemble, ZkAclChecker acls, ZooRequestLimits requestLimits) {
+    ZooEnsemble ensembleConfig = config.ensemble();
+    ZooAuth.Required required = config.auth().required();
+    ZkClientPolicy policy =
+        new ZkClientPolicy(
+            config.sessions().minTimeoutMs(),
+            config.sessions().maxTimeoutMs(),
+            config.limits().sessionlessTimeoutMs(),
+            acls,
+            required.enabled() ? required.schemes() : List.of(),
+            config.limits().throttle(),
+            ensembleConfig == null ? LocalSessions.OFF : config.roles().localSessions(),
+            requestLimits);
+    long serverId = ensembleConfig == null ? STANDALONE_SERVER_ID : ensembleConfig.own().id();
     ZkClientRegistry clients =
         new ZkClientRegistry(
-            ensemble,
-            clientSettings(
-                config,
-                acls,
-                ensembleConfig == null ? LocalSessions.OFF : roles.localSessions(),
-                requestLimits),
-            new SessionIdGenerator(
-                ensembleConfig == null ? STANDALONE_SERVER_ID : ensembleConfig.own().id(),
-                clock.wallClockMs()));
-    sessionCloseNotifier.clients = clients;
-    sessionCloseNotifier.audit = audit;
+            ensemble, policy, new SessionIdGenerator(serverId, clock.wallClockMs()));
     if (audit != null) {
       clients.audit(audit);
     }
+    return clients;
+  }
 
-    QuorumPeer peer = null;
-    if (ensembleConfig == null) {
-      snapshots.take(ensemble.snapshotImage());
-    } else {
-      peer =
-          resources.add(
-              new QuorumPeer(
-                  ensemble,
-                  snapshotLane,
-                  historyLane(clock, onFailure),
-                  QuorumPeerSettingsFactory.of(config, ensembleConfig),
-                  roles,
-                  directories.quorumPeerStore(roles.snapshotSizeFactor()),
-                  committedLog,
-                  check -> new TxnPlanner(acls, check, plannerSettings),
-                  clients::abortAll,
-                  new QuorumMetrics(metrics.registry()),
-                  resources
-                      .add(NetworkTransport.open("zk-quorum", 1))
-                      .withSecurity(
-                          QuorumChannelSecurity.of(
-                              config.tls().quorum(),
-                              config.auth().betweenServers(),
-                              ensembleConfig.membership()))));
-    }
+  /** Creates the peer, which binds no port until {@link #joinEnsemble}. */
+  private QuorumPeer createQuorumPeer(
+      ZooEnsemble ensembleConfig, Storage storage, Lanes lanes, Pipeline pipeline)
+      throws IOException {
+    // Reads the transaction log for learner sync, so that those reads block no other lane.
+    Lane historyLane = newLane("zk-history");
+    historyLane.start();
+    QuorumPeerConfig peerConfig = QuorumPeerConfigFactory.of(config, ensembleConfig);
+    QuorumPeerStore store = storage.directories().quorumPeerStore();
+    QuorumMetrics quorumMetrics = new QuorumMetrics(metrics.registry());
+    NetworkTransport quorumTransport =
+        resources
+            .add(NetworkTransport.open("zk-quorum", 1))
+            .withSecurity(
+                QuorumChannelSecurity.of(
+                    config.tls().quorum(),
+                    config.auth().betweenServers(),
+                    ensembleConfig.membership()));
+    EnsembleDriver ensemble = pipeline.ensemble();
+    return resources.add(
+        new QuorumPeer(
+            ensemble,
+            peerConfig,
+            new PeerDiskStateManager(ensemble, lanes.snapshot(), store),
+            historyLane,
+            new RoleFactory(ensemble, peerConfig, storage.committedLog(), pipeline.planners()),
+            quorumMetrics,
+            quorumTransport));
+  }
+
+  /** Queues the periodic tasks, which begin when the lanes start. */
+  private void scheduleMaintenance(ZkDataDirectories directories, Lanes lanes, Pipeline pipeline) {
+    EnsembleDriver ensemble = pipeline.ensemble();
+    Lane lane = lanes.ensemble();
     lane.execute(ensemble::start);
-    ContainerManagerConfig containerSettings =
+    ZooNodeKinds kinds = config.nodeKinds();
+    ContainerManagerConfig containerConfig =
         new ContainerManagerConfig(
             kinds.checkIntervalMs(), kinds.maxPerMinute(), kinds.maxNeverUsedMs());
-    lane.execute(new ContainerManager(ensemble, containerSettings)::start);
-    if (peer != null) {
-      lane.execute(new IdleConnectionReaper(clients, config.sessions().tickTimeMs())::start);
+    lane.execute(new ContainerManager(ensemble, containerConfig)::start);
+    if (!ensemble.isStandalone()) {
+      lane.execute(
+          new IdleConnectionReaper(pipeline.clients(), config.sessions().tickTimeMs())::start);
     }
-    directories.schedulePurge(snapshotLane, config.purge());
-    directories.enableLogPreallocation(snapshotLane);
-    logLane.execute(
+    directories.schedulePurge(lanes.snapshot(), config.purge());
+    directories.enableLogPreallocation(lanes.snapshot());
+    DeletedFileMonitor deletedFiles =
         new DeletedFileMonitor(
-                directories, logLane, () -> lane.execute(ensemble::takeSnapshotIfIdle))
-            ::start);
-    AdminContext admin =
-        AdminContext.of(
-            adminLane,
-            clients,
-            ensemble,
-            snapshots,
-            metrics,
-            configSummary(
-                config, ensembleConfig == null ? 0 : ensembleConfig.own().id(), directories));
-    ZkAdminServices adminServices = resources.add(new ZkAdminServices(admin, transport));
-    adminServices.startPauseMonitor(config.monitoring(), clock, onFailure);
-    adminLane.start();
-    snapshotLane.start();
-    logLane.start();
-    lane.start();
-    serve(config, admin, sasl);
-    adminServices.startAdminServer(config, acls, directories, () -> new ZnodeTree(rules));
-    adminServices.startPrometheus(config.monitoring());
-    endpoints
-        .add(
-            new ZkMBeanRegistrar(
-                adminLane,
-                admin,
-                config,
-                ensembleConfig == null
-                    ? null
-                    : QuorumPeerJmxConfig.of(config, ensembleConfig.own().id())))
-        .start();
-    this.adminServices = adminServices;
-    if (peer != null && ensembleConfig != null) {
-      joinEnsemble(peer, ensembleConfig, lane, adminLane);
-    }
+            directories, lanes.txnLog(), () -> lane.execute(ensemble::takeSnapshotIfIdle));
+    lanes.txnLog().execute(deletedFiles::start);
+  }
+
+  private AdminContext createAdminContext(
+      ZkDataDirectories directories, Lanes lanes, Pipeline pipeline) {
+    return AdminContext.of(
+        lanes.admin(),
+        pipeline.clients(),
+        pipeline.ensemble(),
+        pipeline.snapshots(),
+        metrics,
+        configSummary(directories));
+  }
+
+  private void registerMBeans(AdminContext admin, Lane adminLane) {
+    ZooEnsemble ensembleConfig = config.ensemble();
+    QuorumPeerJmxConfig peerConfig =
+        ensembleConfig == null ? null : QuorumPeerJmxConfig.of(config, ensembleConfig.own().id());
+    endpoints.add(new ZkMBeanRegistrar(adminLane, admin, config, peerConfig)).start();
   }
 
   /**
@@ -287,10 +397,12 @@ public final class ZooKeeperServer implements AutoCloseable {
    * for the server's own host name to resolve, and an orchestrator may publish a new container's
    * name only after a health check on the client port has succeeded.
    */
-  private void joinEnsemble(QuorumPeer peer, ZooEnsemble ensembleConfig, Lane lane, Lane adminLane)
+  private void joinEnsemble(QuorumPeer peer, ZooEnsemble ensembleConfig, Lanes lanes)
       throws IOException {
     peer.open(ensembleConfig.own(), ensembleConfig.bindRetries());
     ZkListener ports = boundListener();
+    Lane lane = lanes.ensemble();
+    Lane adminLane = lanes.admin();
     lane.execute(
         () -> {
           peer.onLocalServerLine(
@@ -305,21 +417,11 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   /**
-   * Starts the lane that reads the transaction log for learner sync, so that those reads block no
-   * other lane.
-   */
-  private Lane historyLane(Clock clock, BiConsumer<Lane, Throwable> onFailure) {
-    Lane lane = newLane("zk-history", clock, onFailure);
-    lane.start();
-    return lane;
-  }
-
-  /**
    * Opens the audit log. It is opened first so that it closes last, after every component that
    * writes to it.
    */
-  private void openAudit(ZooAudit config, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
-    if (config.enabled()) {
+  private void openAudit() {
+    if (config.audit().enabled()) {
       Lane writer = resources.add(new Lane("zk-audit", LANE_CAPACITY, clock, onFailure));
       audit = new AuditLog(writer, System.getProperty("user.name", ""));
       writer.start();
@@ -336,7 +438,7 @@ public final class ZooKeeperServer implements AutoCloseable {
    * Binds the client ports. This must happen before the transaction log is opened, because a server
    * that still holds the port may still be writing to the log.
    */
-  private void bind(ZooCfg config, NetworkTransport transport) throws IOException {
+  private void bindClientPorts() throws IOException {
     Listener.SocketOptions socket =
         new Listener.SocketOptions(
             config.listener().backlog(), -1, -1, config.listener().tcpKeepAlive());
@@ -346,7 +448,7 @@ public final class ZooKeeperServer implements AutoCloseable {
                 transport, ClientPortConfig.of(config), socket, config.limits().maxRequestBytes()));
   }
 
-  private void serve(ZooCfg config, AdminContext admin, ZkSaslAuthenticator sasl) {
+  private void serveClients(AdminContext admin, ZkSaslAuthenticator sasl) {
     ZkClientRegistry clients = admin.clients();
     EnsembleDriver ensemble = admin.ensemble();
     ZooLimits limits = config.limits();
@@ -393,8 +495,7 @@ public final class ZooKeeperServer implements AutoCloseable {
         ensemble.tree().sessions().size());
   }
 
-  private static ZkConfigSummary configSummary(
-      ZooCfg config, long serverId, ZkDataDirectories directories) {
+  private ZkConfigSummary configSummary(ZkDataDirectories directories) {
     ZooEnsemble ensemble = config.ensemble();
     return new ZkConfigSummary(
         config.listener().port(),
@@ -406,7 +507,7 @@ public final class ZooKeeperServer implements AutoCloseable {
         config.sessions().minTimeoutMs(),
         config.sessions().maxTimeoutMs(),
         config.listener().backlog(),
-        serverId,
+        ensemble == null ? 0 : ensemble.own().id(),
         ensemble == null
             ? null
             : new EnsembleConfigSummary(
@@ -417,26 +518,9 @@ public final class ZooKeeperServer implements AutoCloseable {
         config.text());
   }
 
-  private static ZkClientPolicy clientSettings(
-      ZooCfg config,
-      ZkAclChecker acls,
-      LocalSessions localSessions,
-      ZooRequestLimits requestLimits) {
-    ZooAuth.Required required = config.auth().required();
-    return new ZkClientPolicy(
-        config.sessions().minTimeoutMs(),
-        config.sessions().maxTimeoutMs(),
-        config.limits().sessionlessTimeoutMs(),
-        acls,
-        required.enabled() ? required.schemes() : List.of(),
-        config.limits().throttle(),
-        localSessions,
-        requestLimits);
-  }
-
-  private Lane newLane(String name, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
+  private Lane newLane(String name) {
     Lane lane = resources.add(new Lane(name, LANE_CAPACITY, clock, onFailure));
-    lanes.add(lane);
+    storageLanes.add(lane);
     return lane;
   }
 
@@ -498,25 +582,6 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   private boolean hasRunningLane() {
-    return !lanes.stream().allMatch(Lane::isTerminated);
-  }
-
-  /**
-   * Forwards session closes to the audit log and the client registry. The fields are set later
-   * because the registry is created after the request pipeline that calls this listener.
-   */
-  private static final class SessionCloseNotifier implements SessionCloseListener {
-    private @Nullable ZkClientRegistry clients;
-    private @Nullable AuditLog audit;
-
-    @Override
-    public void onSessionClosed(long sessionId, List<ZnodeChange> changes) {
-      if (audit != null) {
-        audit.onSessionClosed(sessionId, changes);
-      }
-      if (clients != null) {
-        clients.onSessionClosed(sessionId);
-      }
-    }
+    return !storageLanes.stream().allMatch(Lane::isTerminated);
   }
 }

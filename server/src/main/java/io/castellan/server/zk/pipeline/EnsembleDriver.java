@@ -43,7 +43,6 @@ public final class EnsembleDriver {
   private final TxnLogProxy logProxy;
   private final OutboundBatcher outbound;
   private final SnapshotScheduler snapshots;
-  private final SessionCloseListener onSessionClosed;
   private final EnsembleLaneMetrics metrics;
   private final ZkThrottleMetrics throttleMetrics;
   private final PendingWrites pendingWrites = new PendingWrites();
@@ -51,6 +50,7 @@ public final class EnsembleDriver {
   /** Steps waiting to be executed, possibly behind a disk operation. */
   private final Deque<ZabStep> steps = new ArrayDeque<>();
 
+  private @Nullable ConnectedClients clients;
   private @Nullable QuorumStepExecutor stepExecutor;
   private @Nullable QuorumPeerView peerView;
   private boolean steppingOrWaiting;
@@ -62,56 +62,39 @@ public final class EnsembleDriver {
    * Creates the driver.
    *
    * @param lane the ensemble lane, not yet started
-   * @param txnlog the transaction log lane, not yet started
-   * @param onSessionClosed notified on the ensemble lane when a session closes
    */
   public EnsembleDriver(
       Lane lane,
-      Lane txnlog,
       ZnodeTree tree,
       SessionTracker sessions,
       ZabRole role,
-      TxnLogWriter writer,
-      SnapshotTrigger trigger,
-      GroupCommitPolicy groupCommitPolicy,
+      TxnLogAppender appender,
       SnapshotScheduler snapshots,
-      SessionCloseListener onSessionClosed,
       ZooKeeperMetrics metrics) {
     this.lane = lane;
     this.tree = tree;
     this.sessions = sessions;
     this.role = role;
     this.snapshots = snapshots;
-    this.onSessionClosed = onSessionClosed;
-    this.logProxy =
-        new TxnLogProxy(
-            lane,
-            txnlog,
-            writer,
-            trigger,
-            groupCommitPolicy,
-            metrics.log(),
-            this::onFsynced,
-            this::takeSnapshot);
+    this.logProxy = new TxnLogProxy(lane, appender, this::onFsynced, this::takeSnapshot);
     this.metrics = metrics.lane();
     this.throttleMetrics = metrics.throttles();
     watches.setTriggerListener(this.metrics::onWatchesTriggered);
     this.outbound = new OutboundBatcher(lane, logProxy);
   }
 
+  /**
+   * Sets the clients, which are created after the driver. Must be called before the lane starts.
+   */
+  public void setClients(ConnectedClients clients) {
+    this.clients = clients;
+  }
+
   /** Starts session expiry and gives every session its full timeout. Runs on the ensemble lane. */
   public void start() {
     long nowMs = lane.clock().monotonicMs();
     tree.sessions().forEach((id, timeoutMs) -> sessions.add(id, timeoutMs, nowMs));
-    new SessionExpirer(
-            lane,
-            sessions,
-            metrics,
-            () -> serving && role.expiresSessions(),
-            logProxy::takeBlockedMs,
-            session -> closeSession(session, 0, WriteCallback.NO_OP),
-            this::endLocalSession)
-        .start();
+    new SessionExpirer(this, logProxy::takeBlockedMs).start();
   }
 
   public EnsembleLaneMetrics metrics() {
@@ -261,8 +244,14 @@ public final class EnsembleDriver {
 
   /** Closes a local session, which needs no transaction. */
   public void endLocalSession(TrackedSession session) {
-    sessions.remove(session.id());
-    onSessionClosed.onSessionClosed(session.id(), List.of());
+    removeSession(session.id(), List.of());
+  }
+
+  private void removeSession(long sessionId, List<ZnodeChange> changes) {
+    sessions.remove(sessionId);
+    if (clients != null) {
+      clients.onSessionClosed(sessionId, changes);
+    }
   }
 
   /** Returns the monitoring view of the ensemble, or null in standalone mode. */
@@ -331,6 +320,13 @@ public final class EnsembleDriver {
     serving = false;
     acceptingClients = false;
     readOnly = false;
+  }
+
+  /** Closes every client connection and drops all requests that have not started. */
+  public void dropClients() {
+    if (clients != null) {
+      clients.abortAll();
+    }
   }
 
   /**
@@ -427,8 +423,7 @@ public final class EnsembleDriver {
     }
     pendingWrites.onApplied(planned);
     if (txn.txn() instanceof CloseSessionTxn) {
-      sessions.remove(sessionId);
-      onSessionClosed.onSessionClosed(sessionId, changes);
+      removeSession(sessionId, changes);
     }
   }
 

@@ -1,11 +1,9 @@
 package io.castellan.server.zk.pipeline;
 
 import io.castellan.server.lane.Lane;
-import io.castellan.server.zk.metrics.EnsembleLaneMetrics;
 import io.castellan.server.zk.session.SessionTracker;
 import io.castellan.server.zk.session.TrackedSession;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -15,37 +13,21 @@ import org.slf4j.LoggerFactory;
 final class SessionExpirer {
   private static final Logger log = LoggerFactory.getLogger(SessionExpirer.class);
 
+  private final EnsembleDriver ensemble;
   private final Lane lane;
   private final SessionTracker sessions;
-  private final EnsembleLaneMetrics metrics;
-  private final BooleanSupplier expiresGlobalSessions;
   private final LongSupplier blockedMs;
-  private final Consumer<TrackedSession> closeGlobal;
-  private final Consumer<TrackedSession> closeLocal;
 
   /**
    * Creates the expirer.
    *
-   * @param expiresGlobalSessions whether this server is responsible for expiring global sessions
    * @param blockedMs how long client event loops were blocked on the disk since the last call
-   * @param closeGlobal closes a global session
-   * @param closeLocal closes a local session
    */
-  SessionExpirer(
-      Lane lane,
-      SessionTracker sessions,
-      EnsembleLaneMetrics metrics,
-      BooleanSupplier expiresGlobalSessions,
-      LongSupplier blockedMs,
-      Consumer<TrackedSession> closeGlobal,
-      Consumer<TrackedSession> closeLocal) {
-    this.lane = lane;
-    this.sessions = sessions;
-    this.metrics = metrics;
-    this.expiresGlobalSessions = expiresGlobalSessions;
+  SessionExpirer(EnsembleDriver ensemble, LongSupplier blockedMs) {
+    this.ensemble = ensemble;
+    this.lane = ensemble.lane();
+    this.sessions = ensemble.sessions();
     this.blockedMs = blockedMs;
-    this.closeGlobal = closeGlobal;
-    this.closeLocal = closeLocal;
   }
 
   /** Starts the check that runs once per tick. */
@@ -73,15 +55,17 @@ final class SessionExpirer {
           pausedMs);
       sessions.extendAll(pausedMs);
     }
-    if (expiresGlobalSessions.getAsBoolean()) {
-      closeAll(sessions.expired(nowMs), closeGlobal);
+    if (ensemble.isServing() && ensemble.role().expiresSessions()) {
+      closeAll(
+          sessions.expired(nowMs),
+          session -> ensemble.closeSession(session, 0, WriteCallback.NO_OP));
     }
-    closeAll(sessions.expiredLocal(nowMs), closeLocal);
+    closeAll(sessions.expiredLocal(nowMs), ensemble::endLocalSession);
     schedule(nowMs);
   }
 
   private void closeAll(List<TrackedSession> expired, Consumer<TrackedSession> closer) {
-    metrics.onSessionsExpired(expired.size());
+    ensemble.metrics().onSessionsExpired(expired.size());
     for (TrackedSession session : expired) {
       log.info(
           "Session expired session=0x{} timeoutMs={}",

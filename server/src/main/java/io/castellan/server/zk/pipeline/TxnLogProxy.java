@@ -1,7 +1,6 @@
 package io.castellan.server.zk.pipeline;
 
 import io.castellan.server.lane.Lane;
-import io.castellan.server.zk.metrics.TxnLogMetrics;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,21 +25,11 @@ final class TxnLogProxy {
 
   private final Lane ensemble;
   private final Lane txnlog;
-  private final TxnLogWriter log;
-  private final SnapshotTrigger trigger;
-  private final GroupCommitPolicy groupCommitPolicy;
-  private final TxnLogMetrics metrics;
+  private final TxnLogAppender appender;
   private final LongConsumer onFsynced;
   private final Runnable onSnapshotDue;
-  private final FsyncLatencyTracker fsyncLatency = new FsyncLatencyTracker();
-  private final BlockedTimeTracker blockedTime = new BlockedTimeTracker();
   // Owned by the ensemble lane.
   private List<LoggedTxn> collected = new ArrayList<>();
-  // Owned by the txnlog lane.
-  private long appendedZxid;
-  private int appendedCount;
-  private boolean dirty;
-  private boolean snapshotDue;
 
   /**
    * Creates the proxy.
@@ -49,20 +38,10 @@ final class TxnLogProxy {
    * @param onSnapshotDue runs on the ensemble lane when the log has grown enough for a snapshot
    */
   TxnLogProxy(
-      Lane ensemble,
-      Lane txnlog,
-      TxnLogWriter log,
-      SnapshotTrigger trigger,
-      GroupCommitPolicy groupCommitPolicy,
-      TxnLogMetrics metrics,
-      LongConsumer onFsynced,
-      Runnable onSnapshotDue) {
+      Lane ensemble, TxnLogAppender appender, LongConsumer onFsynced, Runnable onSnapshotDue) {
     this.ensemble = ensemble;
-    this.txnlog = txnlog;
-    this.log = log;
-    this.trigger = trigger;
-    this.groupCommitPolicy = groupCommitPolicy;
-    this.metrics = metrics;
+    this.txnlog = appender.lane();
+    this.appender = appender;
     this.onFsynced = onFsynced;
     this.onSnapshotDue = onSnapshotDue;
     txnlog.onDrained(this::fsync);
@@ -99,12 +78,12 @@ final class TxnLogProxy {
    * Called on the ensemble lane.
    */
   long takeBlockedMs() {
-    return TimeUnit.NANOSECONDS.toMillis(blockedTime.take(ensemble.clock().nanoTime()));
+    return TimeUnit.NANOSECONDS.toMillis(appender.blockedTime().take(ensemble.clock().nanoTime()));
   }
 
   /** Starts a new log file with the next transaction. Called on the ensemble lane. */
   void roll() {
-    txnlog.execute(log::roll);
+    txnlog.execute(appender::roll);
   }
 
   /** Hands the queued transactions to the txnlog lane. Called on the ensemble lane. */
@@ -117,7 +96,7 @@ final class TxnLogProxy {
    * Called on the ensemble lane.
    */
   void handOffOrRunInline() {
-    handOff(fsyncLatency.isFast() ? ensemble.inlineCallerExecutor() : null);
+    handOff(appender.fsyncLatency().isFast() ? ensemble.inlineCallerExecutor() : null);
   }
 
   private void handOff(@Nullable Executor inlineExecutor) {
@@ -148,66 +127,20 @@ final class TxnLogProxy {
   }
 
   private void onAppend(List<LoggedTxn> batch, long handOffNanos) {
-    if (!dirty) {
-      lingerForBatch(batch.size());
-    }
-    long takenNanos = txnlog.clock().nanoTime();
-    for (LoggedTxn txn : batch) {
-      if (trigger.onAppend(log.append(txn))) {
-        log.roll();
-        snapshotDue = true;
-      }
-      appendedZxid = txn.zxid();
-    }
-    dirty = true;
-    appendedCount += batch.size();
-    groupCommitPolicy.onAppended();
-    metrics.onAppended(
-        batch.size(), handOffNanos, takenNanos, txnlog.clock().nanoTime(), txnlog.depth());
-    if (groupCommitPolicy.isFull(appendedCount)) {
+    appender.append(batch, handOffNanos);
+    if (appender.isBatchFull()) {
       fsync();
     }
   }
 
-  /**
-   * Waits for more writes to share the fsync, as long as the policy allows and writes keep
-   * arriving.
-   */
-  private void lingerForBatch(int taken) {
-    int before = 0;
-    int count = taken + txnlog.depth();
-    while (count > before) {
-      long waitNanos = groupCommitPolicy.waitNanos(count, txnlog.clock().nanoTime());
-      if (waitNanos <= 0) {
-        return;
-      }
-      txnlog.linger(waitNanos);
-      before = count;
-      count = taken + txnlog.depth();
-    }
-  }
-
+  /** Fsyncs what has been appended and reports it to the ensemble lane. Runs on the txnlog lane. */
   private void fsync() {
-    if (!dirty) {
+    int count = appender.unsyncedCount();
+    if (count == 0) {
       return;
     }
-    long beforeNanos = txnlog.clock().nanoTime();
-    boolean borrowed = txnlog.isRunningInline();
-    if (borrowed) {
-      blockedTime.begin(beforeNanos);
-    }
-    log.fsync();
-    long fsyncedNanos = txnlog.clock().nanoTime();
-    if (borrowed) {
-      blockedTime.end(fsyncedNanos);
-    }
-    fsyncLatency.onFsynced(fsyncedNanos - beforeNanos, fsyncedNanos);
-    groupCommitPolicy.onFsynced(fsyncedNanos - beforeNanos, txnlog.depth(), fsyncedNanos);
-    metrics.onFlushed(fsyncedNanos);
-    dirty = false;
-    long zxid = appendedZxid;
-    boolean due = snapshotDue;
-    snapshotDue = false;
+    long zxid = appender.fsync();
+    boolean due = appender.takeSnapshotDue();
     Runnable task =
         () -> {
           onFsynced.accept(zxid);
@@ -216,8 +149,7 @@ final class TxnLogProxy {
           }
         };
     boolean applyInline =
-        appendedCount <= MAX_INLINE_APPLY && txnlog.depth() < GroupCommitPolicy.FULL_BATCH;
-    appendedCount = 0;
+        count <= MAX_INLINE_APPLY && txnlog.depth() < GroupCommitPolicy.FULL_BATCH;
     if (applyInline) {
       ensemble.executeInline(task); // cheaper than waking another thread
     } else {

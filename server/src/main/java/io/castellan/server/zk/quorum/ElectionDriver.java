@@ -1,7 +1,6 @@
 package io.castellan.server.zk.quorum;
 
 import io.castellan.server.config.Membership;
-import io.castellan.server.config.ZooRoles;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NetworkTransport;
 import io.castellan.server.zk.pipeline.EnsembleDriver;
@@ -16,7 +15,6 @@ import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.castellan.zk.protocol.quorum.PeerState;
 import java.util.List;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 
 /**
  * Connects the election state machine to the election port and timers. It also responds to other
@@ -31,9 +29,7 @@ final class ElectionDriver implements ElectionConnectionManager.Listener {
   private final QuorumPeerConfig config;
   private final QuorumConfigManager quorumConfig;
   private final PeerDiskStateManager storage;
-  private final Runnable restartElection;
-  private final Consumer<ZabElectionResult> onElected;
-  private final Runnable onAbandoned;
+  private final Listener listener;
   private final ElectionConnectionManager port;
   private final FastLeaderElection election;
   private final DeadlineTimer timer;
@@ -41,37 +37,36 @@ final class ElectionDriver implements ElectionConnectionManager.Listener {
   private boolean adopting;
   private boolean stopped;
 
-  /**
-   * Creates the driver.
-   *
-   * @param restartElection restarts the election
-   * @param onElected receives the election result
-   * @param onAbandoned runs if this server was elected but lost its votes before it was established
-   */
+  /** Receives the outcome of an election on the ensemble lane. */
+  interface Listener {
+    void onElected(ZabElectionResult result);
+
+    /** Called if this server was elected but lost its votes before it was established. */
+    void onElectionAbandoned();
+
+    /** Called once a newer config has been adopted, after which the election must restart. */
+    void onConfigAdopted();
+  }
+
   ElectionDriver(
       EnsembleDriver ensemble,
       QuorumPeerConfig config,
-      ZooRoles roleConfig,
       QuorumConfigManager quorumConfig,
       PeerDiskStateManager storage,
       NetworkTransport transport,
-      Runnable restartElection,
-      Consumer<ZabElectionResult> onElected,
-      Runnable onAbandoned) {
+      Listener listener) {
     this.lane = ensemble.lane();
     this.ensemble = ensemble;
     this.config = config;
     this.quorumConfig = quorumConfig;
     this.storage = storage;
-    this.restartElection = restartElection;
-    this.onElected = onElected;
-    this.onAbandoned = onAbandoned;
+    this.listener = listener;
     this.port = new ElectionConnectionManager(lane, transport, config.electionAddresses(), this);
     ElectionTimeouts timeouts =
         new ElectionTimeouts(
             ElectionTimeouts.DEFAULT.finalizeWaitMs(),
-            roleConfig.firstResendMs(),
-            roleConfig.lastResendMs());
+            config.roles().firstResendMs(),
+            config.roles().lastResendMs());
     this.election = new FastLeaderElection(config.serverId(), candidateState(), timeouts);
     this.timer = new DeadlineTimer(lane, election::deadlineMs, this::onDeadline);
   }
@@ -146,7 +141,7 @@ final class ElectionDriver implements ElectionConnectionManager.Listener {
     }
     execute(election.onMessage(from, message, nowMs()));
     if (election.isAbandoned()) {
-      onAbandoned.run();
+      listener.onElectionAbandoned();
     }
   }
 
@@ -162,7 +157,7 @@ final class ElectionDriver implements ElectionConnectionManager.Listener {
     ensemble.afterSteps(
         () -> {
           adopting = false;
-          restartElection.run();
+          listener.onConfigAdopted();
         });
   }
 
@@ -178,7 +173,7 @@ final class ElectionDriver implements ElectionConnectionManager.Listener {
         .forEach(notification -> sender.accept(notification.to(), notification.message()));
     ZabElectionResult result = step.result();
     if (result != null) {
-      onElected.accept(result);
+      listener.onElected(result);
     } else if (isLooking()) {
       timer.reschedule();
     }

@@ -5,6 +5,7 @@ import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.store.EpochFiles;
 import io.castellan.server.zk.store.QuorumPeerStore;
+import io.castellan.server.zk.store.TxnLogSyncSource;
 import io.castellan.server.zk.tree.SnapshotImage;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.zab.PeerDiskState;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Executes a quorum peer's disk steps and caches its persisted epochs. Later steps wait until the
  * disk operation completes. Owned by the ensemble lane.
  */
-final class PeerDiskStateManager {
+public final class PeerDiskStateManager {
   private static final Logger log = LoggerFactory.getLogger(PeerDiskStateManager.class);
 
   private final EnsembleDriver ensemble;
@@ -28,13 +29,24 @@ final class PeerDiskStateManager {
   private long currentEpoch;
   private boolean needsFullSync;
 
-  PeerDiskStateManager(EnsembleDriver ensemble, Lane snapshotLane, QuorumPeerStore store) {
+  /**
+   * Creates the manager and reads the epoch files.
+   *
+   * @param snapshotLane writes snapshots
+   * @param store the data directories, not yet in use by any other thread
+   */
+  public PeerDiskStateManager(EnsembleDriver ensemble, Lane snapshotLane, QuorumPeerStore store) {
     this.ensemble = ensemble;
     this.snapshotLane = snapshotLane;
     this.store = store;
     EpochFiles.Epochs epochs = store.epochs().recover(ensemble.tree().lastZxid());
     this.acceptedEpoch = epochs.accepted();
     this.currentEpoch = epochs.current();
+  }
+
+  /** Returns a source for syncing learners from the transaction log. */
+  TxnLogSyncSource syncSource(double logSizeFactor) {
+    return store.syncSource(logSizeFactor);
   }
 
   long currentEpoch() {

@@ -33,22 +33,12 @@ final class QuorumConfigManager {
   private Consumer<ServerLine> onLocalServerLine = line -> {};
   private String lastRejectedText = "";
 
-  /**
-   * Creates the manager.
-   *
-   * @param files null if there is no config file to update
-   */
-  QuorumConfigManager(
-      EnsembleDriver ensemble,
-      QuorumConfigState quorumConfig,
-      long serverId,
-      @Nullable DynamicConfigWriter files,
-      ElectionAddresses electionAddresses) {
+  QuorumConfigManager(EnsembleDriver ensemble, QuorumPeerConfig config) {
     this.ensemble = ensemble;
-    this.quorumConfig = quorumConfig;
-    this.serverId = serverId;
-    this.files = files;
-    this.electionAddresses = electionAddresses;
+    this.quorumConfig = config.quorumConfig();
+    this.serverId = config.serverId();
+    this.files = config.files();
+    this.electionAddresses = config.electionAddresses();
     electionAddresses.update(quorumConfig.active(), quorumConfig.lastSeen());
   }
 

@@ -2,7 +2,6 @@ package io.castellan.server.zk.quorum;
 
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
-import io.castellan.server.config.ZooRoles;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NetworkTransport;
 import io.castellan.server.zk.metrics.QuorumMetrics;
@@ -10,11 +9,7 @@ import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.pipeline.LearnerConnectionStats;
 import io.castellan.server.zk.pipeline.QuorumPeerView;
 import io.castellan.server.zk.pipeline.QuorumStepExecutor;
-import io.castellan.server.zk.store.QuorumPeerStore;
 import io.castellan.server.zk.store.TxnLogSyncSource;
-import io.castellan.server.zk.txn.SessionValidator;
-import io.castellan.server.zk.txn.TxnPlanner;
-import io.castellan.server.zk.zab.CommittedLog;
 import io.castellan.server.zk.zab.LearnerTable;
 import io.castellan.server.zk.zab.ZabMessage;
 import io.castellan.server.zk.zab.ZabStep;
@@ -24,7 +19,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,67 +48,35 @@ public final class QuorumPeer implements QuorumStepExecutor, QuorumPeerView, Aut
   /**
    * Creates the peer.
    *
-   * @param snapshotLane writes snapshots
    * @param historyLane reads the transaction log for learners
-   * @param store the data directories, not yet in use by any other thread
-   * @param committedLog the last transactions replayed during recovery
-   * @param planners creates the leader role's planner
-   * @param dropClients closes all client connections
    */
   public QuorumPeer(
       EnsembleDriver ensemble,
-      Lane snapshotLane,
-      Lane historyLane,
       QuorumPeerConfig config,
-      ZooRoles roleConfig,
-      QuorumPeerStore store,
-      CommittedLog committedLog,
-      Function<SessionValidator, TxnPlanner> planners,
-      Runnable dropClients,
+      PeerDiskStateManager storage,
+      Lane historyLane,
+      RoleFactory roleFactory,
       QuorumMetrics metrics,
       NetworkTransport transport) {
     this.lane = ensemble.lane();
     this.historyLane = historyLane;
     this.ensemble = ensemble;
     this.config = config;
-    this.storage = new PeerDiskStateManager(ensemble, snapshotLane, store);
-    this.syncSource = store.syncSource();
+    this.storage = storage;
+    this.syncSource = storage.syncSource(config.roles().snapshotSizeFactor());
     this.metrics = metrics;
-    this.observerMasterPort = roleConfig.observerMasterPort();
-    this.quorumConfig =
-        new QuorumConfigManager(
-            ensemble,
-            config.quorumConfig(),
-            config.serverId(),
-            config.files(),
-            config.electionAddresses());
-    this.connections =
-        new ZabConnectionManager(
-            lane,
-            transport,
-            config,
-            roleConfig,
-            quorumConfig,
-            ensemble.tree().image().rules(),
-            this);
+    this.observerMasterPort = config.roles().observerMasterPort();
+    this.quorumConfig = new QuorumConfigManager(ensemble, config);
+    this.connections = new ZabConnectionManager(ensemble, transport, config, quorumConfig, this);
     this.trafficRecorder = new ZabTrafficRecorder(metrics, connections::nameOf, this::syncing);
     this.lifecycle =
         new QuorumPeerLifecycle(
-            ensemble,
-            config,
-            roleConfig,
-            storage,
-            quorumConfig,
-            new RoleFactory(ensemble, config, roleConfig, committedLog, planners),
-            connections,
-            dropClients,
-            metrics,
-            transport);
+            ensemble, config, storage, quorumConfig, roleFactory, connections, metrics, transport);
     this.listeners =
         new QuorumListeners(
             lifecycle.electionDriver().port(),
             connections.port(),
-            roleConfig.observerMasterPort(),
+            observerMasterPort,
             config.onAllInterfaces());
     ensemble.joinEnsemble(this, this);
   }

@@ -1,5 +1,6 @@
 package io.castellan.server.zk.quorum;
 
+import io.castellan.server.config.ZooRoles;
 import io.castellan.server.zk.quorum.election.ElectionAddresses;
 import io.castellan.server.zk.store.DynamicConfigWriter;
 import io.castellan.server.zk.zab.QuorumTimeouts;
@@ -13,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  * @param serverId this server's ID
  * @param quorumConfig the ensemble's membership
  * @param files persists config changes; null if there is no config file
+ * @param roles the options of elections, learners and read-only mode
  * @param leaderConfig the configuration of the leader role
  * @param electionAddresses the election addresses of all servers
  * @param onAllInterfaces whether to bind the wildcard address ({@code quorumListenOnAllIPs})
  * @param addressTimeoutMs the connect timeout for each of a server's addresses if it has several
- * @param maxPacketBytes the size limit for packets from a leader, which may carry any transaction
  * @param maxLearnerPacketBytes the size limit for packets from a learner, which carry at most one
  *     client request
  */
@@ -25,12 +26,18 @@ public record QuorumPeerConfig(
     long serverId,
     QuorumConfigState quorumConfig,
     @Nullable DynamicConfigWriter files,
+    ZooRoles roles,
     ZabLeaderConfig leaderConfig,
     ElectionAddresses electionAddresses,
     boolean onAllInterfaces,
     int addressTimeoutMs,
-    int maxPacketBytes,
     int maxLearnerPacketBytes) {
+  /**
+   * Maximum size of a packet from a leader. It equals the largest transaction that a log may hold,
+   * because every server must be able to receive whatever another server has logged.
+   */
+  public static final int MAX_PACKET_BYTES = 1 << 30;
+
   QuorumTimeouts timeouts() {
     return leaderConfig.timeouts();
   }

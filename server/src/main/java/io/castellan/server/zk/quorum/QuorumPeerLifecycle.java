@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * The life cycle of a quorum peer: run an election, assume the resulting role, and start another
  * election when the role ends. Owned by the ensemble lane.
  */
-final class QuorumPeerLifecycle {
+final class QuorumPeerLifecycle implements ElectionDriver.Listener {
   private static final Logger log = LoggerFactory.getLogger(QuorumPeerLifecycle.class);
 
   /** The minimum time before read-only mode starts, by which most elections have finished. */
@@ -47,7 +47,6 @@ final class QuorumPeerLifecycle {
   private final RoleFactory roleFactory;
   private final ZabConnectionManager connections;
   private final ElectionDriver electionDriver;
-  private final Runnable dropClients;
   private final QuorumMetrics metrics;
   private final ForeignEpochDetector foreignEpochDetector;
   private long lookingSinceMs;
@@ -65,44 +64,27 @@ final class QuorumPeerLifecycle {
   /** Incremented on each role change, so that timers of an earlier role can be ignored. */
   private long term;
 
-  /**
-   * Creates the life cycle.
-   *
-   * @param dropClients closes all client connections
-   */
   QuorumPeerLifecycle(
       EnsembleDriver ensemble,
       QuorumPeerConfig config,
-      ZooRoles roleConfig,
       PeerDiskStateManager storage,
       QuorumConfigManager quorumConfig,
       RoleFactory roleFactory,
       ZabConnectionManager connections,
-      Runnable dropClients,
       QuorumMetrics metrics,
       NetworkTransport transport) {
     this.lane = ensemble.lane();
     this.ensemble = ensemble;
     this.config = config;
-    this.roleConfig = roleConfig;
+    this.roleConfig = config.roles();
     this.storage = storage;
     this.quorumConfig = quorumConfig;
     this.roleFactory = roleFactory;
     this.connections = connections;
-    this.dropClients = dropClients;
     this.metrics = metrics;
     this.foreignEpochDetector = new ForeignEpochDetector(config.timeouts());
     this.electionDriver =
-        new ElectionDriver(
-            ensemble,
-            config,
-            roleConfig,
-            quorumConfig,
-            storage,
-            transport,
-            this::lookForLeader,
-            this::onElected,
-            () -> leave("the servers that elected this leader now vote for another"));
+        new ElectionDriver(ensemble, config, quorumConfig, storage, transport, this);
   }
 
   ElectionDriver electionDriver() {
@@ -136,11 +118,22 @@ final class QuorumPeerLifecycle {
     }
   }
 
-  private void onElected(ZabElectionResult result) {
+  @Override
+  public void onConfigAdopted() {
+    lookForLeader();
+  }
+
+  @Override
+  public void onElectionAbandoned() {
+    leave("the servers that elected this leader now vote for another");
+  }
+
+  @Override
+  public void onElected(ZabElectionResult result) {
     term++;
     if (ensemble.isReadOnly()) {
       ensemble.stopServing();
-      dropClients.run();
+      ensemble.dropClients();
     }
     long leader = result.vote().leader();
     log.info(
@@ -289,7 +282,7 @@ final class QuorumPeerLifecycle {
         reason);
     ensemble.stopServing();
     connections.closeAll();
-    dropClients.run();
+    ensemble.dropClients();
     storage.afterFsync(() -> afterLeaving(role, next));
   }
 

@@ -1,9 +1,7 @@
 package io.castellan.server.zk.quorum;
 
-import io.castellan.server.zk.zab.LearnerSync;
 import io.castellan.server.config.LocalSessions;
 import io.castellan.server.config.ZooRoles;
-import io.castellan.server.lane.Lane;
 import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
 import io.castellan.server.zk.txn.SessionValidator;
@@ -12,12 +10,13 @@ import io.castellan.server.zk.zab.CommittedLog;
 import io.castellan.server.zk.zab.FollowerRole;
 import io.castellan.server.zk.zab.LeaderRole;
 import io.castellan.server.zk.zab.LearnerReconfigHandler;
+import io.castellan.server.zk.zab.LearnerSync;
 import io.castellan.server.zk.zab.ObserverRole;
 import io.castellan.server.zk.zab.PeerDiskState;
 import java.util.function.Function;
 
 /** Creates the leader, follower and observer roles of a quorum peer. Owned by the ensemble lane. */
-final class RoleFactory {
+public final class RoleFactory {
   private static final int SERVER_ID_SHIFT = 56;
 
   private final EnsembleDriver ensemble;
@@ -29,17 +28,17 @@ final class RoleFactory {
   /**
    * Creates the factory.
    *
+   * @param committedLog the last transactions replayed during recovery
    * @param planners creates the leader role's planner
    */
-  RoleFactory(
+  public RoleFactory(
       EnsembleDriver ensemble,
       QuorumPeerConfig config,
-      ZooRoles roleConfig,
       CommittedLog committedLog,
       Function<SessionValidator, TxnPlanner> planners) {
     this.ensemble = ensemble;
     this.config = config;
-    this.roleConfig = roleConfig;
+    this.roleConfig = config.roles();
     this.committedLog = committedLog;
     this.planners = planners;
   }
@@ -70,7 +69,8 @@ final class RoleFactory {
     ensemble.sessions().collectTouches(true);
     FollowerRole follower =
         new FollowerRole(
-            newSync(diskState, leader), config.timeouts(),
+            newSync(diskState, leader),
+            config.timeouts(),
             ensemble.sessions()::drainTouched,
             ensemble.lane().clock().monotonicMs());
     if (roleConfig.observerMasterPort() > 0) {
@@ -83,7 +83,8 @@ final class RoleFactory {
     ensemble.sessions().collectTouches(true);
     ObserverRole observer =
         new ObserverRole(
-            newSync(diskState, leader), config.timeouts(),
+            newSync(diskState, leader),
+            config.timeouts(),
             ensemble.sessions()::drainTouched,
             ensemble.lane().clock().monotonicMs());
     if (!roleConfig.observerLogs()) {
@@ -93,6 +94,10 @@ final class RoleFactory {
   }
 
   private LearnerSync newSync(PeerDiskState diskState, long leader) {
-    return new LearnerSync(diskState, committedLog, ensemble.tree().image().rules(), new LearnerReconfigHandler(config.quorumConfig(), config.serverId(), leader));
+    return new LearnerSync(
+        diskState,
+        committedLog,
+        ensemble.tree().image().rules(),
+        new LearnerReconfigHandler(config.quorumConfig(), config.serverId(), leader));
   }
 }

@@ -1,12 +1,11 @@
 package io.castellan.server.zk.quorum;
 
-import io.castellan.server.config.ZooRoles;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.pipeline.LearnerConnectionStats;
 import io.castellan.server.zk.quorum.election.DuplicateServerIdDetector;
 import io.castellan.server.zk.store.TxnLogSyncSource;
-import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.zab.ZabMessage;
 import io.castellan.server.zk.zab.ZabRole;
 import io.castellan.server.zk.zab.ZabStep;
@@ -65,26 +64,32 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   }
 
   ZabConnectionManager(
-      Lane lane,
+      EnsembleDriver ensemble,
       NetworkTransport transport,
       QuorumPeerConfig config,
-      ZooRoles roleConfig,
       QuorumConfigManager quorumConfig,
-      DataTreeOptions rules,
       QuorumPeer peer) {
-    this.lane = lane;
+    this.lane = ensemble.lane();
     this.transport = transport;
     this.quorumConfig = quorumConfig;
     this.peer = peer;
     this.port =
         new QuorumPort(
-            transport, rules, config.maxPacketBytes(), config.maxLearnerPacketBytes(), this);
-    int ticks = roleConfig.connectLimitTicks();
+            transport,
+            ensemble.tree().image().rules(),
+            QuorumPeerConfig.MAX_PACKET_BYTES,
+            config.maxLearnerPacketBytes(),
+            this);
+    int ticks = config.roles().connectLimitTicks();
     long limitMs =
         ticks > 0 ? (long) ticks * config.timeouts().tickMs() : config.timeouts().initMs();
     this.connector =
         new LeaderConnector(
-            lane, port::connect, roleConfig.connectPauseMs(), config.addressTimeoutMs(), limitMs);
+            lane,
+            port::connect,
+            config.roles().connectPauseMs(),
+            config.addressTimeoutMs(),
+            limitMs);
   }
 
   QuorumPort port() {
@@ -94,9 +99,9 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   void setAcceptMode(AcceptMode next) {
     acceptMode = next;
     if (next == AcceptMode.ACCEPTING) {
-      Map<Long, ZabMessage> heldPackets = new LinkedHashMap<>(heldLearnerInfo);
+      Map<Long, ZabMessage> held = new LinkedHashMap<>(heldLearnerInfo);
       heldLearnerInfo.clear();
-      heldPackets.forEach(peer::onMessage);
+      held.forEach(peer::onMessage);
     } else if (next == AcceptMode.REFUSING) {
       List.copyOf(learners.keySet()).forEach(this::close);
     }

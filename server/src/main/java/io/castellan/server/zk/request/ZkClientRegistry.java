@@ -5,10 +5,12 @@ import io.castellan.server.zk.audit.AuditLog;
 import io.castellan.server.zk.auth.AclDecisionCache;
 import io.castellan.server.zk.metrics.EnsembleLaneMetrics;
 import io.castellan.server.zk.metrics.ZkThrottleMetrics;
+import io.castellan.server.zk.pipeline.ConnectedClients;
 import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.session.ConnectionThrottle;
 import io.castellan.server.zk.session.SessionIdGenerator;
 import io.castellan.server.zk.session.TrackedSession;
+import io.castellan.server.zk.tree.ZnodeChange;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Tracks all client connections of the server and holds the state that they share. Owned by the
  * ensemble lane.
  */
-public final class ZkClientRegistry {
+public final class ZkClientRegistry implements ConnectedClients {
   private final EnsembleDriver ensemble;
   private final ZkClientPolicy settings;
   private final SessionIdGenerator sessionIds;
@@ -88,9 +90,14 @@ public final class ZkClientRegistry {
   }
 
   /**
-   * Closes the connection of a closed session, unless it is already closing after a final response.
+   * Audits a closed session and closes its connection, unless it is already closing after a final
+   * response.
    */
-  public void onSessionClosed(long sessionId) {
+  @Override
+  public void onSessionClosed(long sessionId, List<ZnodeChange> changes) {
+    if (audit != null) {
+      audit.onSessionClosed(sessionId, changes);
+    }
     ZkClientState client = bySession.remove(sessionId);
     if (client != null) {
       client.onSessionClosed();
@@ -205,7 +212,7 @@ public final class ZkClientRegistry {
     }
   }
 
-  /** Closes every connection and drops all requests that have not started. */
+  @Override
   public void abortAll() {
     List.copyOf(all).forEach(ZkClientState::abort);
   }

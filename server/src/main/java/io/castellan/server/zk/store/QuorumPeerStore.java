@@ -19,31 +19,25 @@ public final class QuorumPeerStore {
   private final LongSupplier nanoTime;
   private final Consumer<SnapshotImage> snapshots;
   private final EpochFiles epochs;
-  private final double logSizeFactor;
   private final RecoveryFileTracker recoveryFiles;
   private final DataVolumeGuard volumes;
 
   /**
    * Creates the store.
    *
-   * @param logSizeFactor the log size up to which a learner is synced from the log, as a fraction
-   *     of the snapshot size
    * @param snapshots writes and fsyncs a snapshot
    */
   QuorumPeerStore(
       ZkDataLayout layout,
       ZkRecoveryConfig config,
       LongSupplier nanoTime,
-      double logSizeFactor,
       Consumer<SnapshotImage> snapshots,
-      RecoveryFileTracker recoveryFiles,
-      DataVolumeGuard volumes) {
-    this.volumes = volumes;
-    this.recoveryFiles = recoveryFiles;
+      TxnLog txnLog) {
+    this.volumes = txnLog.volumes();
+    this.recoveryFiles = txnLog.recoveryFiles();
     this.layout = layout;
     this.config = config;
     this.nanoTime = nanoTime;
-    this.logSizeFactor = logSizeFactor;
     this.snapshots = snapshots;
     this.epochs = new EpochFiles(layout.snapshotDirectory(), volumes::ensureDirectories);
   }
@@ -52,8 +46,13 @@ public final class QuorumPeerStore {
     return epochs;
   }
 
-  /** Returns a source for syncing learners from the transaction log. */
-  public TxnLogSyncSource syncSource() {
+  /**
+   * Returns a source for syncing learners from the transaction log.
+   *
+   * @param logSizeFactor the log size up to which a learner is synced from the log, as a fraction
+   *     of the snapshot size
+   */
+  public TxnLogSyncSource syncSource(double logSizeFactor) {
     return new TxnLogSyncSource(
         layout, config.maxLengthBytes(), logSizeFactor, recoveryFiles::lostThroughZxid);
   }

@@ -175,22 +175,15 @@ public final class ZkDataDirectories implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the additional storage operations of a quorum peer.
-   *
-   * @param logSizeFactor the log size up to which a learner is synced from the log, as a fraction
-   *     of the snapshot size
-   */
-  public QuorumPeerStore quorumPeerStore(double logSizeFactor) {
+  /** Returns the additional storage operations of a quorum peer. */
+  public QuorumPeerStore quorumPeerStore() {
     QuorumPeerStore store =
         new QuorumPeerStore(
             layout,
             new ZkRecoveryConfig(MAX_RECORD_BYTES, disk.trustEmptySnapshot()),
             clock::nanoTime,
-            logSizeFactor,
             this::writeSnapshot,
-            txnLog.recoveryFiles(),
-            txnLog.volumes());
+            txnLog);
     epochs = store.epochs();
     return store;
   }

@@ -1,6 +1,5 @@
 package io.castellan.server.zk.zab;
 
-import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.WriteRequest;
 import io.castellan.zk.protocol.txn.LoggedTxn;
@@ -43,9 +42,7 @@ public final class FollowerRole implements ZabRole {
    * @param nowMs the monotonic clock
    */
   public FollowerRole(
-      LearnerSync sync, QuorumTimeouts timeouts,
-      TouchedSessionSource clients,
-      long nowMs) {
+      LearnerSync sync, QuorumTimeouts timeouts, TouchedSessionSource clients, long nowMs) {
     this.sync = sync;
     this.reconfigHandler = sync.reconfigHandler();
     this.link = new LearnerToLeaderLink(timeouts, () -> touchedSessions(clients), nowMs);

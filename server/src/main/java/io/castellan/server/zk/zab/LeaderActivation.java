@@ -1,6 +1,5 @@
 package io.castellan.server.zk.zab;
 
-import io.castellan.server.zk.tree.ZnodeTree;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

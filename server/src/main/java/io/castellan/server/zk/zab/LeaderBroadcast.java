@@ -58,7 +58,10 @@ final class LeaderBroadcast {
     this.lastZxid = tree.lastZxid();
   }
 
-  /** Starts the broadcast phase and publishes the active config in the tree. The whole history must already be applied to the tree. */
+  /**
+   * Starts the broadcast phase and publishes the active config in the tree. The whole history must
+   * already be applied to the tree.
+   */
   void begin(long firstZxid) {
     quorumConfig.publishConfig(tree);
     pending = new OutstandingChanges(tree);

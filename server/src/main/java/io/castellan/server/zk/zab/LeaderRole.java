@@ -50,13 +50,7 @@ public final class LeaderRole implements ZabRole {
     this.learners = new LearnerTable(config.syncLimits());
     this.quorumConfig = new LeaderReconfigHandler(quorumConfig, serverId, config, learners);
     this.broadcast =
-        new LeaderBroadcast(
-            tree,
-            committedLog,
-            sessions,
-            planners,
-            this.quorumConfig,
-            learners);
+        new LeaderBroadcast(tree, committedLog, sessions, planners, this.quorumConfig, learners);
     OutstandingProposals proposals = broadcast.proposals();
     LearnerSyncSender syncSender =
         new LearnerSyncSender(
@@ -67,10 +61,7 @@ public final class LeaderRole implements ZabRole {
             proposals,
             learners);
     this.activation =
-        new LeaderActivation(
-            diskState,
-            config,
-            learners, this.quorumConfig, syncSender, broadcast);
+        new LeaderActivation(diskState, config, learners, this.quorumConfig, syncSender, broadcast);
     this.livenessCheck =
         new QuorumLivenessCheck(
             serverId, config.timeouts(), this.quorumConfig, learners, proposals);

@@ -60,7 +60,8 @@ public final class LearnerSync {
   /** The last reconfig committed during the sync, if any. */
   private ZabMessage.@Nullable InformAndActivate reconfig;
 
-  public LearnerSync(PeerDiskState diskState,
+  public LearnerSync(
+      PeerDiskState diskState,
       CommittedLog committedLog,
       DataTreeOptions rules,
       LearnerReconfigHandler reconfigHandler) {

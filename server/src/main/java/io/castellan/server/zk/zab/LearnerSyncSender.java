@@ -88,8 +88,7 @@ final class LearnerSyncSender {
   private void sendHistory(
       ConnectedLearner learner, LearnerSyncPlan plan, long epoch, List<ZabStep> steps) {
     List<Long> to = List.of(learner.connection);
-    if (learner.observer
-        && learners.isAtObserverSyncLimit(plan.kind())) {
+    if (learner.observer && learners.isAtObserverSyncLimit(plan.kind())) {
       learners.remove(learner.connection);
       steps.add(
           new ZabStep.DropLearner(

@@ -38,12 +38,7 @@ final class ObserverMaster {
     this.timeouts = timeouts;
     this.syncSender =
         new LearnerSyncSender(
-            false,
-            configText,
-            tree,
-            committedLog,
-            new OutstandingProposals(),
-            observers);
+            false, configText, tree, committedLog, new OutstandingProposals(), observers);
   }
 
   /** Returns the connected observers, for monitoring. */

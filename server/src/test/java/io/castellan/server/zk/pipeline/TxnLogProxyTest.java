@@ -38,11 +38,12 @@ class TxnLogProxyTest {
   private final TxnLogProxy proxy =
       new TxnLogProxy(
           ensemble,
-          txnlog,
-          new InstantTxnLog(),
-          new SnapshotTrigger(Integer.MAX_VALUE, 0, limit -> 0),
-          new GroupCommitPolicy(ZooFlush.STOCK),
-          new ZooKeeperMetrics().log(),
+          new TxnLogAppender(
+              txnlog,
+              new InstantTxnLog(),
+              new SnapshotTrigger(Integer.MAX_VALUE, 0, limit -> 0),
+              new GroupCommitPolicy(ZooFlush.STOCK),
+              new ZooKeeperMetrics().log()),
           zxid -> {},
           () -> {});
 

@@ -14,17 +14,16 @@ import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.pipeline.GroupCommitPolicy;
 import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
-import io.castellan.server.zk.pipeline.SessionCloseListener;
 import io.castellan.server.zk.pipeline.SnapshotPersister;
 import io.castellan.server.zk.pipeline.SnapshotScheduler;
 import io.castellan.server.zk.pipeline.SnapshotTrigger;
+import io.castellan.server.zk.pipeline.TxnLogAppender;
 import io.castellan.server.zk.pipeline.TxnLogWriter;
 import io.castellan.server.zk.request.handler.ZkHandlerRegistry;
 import io.castellan.server.zk.session.SessionIdGenerator;
 import io.castellan.server.zk.session.SessionTracker;
 import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.DataTreeOptions;
-import io.castellan.server.zk.tree.ZnodeChange;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.TxnPlanner;
 import io.castellan.server.zk.txn.TxnPlannerConfig;
@@ -47,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * A complete ZooKeeper server without sockets, driven by the test's thread and a manual clock. No
  * task, fsync or timeout runs unless the test triggers it.
  */
-final class DeterministicZkServer implements SessionCloseListener {
+final class DeterministicZkServer {
   static final int TICK_MS = 2000;
 
   final ManualClock clock;
@@ -59,7 +58,6 @@ final class DeterministicZkServer implements SessionCloseListener {
   private final Lane snapshotLane;
   private final MemoryLog memoryLog;
   private final ZkHandlerRegistry requests = new ZkHandlerRegistry();
-  private @Nullable ZkClientRegistry closeListener;
 
   DeterministicZkServer() {
     this(ZooThrottle.NONE);
@@ -109,15 +107,16 @@ final class DeterministicZkServer implements SessionCloseListener {
     ensemble =
         new EnsembleDriver(
             lane,
-            logLane,
             tree,
             sessions,
             new StandaloneRole(planner, tree, new LeaderSessionTrackerAdapter(sessions, clock)),
-            writer,
-            new SnapshotTrigger(snapCount, 0, limit -> 0),
-            new GroupCommitPolicy(ZooFlush.STOCK),
+            new TxnLogAppender(
+                logLane,
+                writer,
+                new SnapshotTrigger(snapCount, 0, limit -> 0),
+                new GroupCommitPolicy(ZooFlush.STOCK),
+                metrics.log()),
             snapshots,
-            this,
             metrics);
     clients =
         new ZkClientRegistry(
@@ -132,15 +131,8 @@ final class DeterministicZkServer implements SessionCloseListener {
                 LocalSessions.OFF,
                 ZooRequestLimits.DEFAULT),
             new SessionIdGenerator(1, clock.wallClockMs()));
-    closeListener = clients;
+    ensemble.setClients(clients);
     ensemble.start();
-  }
-
-  @Override
-  public void onSessionClosed(long closedSession, List<ZnodeChange> changes) {
-    if (closeListener != null) {
-      closeListener.onSessionClosed(closedSession);
-    }
   }
 
   /** Runs the ensemble lane's queued and due tasks without letting the log fsync. */

@@ -42,9 +42,9 @@ class LostZkDataFilesTest {
       writeLog(directories, EPOCH_2 + 1);
     }
     try (ZkDataDirectories directories = open(new ZnodeTree(SampleTxns.RULES))) {
-      QuorumPeerStore store = directories.quorumPeerStore(0);
-      assertFalse(store.syncSource().canSyncFrom(EPOCH_1 + 1), "a DIFF would skip the gap");
-      assertTrue(store.syncSource().canSyncFrom(EPOCH_2 + 1));
+      QuorumPeerStore store = directories.quorumPeerStore();
+      assertFalse(store.syncSource(0).canSyncFrom(EPOCH_1 + 1), "a DIFF would skip the gap");
+      assertTrue(store.syncSource(0).canSyncFrom(EPOCH_2 + 1));
       assertEquals(EPOCH_1 + 2, store.oldestZxid());
     }
   }

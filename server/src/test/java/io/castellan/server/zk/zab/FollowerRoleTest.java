@@ -28,10 +28,13 @@ class FollowerRoleTest {
 
   private final FollowerRole follower =
       new FollowerRole(
-          new LearnerSync(new PeerDiskState(1, 0, 0, 0, 0, false),
-          new CommittedLog(500),
-          RULES,
-          new LearnerReconfigHandler(new QuorumConfigState(MEMBERS, MEMBERS, false), 1, 2)), new QuorumTimeouts(2000, 10, 5), Map::of,
+          new LearnerSync(
+              new PeerDiskState(1, 0, 0, 0, 0, false),
+              new CommittedLog(500),
+              RULES,
+              new LearnerReconfigHandler(new QuorumConfigState(MEMBERS, MEMBERS, false), 1, 2)),
+          new QuorumTimeouts(2000, 10, 5),
+          Map::of,
           0);
 
   private static LoggedTxn txn(long zxid) {
@@ -130,10 +133,13 @@ class FollowerRoleTest {
     QuorumConfigState quorumConfig = new QuorumConfigState(MEMBERS, MEMBERS, true);
     FollowerRole learner =
         new FollowerRole(
-            new LearnerSync(new PeerDiskState(1, 0, 0, 0, 0, false),
-            new CommittedLog(500),
-            RULES,
-            new LearnerReconfigHandler(quorumConfig, 1, 2)), new QuorumTimeouts(2000, 10, 5), Map::of,
+            new LearnerSync(
+                new PeerDiskState(1, 0, 0, 0, 0, false),
+                new CommittedLog(500),
+                RULES,
+                new LearnerReconfigHandler(quorumConfig, 1, 2)),
+            new QuorumTimeouts(2000, 10, 5),
+            Map::of,
             0);
     List<ZabStep> steps = new ArrayList<>();
     for (ZabMessage message :

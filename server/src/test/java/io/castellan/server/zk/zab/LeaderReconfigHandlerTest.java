@@ -31,7 +31,10 @@ final class LeaderReconfigHandlerTest {
     Membership last = at(2888, 1);
     LeaderReconfigHandler handler =
         new LeaderReconfigHandler(
-            new QuorumConfigState(last, last, true), SELF, CONFIG, new LearnerTable(ObserverSyncLimits.DEFAULT));
+            new QuorumConfigState(last, last, true),
+            SELF,
+            CONFIG,
+            new LearnerTable(ObserverSyncLimits.DEFAULT));
     String newMembers = "server.1=a:1:2;9,server.2=b:1:2;9,group.1=1:2,weight.1=0,weight.2=0";
 
     assertEquals(

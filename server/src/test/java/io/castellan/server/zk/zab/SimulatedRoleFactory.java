@@ -33,19 +33,25 @@ record SimulatedRoleFactory(
 
   FollowerRole newFollower(long leader, DataTreeOptions rules) {
     return new FollowerRole(
-        newSync(leader, rules), SimulatedZabServer.TIMES,
+        newSync(leader, rules),
+        SimulatedZabServer.TIMES,
         sessions::takeTouchedSessions,
         cluster.simulation.nowMs());
   }
 
   ObserverRole newObserver(long leader, DataTreeOptions rules) {
     return new ObserverRole(
-        newSync(leader, rules), SimulatedZabServer.TIMES,
+        newSync(leader, rules),
+        SimulatedZabServer.TIMES,
         sessions::takeTouchedSessions,
         cluster.simulation.nowMs());
   }
 
   private LearnerSync newSync(long leader, DataTreeOptions rules) {
- return new LearnerSync(diskState, committedLog, rules, new LearnerReconfigHandler(quorumConfig, diskState.serverId(), leader));
+    return new LearnerSync(
+        diskState,
+        committedLog,
+        rules,
+        new LearnerReconfigHandler(quorumConfig, diskState.serverId(), leader));
   }
 }

@@ -13,21 +13,15 @@ import io.castellan.server.zk.zab.quorum.QuorumConfigState;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the settings of a quorum peer from zoo.cfg. */
-final class QuorumPeerSettingsFactory {
-  /**
-   * Maximum size of a quorum packet. It equals the largest transaction that a log may hold, because
-   * every server must be able to receive whatever another server has logged.
-   */
-  private static final int MAX_PACKET_BYTES = 1 << 30;
-
+/** Builds the config of a quorum peer from zoo.cfg. */
+final class QuorumPeerConfigFactory {
   /**
    * Lower bound for the learner packet limit. A learner's PING response lists every active session,
    * and there may be more than a million.
    */
   private static final int MIN_LEARNER_PACKET_BYTES = 16 << 20;
 
-  private QuorumPeerSettingsFactory() {}
+  private QuorumPeerConfigFactory() {}
 
   static QuorumPeerConfig of(ZooCfg config, ZooEnsemble ensemble) {
     boolean reconfigEnabled = config.writes().reconfigEnabled();
@@ -39,6 +33,7 @@ final class QuorumPeerSettingsFactory {
             proposed == null ? ensemble.membership() : proposed,
             reconfigEnabled),
         reconfigEnabled ? membershipFiles(config) : null,
+        config.roles(),
         new ZabLeaderConfig(
             new QuorumTimeouts(
                 config.sessions().tickTimeMs(), ensemble.initLimit(), ensemble.syncLimit()),
@@ -54,7 +49,6 @@ final class QuorumPeerSettingsFactory {
             reconfigEnabled),
         ensemble.listenOnAllInterfaces(),
         ensemble.addressTimeoutMs(),
-        MAX_PACKET_BYTES,
         learnerPacketBytes(config.limits().maxRequestBytes()));
   }
 
@@ -64,7 +58,9 @@ final class QuorumPeerSettingsFactory {
    */
   private static int learnerPacketBytes(int maxRequestBytes) {
     return (int)
-        Math.min(MAX_PACKET_BYTES, Math.max(MIN_LEARNER_PACKET_BYTES, 2L * maxRequestBytes));
+        Math.min(
+            QuorumPeerConfig.MAX_PACKET_BYTES,
+            Math.max(MIN_LEARNER_PACKET_BYTES, 2L * maxRequestBytes));
   }
 
   private static @Nullable DynamicConfigWriter membershipFiles(ZooCfg config) {

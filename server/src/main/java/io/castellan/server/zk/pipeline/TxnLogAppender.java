@@ -1,0 +1,139 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.server.zk.metrics.TxnLogMetrics;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.util.List;
+
+/**
+ * Appends transactions to the log, groups their fsyncs, and rolls the log when a snapshot is due,
+ * like Apache ZooKeeper's SyncRequestProcessor. Owned by the txnlog lane; the ensemble lane reaches
+ * it through {@link TxnLogProxy}.
+ */
+public final class TxnLogAppender {
+  private final Lane lane;
+  private final TxnLogWriter log;
+  private final SnapshotTrigger trigger;
+  private final GroupCommitPolicy groupCommitPolicy;
+  private final TxnLogMetrics metrics;
+  private final FsyncLatencyTracker fsyncLatency = new FsyncLatencyTracker();
+  private final BlockedTimeTracker blockedTime = new BlockedTimeTracker();
+  private long appendedZxid;
+  private int unsyncedCount;
+  private boolean snapshotDue;
+
+  /**
+   * Creates the appender.
+   *
+   * @param lane the txnlog lane, not yet started
+   */
+  public TxnLogAppender(
+      Lane lane,
+      TxnLogWriter log,
+      SnapshotTrigger trigger,
+      GroupCommitPolicy groupCommitPolicy,
+      TxnLogMetrics metrics) {
+    this.lane = lane;
+    this.log = log;
+    this.trigger = trigger;
+    this.groupCommitPolicy = groupCommitPolicy;
+    this.metrics = metrics;
+  }
+
+  Lane lane() {
+    return lane;
+  }
+
+  /** Returns the latency of recent fsyncs, which the ensemble lane may read. */
+  FsyncLatencyTracker fsyncLatency() {
+    return fsyncLatency;
+  }
+
+  /** Returns the time that fsyncs have blocked event loops, which the ensemble lane may take. */
+  BlockedTimeTracker blockedTime() {
+    return blockedTime;
+  }
+
+  /**
+   * Appends a batch without fsyncing it.
+   *
+   * @param batch at least one transaction
+   * @param handOffNanos when the ensemble lane handed the batch off
+   */
+  void append(List<LoggedTxn> batch, long handOffNanos) {
+    if (unsyncedCount == 0) {
+      lingerForBatch(batch.size());
+    }
+    long takenNanos = lane.clock().nanoTime();
+    for (LoggedTxn txn : batch) {
+      if (trigger.onAppend(log.append(txn))) {
+        log.roll();
+        snapshotDue = true;
+      }
+      appendedZxid = txn.zxid();
+    }
+    unsyncedCount += batch.size();
+    groupCommitPolicy.onAppended();
+    metrics.onAppended(
+        batch.size(), handOffNanos, takenNanos, lane.clock().nanoTime(), lane.depth());
+  }
+
+  /**
+   * Waits for more writes to share the fsync, as long as the policy allows and writes keep
+   * arriving.
+   */
+  private void lingerForBatch(int taken) {
+    int before = 0;
+    int count = taken + lane.depth();
+    while (count > before) {
+      long waitNanos = groupCommitPolicy.waitNanos(count, lane.clock().nanoTime());
+      if (waitNanos <= 0) {
+        return;
+      }
+      lane.linger(waitNanos);
+      before = count;
+      count = taken + lane.depth();
+    }
+  }
+
+  /** Returns the number of transactions appended since the last fsync. */
+  int unsyncedCount() {
+    return unsyncedCount;
+  }
+
+  /** Returns whether the fsync is due even though more transactions may be queued. */
+  boolean isBatchFull() {
+    return groupCommitPolicy.isFull(unsyncedCount);
+  }
+
+  /** Fsyncs the log and returns the last zxid in it. */
+  long fsync() {
+    long beforeNanos = lane.clock().nanoTime();
+    boolean borrowed = lane.isRunningInline();
+    if (borrowed) {
+      blockedTime.begin(beforeNanos);
+    }
+    log.fsync();
+    long fsyncedNanos = lane.clock().nanoTime();
+    if (borrowed) {
+      blockedTime.end(fsyncedNanos);
+    }
+    fsyncLatency.onFsynced(fsyncedNanos - beforeNanos, fsyncedNanos);
+    groupCommitPolicy.onFsynced(fsyncedNanos - beforeNanos, lane.depth(), fsyncedNanos);
+    metrics.onFlushed(fsyncedNanos);
+    unsyncedCount = 0;
+    return appendedZxid;
+  }
+
+  /** Returns whether a snapshot has become due since the last call. */
+  boolean takeSnapshotDue() {
+    boolean due = snapshotDue;
+    snapshotDue = false;
+    return due;
+  }
+
+  /** Starts a new log file with the next transaction. */
+  void roll() {
+    log.roll();
+  }
+}
