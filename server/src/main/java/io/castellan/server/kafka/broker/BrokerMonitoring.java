@@ -23,7 +23,7 @@ final class BrokerMonitoring {
 
   private final @Nullable Integer metricsPort =
       Integer.getInteger(BrokerMetricsHttpServer.PORT_PROPERTY);
-  private final BrokerTopicStats traffic = new BrokerTopicStats();
+  private final BrokerTopicStats topicStats = new BrokerTopicStats();
   private final BrokerConfig config;
   private final BrokerRuntime runtime;
   private final @Nullable ClientTelemetryManager telemetry;
@@ -37,8 +37,8 @@ final class BrokerMonitoring {
             : new ClientTelemetryManager(config.clients().telemetryMaxBytes(), runtime.clock());
   }
 
-  BrokerTopicStats traffic() {
-    return traffic;
+  BrokerTopicStats topicStats() {
+    return topicStats;
   }
 
   /**
@@ -74,7 +74,7 @@ final class BrokerMonitoring {
           new BrokerPrometheusMetrics(
               network.apiTable(),
               network.clients(),
-              traffic,
+              topicStats,
               storage.partitions(),
               storage.directories(),
               storage.cleaner(),
@@ -100,7 +100,7 @@ final class BrokerMonitoring {
     KafkaCompatibleMBeans beans =
         new KafkaCompatibleMBeans(
             network.apiTable(),
-            traffic,
+            topicStats,
             storage.partitions(),
             storage.directories(),
             cluster,

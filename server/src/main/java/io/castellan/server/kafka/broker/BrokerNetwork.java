@@ -26,7 +26,7 @@ import java.io.IOException;
 final class BrokerNetwork implements AutoCloseable {
   private final ApiHandlerRegistry apiTable = new ApiHandlerRegistry();
   private final ClientConnectionCounts clients = new ClientConnectionCounts();
-  private final AdvertisedListenerChecker advertisedWatch = new AdvertisedListenerChecker();
+  private final AdvertisedListenerChecker advertisedChecker = new AdvertisedListenerChecker();
   private final StartupGate startupGate = new StartupGate();
   private final String interBrokerListener;
   private final NetworkTransport eventLoops;
@@ -56,7 +56,7 @@ final class BrokerNetwork implements AutoCloseable {
             apiTable,
             codecs,
             clients,
-            advertisedWatch,
+            advertisedChecker,
             startupGate,
             listenerSecurity,
             security.authorizer(),
@@ -110,7 +110,7 @@ final class BrokerNetwork implements AutoCloseable {
                 listenerSecurity.readDynamicConfig(
                     lifecycle.metadataCache().brokerId(), lifecycle.zkStores().entityAdmin()))));
     return new ListenerReconfigurer(
-        listenerSecurity, listeners, lifecycle, advertisedWatch, maintenanceLane);
+        listenerSecurity, listeners, lifecycle, advertisedChecker, maintenanceLane);
   }
 
   /** Starts to accept connections, so that the controller can reach this broker. */
@@ -126,7 +126,8 @@ final class BrokerNetwork implements AutoCloseable {
     for (BrokerEndpoint endpoint : listeners.advertised()) {
       maintenanceLane.execute(
           () ->
-              advertisedWatch.onAdvertised(endpoint.listener(), endpoint.host(), endpoint.port()));
+              advertisedChecker.onAdvertised(
+                  endpoint.listener(), endpoint.host(), endpoint.port()));
     }
     startupGate.open();
   }

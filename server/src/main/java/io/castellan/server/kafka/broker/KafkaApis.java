@@ -182,7 +182,6 @@ import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.ApiHandlerRegistry;
-import io.castellan.server.kafka.network.RequestLimits;
 import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
@@ -228,8 +227,6 @@ public final class KafkaApis {
     this.image = metadataCache::image;
     this.cluster =
         new ClusterImageLookup(image, config.identity().rack(), config.replication().readsNearby());
-    // Reading the limits now makes an invalid property fail the start instead of a request.
-    RequestLimits unused = RequestLimits.get();
   }
 
   /** Serves the APIs that clients use to discover the cluster. */

@@ -12,6 +12,7 @@ import io.castellan.server.kafka.handler.produce.ProduceAppender;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.network.RequestLimits;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.kafka.partition.PartitionTable;
@@ -102,6 +103,8 @@ public final class KafkaBroker implements AutoCloseable {
     Clock clock = runtime.clock();
     Lane maintenanceLane = runtime.maintenanceLane();
     long startedMs = clock.monotonicMs();
+    // An invalid limit must fail the start here, not in a half-built component or in a request.
+    RequestLimits unused = RequestLimits.get();
     LogDirectories directories =
         locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), this::isStillWriting);
 
@@ -150,20 +153,20 @@ public final class KafkaBroker implements AutoCloseable {
 
     // Request handlers.
     BrokerMonitoring monitoring = new BrokerMonitoring(config, runtime);
-    BrokerTopicStats topicStats = monitoring.traffic();
-    PartitionTable replicaManager = storage.partitions();
+    BrokerTopicStats topicStats = monitoring.topicStats();
+    PartitionTable partitions = storage.partitions();
     BooleanSupplier verifiesPartitions =
         () -> TransactionSettings.verifiesPartitions(settings.effective());
     KafkaApis apis = new KafkaApis(network.apiTable(), config, lifecycle);
     apis.serveMetadata();
     apis.serveProduce(
-        replicaManager,
+        partitions,
         new ProduceAppender(coordinators.txnMembership(), verifiesPartitions),
         topicStats);
     apis.serveLogs(storage, replication.throttle("leader"), reads, topicStats, clock);
     apis.serveGroups(coordinators.groups().shards(), clock);
-    apis.serveShareGroups(coordinators, replicaManager, topicStats);
-    apis.serveTransactions(coordinators, replicaManager, verifiesPartitions, clock);
+    apis.serveShareGroups(coordinators, partitions, topicStats);
+    apis.serveTransactions(coordinators, partitions, verifiesPartitions, clock);
     apis.serveAdmin(listenerReconfigurer);
     apis.serveSecurity(acls, security.tokens());
     apis.serveRequestsToController();
@@ -177,15 +180,15 @@ public final class KafkaBroker implements AutoCloseable {
     // Join the cluster, and apply its metadata from now on.
     MetadataCache metadataCache = lifecycle.metadataCache();
     QuotaHostResolver quotaHostResolver = new QuotaHostResolver(network.quotas(), maintenanceLane);
-    metadataCache.setImageListener(coordinators::onImage);
-    metadataCache.setImageListener(
+    metadataCache.addImageListener(coordinators::onImage);
+    metadataCache.addImageListener(
         (before, after) ->
             settings.onImage(before, after, network.listeners(), storage.replicaManager()));
-    metadataCache.setImageListener(listenerReconfigurer::onImage);
-    metadataCache.setImageListener(
+    metadataCache.addImageListener(listenerReconfigurer::onImage);
+    metadataCache.addImageListener(
         (before, after) ->
             ClientQuotaLoader.onImage(network.quotas(), before, after, quotaHostResolver));
-    metadataCache.setImageListener(monitoring::onImage);
+    metadataCache.addImageListener(monitoring::onImage);
     join(lifecycle, replicas, controllerRequests, network, directories);
 
     // Observability, and then the clients.
@@ -242,7 +245,7 @@ public final class KafkaBroker implements AutoCloseable {
             runtime.maintenanceLane().execute(onAllLogDirsFailed);
           }
         });
-    // Directories that failed during recovery had no listener yet.
+    // Fails the start if the last directory went offline during recovery, before this listener.
     directories.checkOnline();
   }
 
@@ -265,7 +268,7 @@ public final class KafkaBroker implements AutoCloseable {
     CompletableFuture<Void> elected = new CompletableFuture<>();
     metadataCache.awaitImage(
         image -> image.controllerId() == metadataCache.brokerId(),
-        Long.MAX_VALUE >> 24,
+        MetadataCache.NO_TIMEOUT_MS,
         image -> elected.complete(null),
         () -> {});
     await(CompletableFuture.anyOf(controllerRequests.initialMetadataReceived(), elected));

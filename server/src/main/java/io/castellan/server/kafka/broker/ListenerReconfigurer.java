@@ -43,26 +43,26 @@ final class ListenerReconfigurer implements ListenerConfigValidator {
 
   private final ListenerSecurityManager security;
   private final ListenerManager listeners;
-  private final BrokerLifecycle member;
-  private final AdvertisedListenerChecker advertisedMonitor;
+  private final BrokerLifecycle lifecycle;
+  private final AdvertisedListenerChecker advertisedChecker;
   private final Lane lane;
 
   /**
    * Creates a reconfigurer.
    *
-   * @param member updates the broker's registration
-   * @param advertisedMonitor notified of the advertised endpoints
+   * @param lifecycle updates the broker's registration
+   * @param advertisedChecker notified of the advertised endpoints
    */
   ListenerReconfigurer(
       ListenerSecurityManager security,
       ListenerManager listeners,
-      BrokerLifecycle member,
-      AdvertisedListenerChecker advertisedMonitor,
+      BrokerLifecycle lifecycle,
+      AdvertisedListenerChecker advertisedChecker,
       Lane lane) {
     this.security = security;
     this.listeners = listeners;
-    this.member = member;
-    this.advertisedMonitor = advertisedMonitor;
+    this.lifecycle = lifecycle;
+    this.advertisedChecker = advertisedChecker;
     this.lane = lane;
   }
 
@@ -78,7 +78,7 @@ final class ListenerReconfigurer implements ListenerConfigValidator {
 
   /** Schedules a listener update if this broker's dynamic config has changed. */
   void onImage(ClusterImage before, ClusterImage after) {
-    String brokerId = String.valueOf(member.metadataCache().brokerId());
+    String brokerId = String.valueOf(lifecycle.metadataCache().brokerId());
     Map<String, String> brokerConfig = after.brokerConfig(brokerId);
     if (!brokerConfig.equals(before.brokerConfig(brokerId))) {
       lane.execute(() -> reconfigure(brokerConfig));
@@ -100,8 +100,8 @@ final class ListenerReconfigurer implements ListenerConfigValidator {
           "Failed to reconfigure the listeners; keeping the previous ones: {}", e.getMessage());
       return;
     }
-    member.updateRegistration();
-    member
+    lifecycle.updateRegistration();
+    lifecycle
         .metadataCache()
         .awaitImage(
             this::hasAdvertisedEndpoints,
@@ -110,7 +110,7 @@ final class ListenerReconfigurer implements ListenerConfigValidator {
             listeners::accept);
     Timer unused = lane.schedule(CLOSE_DELAY_MS, () -> listeners.closeRemoved(removed));
     for (BrokerEndpoint endpoint : listeners.advertised()) {
-      advertisedMonitor.onAdvertised(endpoint.listener(), endpoint.host(), endpoint.port());
+      advertisedChecker.onAdvertised(endpoint.listener(), endpoint.host(), endpoint.port());
     }
   }
 
@@ -122,7 +122,7 @@ final class ListenerReconfigurer implements ListenerConfigValidator {
   }
 
   private boolean hasAdvertisedEndpoints(ClusterImage image) {
-    BrokerImage broker = image.broker(member.metadataCache().brokerId());
+    BrokerImage broker = image.broker(lifecycle.metadataCache().brokerId());
     return broker != null
         && listeners.advertised().stream()
             .allMatch(endpoint -> endpoint.equals(broker.endpoint(endpoint.listener())));

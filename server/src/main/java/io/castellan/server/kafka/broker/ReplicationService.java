@@ -24,25 +24,25 @@ import java.util.concurrent.CompletableFuture;
  */
 final class ReplicationService implements AutoCloseable {
   private final BrokerConfig config;
-  private final BrokerLifecycle member;
+  private final BrokerLifecycle lifecycle;
   private final MetadataCache metadataCache;
   private final ReplicaFetcherManager fetchers;
-  private final ReplicationStats counts;
+  private final ReplicationStats stats;
 
   /**
    * Creates the replica fetchers.
    *
-   * @param member provides the cluster metadata; its broker ID must already be known
+   * @param lifecycle provides the cluster metadata; its broker ID must already be known
    */
   ReplicationService(
-      BrokerConfig config, BrokerLifecycle member, InterBrokerTransport interBroker) {
+      BrokerConfig config, BrokerLifecycle lifecycle, InterBrokerTransport interBroker) {
     this.config = config;
-    this.member = member;
-    this.metadataCache = member.metadataCache();
+    this.lifecycle = lifecycle;
+    this.metadataCache = lifecycle.metadataCache();
 
-    this.counts = member.replicationCounts();
+    this.stats = lifecycle.replicationCounts();
     ReplicationSettings settings = config.replication();
-    InterBrokerClientConfig linkSettings =
+    InterBrokerClientConfig clientConfig =
         new InterBrokerClientConfig(
             "broker-" + metadataCache.brokerId() + "-fetcher",
             (int) config.settings().getLong("socket.connection.setup.timeout.ms"),
@@ -60,12 +60,12 @@ final class ReplicationService implements AutoCloseable {
                 settings.fetchBackoffMs(),
                 ReplicaFetcherVersions.of(
                     InterBrokerVersion.of(config.controller().interBrokerVersion())),
-                linkSettings,
+                clientConfig,
                 throttle("follower")),
             interBroker.eventLoops(),
             (brokerId, loop) ->
-                interBroker.connect(metadataCache.image().broker(brokerId), loop, linkSettings),
-            member.controllerClient()::brokerEpoch);
+                interBroker.connect(metadataCache.image().broker(brokerId), loop, clientConfig),
+            lifecycle.controllerClient()::brokerEpoch);
   }
 
   /** Applies a dynamic change to {@code num.replica.fetchers}. */
@@ -95,9 +95,9 @@ final class ReplicationService implements AutoCloseable {
     return new ReplicationContext(
         config.replication().lagTimeMs(),
         brokerLiveness(),
-        member.controllerClient().isrRequests(),
+        lifecycle.controllerClient().isrRequests(),
         fetchers,
-        counts);
+        stats);
   }
 
   /**
@@ -121,7 +121,7 @@ final class ReplicationService implements AutoCloseable {
    */
   CompletableFuture<Void> controlledShutdown() {
     fetchers.beginShutdown();
-    return member.controlledShutdown();
+    return lifecycle.controlledShutdown();
   }
 
   @Override

@@ -8,7 +8,6 @@ import io.castellan.server.kafka.controller.core.ElectionType;
 import io.castellan.server.kafka.controller.core.IsrChangeRequest;
 import io.castellan.server.kafka.controller.core.IsrChangeResult;
 import io.castellan.server.kafka.controller.core.ReassignmentError;
-import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.zk.data.TopicZnode;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The operations that request handlers can invoke on the local active controller. Obtained from
- * {@link BrokerLifecycle#askController}. Use it only on the controller lane, where its callbacks
+ * {@code ControllerClient.withController}. Use it only on the controller lane, where its callbacks
  * also run.
  */
 public final class ActiveControllerApi {

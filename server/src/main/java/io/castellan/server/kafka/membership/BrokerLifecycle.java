@@ -82,7 +82,6 @@ public final class BrokerLifecycle implements AutoCloseable {
       Lane lane,
       @Nullable Path sessionFile) {
     this.settings = settings;
-
     this.clientFactory = clientFactory;
     this.lane = lane;
     this.sessionFile = new ZkSessionKeyFile(sessionFile);
@@ -118,10 +117,10 @@ public final class BrokerLifecycle implements AutoCloseable {
       InterBrokerClientFactory clientFactory,
       Lane lane,
       @Nullable Path sessionFile) {
-    BrokerLifecycle member =
+    BrokerLifecycle lifecycle =
         new BrokerLifecycle(settings, servers, clientFactory, lane, sessionFile);
-    lane.execute(member::startConnectionTimer);
-    return member;
+    lane.execute(lifecycle::startOnLane);
+    return lifecycle;
   }
 
   /**
@@ -154,7 +153,7 @@ public final class BrokerLifecycle implements AutoCloseable {
   /**
    * Registers the broker, runs for controller, and stays in the cluster until {@link #close}.
    *
-   * @param host this broker's replicas
+   * @param replicas this broker's replicas
    * @param endpoints supplies the advertised endpoints on the controller lane, at each registration
    *     and after {@link #updateRegistration}
    * @param possibleDataLoss whether the logs may have lost records since the last run; called at
@@ -164,10 +163,10 @@ public final class BrokerLifecycle implements AutoCloseable {
    *     broker ID is in use
    */
   public CompletableFuture<Void> join(
-      ReplicaLifecycle host,
+      ReplicaLifecycle replicas,
       Supplier<List<BrokerEndpoint>> endpoints,
       BooleanSupplier possibleDataLoss) {
-    lane.execute(() -> joinOnLane(host, endpoints, possibleDataLoss));
+    lane.execute(() -> joinOnLane(replicas, endpoints, possibleDataLoss));
     return joined;
   }
 
@@ -217,9 +216,8 @@ public final class BrokerLifecycle implements AutoCloseable {
   }
 
   private void resignAsController() {
-    Membership member = membership;
-    if (member != null && metadataCache.currentImage().brokers().size() > 1) {
-      member.election.resignForShutdown();
+    if (membership != null && metadataCache.currentImage().brokers().size() > 1) {
+      membership.election.resignForShutdown();
     }
   }
 
@@ -238,7 +236,8 @@ public final class BrokerLifecycle implements AutoCloseable {
     }
   }
 
-  private void startConnectionTimer() {
+  /** Publishes metadata changes from now on, and starts the connection timeout. */
+  private void startOnLane() {
     lane.onDrained(metadataCache::publishPending);
     int timeoutMs = settings.config().zooKeeper().connectionTimeoutMs();
     Timer unused =
@@ -258,7 +257,7 @@ public final class BrokerLifecycle implements AutoCloseable {
   }
 
   private void joinOnLane(
-      ReplicaLifecycle host,
+      ReplicaLifecycle replicas,
       Supplier<List<BrokerEndpoint>> endpoints,
       BooleanSupplier possibleDataLoss) {
     int brokerId = metadataCache.brokerId();
@@ -276,22 +275,22 @@ public final class BrokerLifecycle implements AutoCloseable {
                     .encode(format),
             lane,
             settings.config().zooKeeper().sessionTimeoutMs());
-    ControllerLifecycle lifecycle =
+    ControllerLifecycle controller =
         new ControllerLifecycle(
             brokerId,
             settings,
             format,
             znodes,
             new LocalLeaderAndIsrApplier(
-                host, metadataCache::currentImage, metadataCache::publish, lane),
-            host,
+                replicas, metadataCache::currentImage, metadataCache::publish, lane),
+            replicas,
             replicationCounts,
             clientFactory,
             lane,
             metadataCache::currentImage,
             metadataCache::publish,
             () -> requireNonNull(membership).election.onFenced());
-    controllerClient.onJoined(lifecycle);
+    controllerClient.onJoined(controller);
     membership =
         new Membership(
             registration,
@@ -300,24 +299,24 @@ public final class BrokerLifecycle implements AutoCloseable {
                 brokerId,
                 lane.clock()::wallClockMs,
                 () -> controllerClient.onControllerEpoch(0),
-                lifecycle),
+                controller),
             new DynamicConfigWatcher(
                 znodes,
                 lane.clock()::wallClockMs,
                 metadataCache::publish,
-                (topic, config) -> onTopicConfig(host, topic, config),
-                lifecycle::onClusterConfigChanged,
+                (topic, config) -> onTopicConfig(replicas, topic, config),
+                controller::onClusterConfigChanged,
                 this::onUnknownFeature));
     startSession(membership);
     metadataCache.awaitOnLane(
-        onSatisfied -> onSatisfied.controllerId() >= 0,
-        Long.MAX_VALUE >> 24,
-        matched -> joined.complete(null),
+        image -> image.controllerId() >= 0,
+        MetadataCache.NO_TIMEOUT_MS,
+        image -> joined.complete(null),
         () -> {});
   }
 
-  private void onTopicConfig(ReplicaLifecycle host, String topic, Map<String, String> config) {
-    host.updateTopicConfig(topic, config);
+  private void onTopicConfig(ReplicaLifecycle replicas, String topic, Map<String, String> config) {
+    replicas.updateTopicConfig(topic, config);
     ControllerDriver elected = activeController();
     if (elected != null) {
       elected.onTopicConfigChanged(topic);
@@ -325,25 +324,25 @@ public final class BrokerLifecycle implements AutoCloseable {
   }
 
   /** Starts a session's work: watches configs, registers the broker and checks for a controller. */
-  private void startSession(Membership member) {
-    member.configs.start(() -> register(member));
+  private void startSession(Membership membership) {
+    membership.configs.start(() -> register(membership));
   }
 
-  private void register(Membership member) {
-    member.registration.register(
+  private void register(Membership membership) {
+    membership.registration.register(
         epoch -> {
           controllerClient.onRegistered(epoch);
-          member.election.checkController();
+          membership.election.checkController();
         },
-        reason -> onRegistrationFailed(member, reason));
+        reason -> onRegistrationFailed(membership, reason));
   }
 
-  private void onRegistrationFailed(Membership member, String reason) {
+  private void onRegistrationFailed(Membership membership, String reason) {
     if (!joined.isDone()) {
       failStart(reason);
     } else if (!closed) {
       log.error("Broker registration failed, retrying: {}", reason);
-      Timer unused = lane.schedule(REGISTRATION_RETRY_MS, () -> register(member));
+      Timer unused = lane.schedule(REGISTRATION_RETRY_MS, () -> register(membership));
     }
   }
 
@@ -366,7 +365,9 @@ public final class BrokerLifecycle implements AutoCloseable {
 
   private void onImagePublished(ClusterImage image) {
     if (membership != null && !closed) {
-      controllerClient.link().onImageChanged(image.controllerId() != metadataCache.brokerId());
+      controllerClient
+          .connection()
+          .onImageChanged(image.controllerId() != metadataCache.brokerId());
     }
   }
 

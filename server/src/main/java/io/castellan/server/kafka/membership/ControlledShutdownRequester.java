@@ -43,7 +43,7 @@ final class ControlledShutdownRequester {
     ControllerSettings.Shutdown settings = brokerSettings.config().controller().shutdown();
     this.metadataCache = metadataCache;
     this.controllerClient = controllerClient;
-    this.controller = controllerClient.link();
+    this.controller = controllerClient.connection();
     this.version =
         ControlRequestVersions.of(brokerSettings.interBrokerVersion()).controlledShutdown();
     this.attemptsLeft = settings.attempts();

@@ -30,14 +30,14 @@ public final class ControllerClient {
   private volatile long brokerEpoch = -1;
   private volatile @Nullable ControllerLifecycle controllerLifecycle;
 
-  /** Creates a client that passes the id of a controller whose process died to {@code onGone}. */
+  /** Creates a client that reports the id of a controller whose process has died. */
   ControllerClient(
       BrokerMembershipConfig settings,
       InterBrokerClientFactory clientFactory,
       Lane lane,
       MetadataCache metadataCache,
       ZkStores zkStores,
-      IntConsumer onGone) {
+      IntConsumer onControllerDown) {
     this.settings = settings;
     this.lane = lane;
     this.metadataCache = metadataCache;
@@ -49,7 +49,7 @@ public final class ControllerClient {
             () -> settings.clientConfig(metadataCache.brokerId()),
             settings.config().listeners(),
             lane,
-            onGone);
+            onControllerDown);
   }
 
   /**
@@ -118,7 +118,7 @@ public final class ControllerClient {
     return metadataCache.brokerId();
   }
 
-  RemoteControllerConnection link() {
+  RemoteControllerConnection connection() {
     return controllerConnection;
   }
 

@@ -16,6 +16,9 @@ import java.util.function.Predicate;
  * may be called from any thread, the others only on the controller lane.
  */
 public final class MetadataCache {
+  /** A timeout for {@link #awaitImage} of 17 years, which still fits a long in nanoseconds. */
+  public static final long NO_TIMEOUT_MS = Long.MAX_VALUE >> 24;
+
   private final Lane lane;
   private final ClusterImageWaiters imageWaiters;
   private final Consumer<ClusterImage> onPublished;
@@ -66,7 +69,7 @@ public final class MetadataCache {
    * Adds a listener that receives the previous and the new image on the controller lane. Listeners
    * run in the order in which they were added.
    */
-  public void setImageListener(BiConsumer<ClusterImage, ClusterImage> listener) {
+  public void addImageListener(BiConsumer<ClusterImage, ClusterImage> listener) {
     lane.execute(() -> imageListeners.add(listener));
   }
 

@@ -227,7 +227,7 @@ public final class ZkTopicAdmin {
   /**
    * Returns whether the topic is being deleted, so that it may be hidden while its name is still
    * taken. Must be called on the controller lane, for example in a condition of {@link
-   * BrokerLifecycle#await}.
+   * MetadataCache#awaitImage}.
    */
   public boolean isMarkedForDeletion(String topic) {
     ControllerDriver elected = activeController.get();

@@ -37,7 +37,7 @@ public final class IncrementalAlterConfigsHandler
   /**
    * Creates the handler.
    *
-   * @param member writes the configs
+   * @param zkStores writes the configs
    * @param config provides the defaults that topics inherit
    * @param listenerValidator validates listener changes
    */

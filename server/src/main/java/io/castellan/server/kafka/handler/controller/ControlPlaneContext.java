@@ -32,7 +32,7 @@ public final class ControlPlaneContext {
   /**
    * Creates the context.
    *
-   * @param member this broker's cluster membership
+   * @param controllerClient holds the broker and controller epochs that fence requests
    * @param host applies partition state changes
    * @param partitions the partitions that this broker currently hosts
    */
