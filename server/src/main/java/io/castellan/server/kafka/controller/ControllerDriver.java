@@ -13,9 +13,6 @@ import io.castellan.server.kafka.controller.core.TopicSnapshot;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.metadata.ClusterDelta;
-import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.partition.ReplicaLifecycle;
 import io.castellan.server.kafka.partition.ReplicationStats;
 import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
 import io.castellan.server.kafka.zk.data.TopicZnode;
@@ -30,8 +27,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -49,16 +44,14 @@ public final class ControllerDriver
   /** The maximum number of partitions listed in one log line. */
   private static final int MAX_LOGGED_PARTITIONS = 10;
 
-  private final int brokerId;
   private final ControllerStateMachine controller;
   private final BrokerMembershipConfig settings;
   private final RetryingZkClient znodes;
   private final ZnodeFormat format;
   private final ZkClusterStateReader reader;
   private final ControllerZkWriter writer;
-  private final LocalLeaderAndIsrApplier localApplier;
-  private final ReplicaLifecycle host;
-  private final ReplicationStats counts;
+  private final LocalBrokerChannel localBroker;
+  private final ReplicationStats stats;
   private final ControllerChannelManager channelManager;
   private final Lane lane;
   private final BrokerAndTopicWatcher watches;
@@ -88,46 +81,43 @@ public final class ControllerDriver
     private Set<String> deletions = Set.of();
   }
 
-  /**
-   * Creates the driver for one controller epoch.
-   *
-   * @param visibleTopics the topics currently visible to clients, by name
-   * @param publishConfigs publishes configs immediately, ahead of pending metadata changes
-   */
+  /** Creates the driver for one controller epoch. */
   ControllerDriver(
-      int brokerId,
       ControllerStateMachine controller,
       RetryingZkClient znodes,
       FencedZkWriter fencedWriter,
       ZnodeFormat format,
       BrokerMembershipConfig settings,
-      LocalLeaderAndIsrApplier localApplier,
-      ReplicaLifecycle host,
-      ReplicationStats counts,
+      LocalBrokerChannel localBroker,
+      ReplicationStats stats,
       InterBrokerClientFactory clientFactory,
-      Lane lane,
-      Supplier<Map<String, TopicImage>> visibleTopics,
-      Consumer<ClusterDelta> publishConfigs) {
-    this.brokerId = brokerId;
+      Lane lane) {
     this.controller = controller;
     this.settings = settings;
     this.znodes = znodes;
     this.format = format;
     this.reader = new ZkClusterStateReader(znodes);
     this.writer = new ControllerZkWriter(znodes, fencedWriter, format, this);
-    this.localApplier = localApplier;
-    this.host = host;
-    this.counts = counts;
-    this.electionTracker = new LeaderElectionTracker(counts);
+    this.localBroker = localBroker;
+    this.stats = stats;
+    this.electionTracker = new LeaderElectionTracker(stats);
     this.leaderAndIsrErrorLog =
         new RateLimitedPartitionLogger(
             task -> lane.schedule(RateLimitedPartitionLogger.WINDOW_MS, task));
     this.lane = lane;
     this.channelManager =
         new ControllerChannelManager(
-            settings.channelManagerConfig(brokerId, controller.epoch()), clientFactory, this, lane);
+            settings.channelManagerConfig(localBroker.brokerId(), controller.epoch()),
+            clientFactory,
+            this,
+            lane);
     this.watches =
-        new BrokerAndTopicWatcher(controller, reader, visibleTopics, publishConfigs, this::execute);
+        new BrokerAndTopicWatcher(
+            controller,
+            reader,
+            () -> localBroker.image().topics(),
+            localBroker::publishNow,
+            this::execute);
     this.adminWatches =
         new AdminZnodeWatcher(
             controller,
@@ -328,16 +318,9 @@ public final class ControllerDriver
     if (stopped) {
       return;
     }
-    localApplier.applyAndPublish(
-        output.leaderAndIsrUpdates().getOrDefault(brokerId, List.of()),
-        output.delta(),
-        (updates, errors) -> onLeaderAndIsrResponse(brokerId, updates, errors));
+    localBroker.applyAndPublish(output, this);
     channelManager.send(output);
-    for (StopReplica stop : output.stopReplicas()) {
-      if (stop.brokerId() == brokerId) {
-        stopLocalReplica(stop);
-      }
-    }
+    localBroker.stopReplicas(output, this);
     output
         .blockedDeletions()
         .forEach(
@@ -347,7 +330,7 @@ public final class ControllerDriver
                     topic,
                     brokers));
     if (!output.skippedLeaderCandidates().isEmpty()) {
-      output.skippedLeaderCandidates().forEach(partition -> counts.onLossPrevented());
+      output.skippedLeaderCandidates().forEach(partition -> stats.onLossPrevented());
       log.warn(
           "Not electing replicas that may have lost records in an unclean shutdown; other replicas"
               + " are elected or awaited instead. If those never return, run"
@@ -356,7 +339,7 @@ public final class ControllerDriver
           output.skippedLeaderCandidates().stream().limit(MAX_LOGGED_PARTITIONS).toList());
     }
     if (!output.rejectedIsrExpansions().isEmpty()) {
-      output.rejectedIsrExpansions().forEach(partition -> counts.onLossPrevented());
+      output.rejectedIsrExpansions().forEach(partition -> stats.onLossPrevented());
       log.info(
           "Rejected ISR expansion for replicas whose brokers restarted after catching up; they"
               + " rejoin once they catch up again count={} partitions={}",
@@ -366,16 +349,6 @@ public final class ControllerDriver
     electionTracker.onElectionsStarted(output.newLeaders(), lane.clock().nanoTime());
     writer.write(output.writes());
     waiters.onWritesCompleted(output.completedWrites());
-  }
-
-  private void stopLocalReplica(StopReplica stop) {
-    host.stopReplica(stop.topicPartition(), stop.leaderEpoch(), stop.delete())
-        .thenAccept(
-            error ->
-                lane.execute(
-                    () ->
-                        onStopReplicaResponse(
-                            brokerId, List.of(stop), Map.of(stop.topicPartition(), error))));
   }
 
   @Override

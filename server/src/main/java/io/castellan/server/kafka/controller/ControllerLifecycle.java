@@ -6,14 +6,11 @@ import io.castellan.server.kafka.controller.core.ControllerStateMachine;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.partition.ReplicaLifecycle;
 import io.castellan.server.kafka.partition.ReplicationStats;
 import io.castellan.server.kafka.zk.data.ZnodeFormat;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.kafka.zk.store.UuidGenerator;
 import io.castellan.server.lane.Lane;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,17 +24,13 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
 
   private static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
 
-  private final int brokerId;
   private final BrokerMembershipConfig settings;
   private final ZnodeFormat format;
   private final RetryingZkClient znodes;
-  private final LocalLeaderAndIsrApplier localApplier;
-  private final ReplicaLifecycle host;
-  private final ReplicationStats counts;
+  private final LocalBrokerChannel localBroker;
+  private final ReplicationStats stats;
   private final InterBrokerClientFactory clientFactory;
   private final Lane lane;
-  private final Supplier<ClusterImage> image;
-  private final Consumer<ClusterDelta> publish;
   private final Runnable onFenced;
   private volatile int lastEpoch;
   private @Nullable ControllerDriver driver;
@@ -46,34 +39,24 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
   /**
    * Creates the lifecycle.
    *
-   * @param image supplies the current cluster image
-   * @param publish makes a metadata change visible on this broker
    * @param onFenced runs when a write shows that another controller has been elected
    */
   public ControllerLifecycle(
-      int brokerId,
       BrokerMembershipConfig settings,
       ZnodeFormat format,
       RetryingZkClient znodes,
-      LocalLeaderAndIsrApplier localApplier,
-      ReplicaLifecycle host,
-      ReplicationStats counts,
+      LocalBrokerChannel localBroker,
+      ReplicationStats stats,
       InterBrokerClientFactory clientFactory,
       Lane lane,
-      Supplier<ClusterImage> image,
-      Consumer<ClusterDelta> publish,
       Runnable onFenced) {
-    this.brokerId = brokerId;
     this.settings = settings;
     this.format = format;
     this.znodes = znodes;
-    this.localApplier = localApplier;
-    this.host = host;
-    this.counts = counts;
+    this.localBroker = localBroker;
+    this.stats = stats;
     this.clientFactory = clientFactory;
     this.lane = lane;
-    this.image = image;
-    this.publish = publish;
     this.onFenced = onFenced;
   }
 
@@ -103,28 +86,24 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
     ControllerStateMachine controller =
         new ControllerStateMachine(
             new ControllerConfig(
-                brokerId,
+                localBroker.brokerId(),
                 epoch,
                 format.topicIds(),
                 settings.config().topicCreation().deletable(),
                 this::isUncleanElectionEnabled,
-                (topic, replicas) -> MinIsrResolver.resolve(image.get(), topic, replicas),
+                (topic, replicas) -> MinIsrResolver.resolve(localBroker.image(), topic, replicas),
                 UuidGenerator::next));
     ControllerDriver elected =
         new ControllerDriver(
-            brokerId,
             controller,
             znodes,
             fencedWriter(epoch, epochVersion),
             format,
             settings,
-            localApplier,
-            host,
-            counts,
+            localBroker,
+            stats,
             clientFactory,
-            lane,
-            () -> image.get().topics(),
-            publish);
+            lane);
     driver = elected;
     elected.start();
   }
@@ -149,10 +128,11 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
    * broker config is the default.
    */
   private boolean isUncleanElectionEnabled(String topic) {
-    ClusterImage current = image.get();
+    ClusterImage current = localBroker.image();
     String setting = current.topicConfig(topic).get(UNCLEAN_ELECTION);
     if (setting == null) {
-      setting = current.brokerConfig(Integer.toString(brokerId)).get(UNCLEAN_ELECTION);
+      setting =
+          current.brokerConfig(Integer.toString(localBroker.brokerId())).get(UNCLEAN_ELECTION);
     }
     if (setting == null) {
       setting = current.brokerConfig(BrokerConfigLayers.DEFAULT_NAME).get(UNCLEAN_ELECTION);
@@ -181,6 +161,6 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
     log.info("Active controller is broker {}", otherBrokerId);
     ClusterDelta delta = new ClusterDelta();
     delta.setController(otherBrokerId);
-    publish.accept(delta);
+    localBroker.publishNow(delta);
   }
 }

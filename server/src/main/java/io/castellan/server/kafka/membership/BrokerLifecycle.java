@@ -8,7 +8,7 @@ import io.castellan.server.kafka.controller.BrokerMembershipConfig;
 import io.castellan.server.kafka.controller.ControllerDriver;
 import io.castellan.server.kafka.controller.ControllerElector;
 import io.castellan.server.kafka.controller.ControllerLifecycle;
-import io.castellan.server.kafka.controller.LocalLeaderAndIsrApplier;
+import io.castellan.server.kafka.controller.LocalBrokerChannel;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.ReplicaLifecycle;
@@ -277,18 +277,14 @@ public final class BrokerLifecycle implements AutoCloseable {
             settings.config().zooKeeper().sessionTimeoutMs());
     ControllerLifecycle controller =
         new ControllerLifecycle(
-            brokerId,
             settings,
             format,
             znodes,
-            new LocalLeaderAndIsrApplier(
-                replicas, metadataCache::currentImage, metadataCache::publish, lane),
-            replicas,
+            new LocalBrokerChannel(
+                brokerId, replicas, metadataCache::currentImage, metadataCache::publish, lane),
             replicationCounts,
             clientFactory,
             lane,
-            metadataCache::currentImage,
-            metadataCache::publish,
             () -> requireNonNull(membership).election.onFenced());
     controllerClient.onJoined(controller);
     membership =

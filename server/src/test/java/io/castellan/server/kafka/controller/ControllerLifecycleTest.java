@@ -57,17 +57,13 @@ final class ControllerLifecycleTest extends ClusterMemberTestBase {
   private ControllerLifecycle newLifecycle(RetryingZkClient znodes, BlockingQueue<String> fenced) {
     BrokerMembershipConfig settings = settings("");
     return new ControllerLifecycle(
-        BROKER,
         settings,
         settings.format(),
         znodes,
-        new LocalLeaderAndIsrApplier(host, () -> ClusterImage.empty("c"), delta -> {}, lane),
-        host,
+        new LocalBrokerChannel(BROKER, host, () -> ClusterImage.empty("c"), delta -> {}, lane),
         new ReplicationStats(),
         new InterBrokerClientFactory(transport, Codecs.interpreted()),
         lane,
-        () -> ClusterImage.empty("c"),
-        delta -> {},
         () -> fenced.add("resigns"));
   }
 }

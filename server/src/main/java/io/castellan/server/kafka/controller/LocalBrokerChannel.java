@@ -2,6 +2,9 @@ package io.castellan.server.kafka.controller;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.channel.ControllerChannelManager.ResponseListener;
+import io.castellan.server.kafka.controller.core.ControllerOutput;
+import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
 import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -20,12 +23,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Applies LeaderAndIsr updates to this broker's replicas and only then publishes the metadata
+ * The controller's channel to the broker that it runs in, with direct calls instead of requests. It
+ * applies LeaderAndIsr updates to this broker's replicas and only then publishes the metadata
  * change, so that a client never finds a leader that is not leading yet. Changes are published in
  * submission order. Owned by the controller lane.
  */
-public final class LocalLeaderAndIsrApplier {
-  private final ReplicaLifecycle host;
+public final class LocalBrokerChannel {
+  private final int brokerId;
+  private final ReplicaLifecycle replicas;
   private final Supplier<ClusterImage> image;
   private final Consumer<ClusterDelta> publish;
   private final Executor lane;
@@ -36,18 +41,13 @@ public final class LocalLeaderAndIsrApplier {
 
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
-  /** Receives the replicas' error codes by partition. */
-  interface ResultListener {
-    void onApplied(List<LeaderAndIsrUpdate> states, Map<TopicPartition, ErrorCode> errors);
-  }
-
   /** A metadata change and the number of local replicas that have not applied it yet. */
   private static final class PendingUpdate {
     private final ClusterDelta delta;
-    private final ResultListener listener;
+    private final ResponseListener listener;
     private int pendingReplicas;
 
-    PendingUpdate(ClusterDelta delta, ResultListener listener, int pendingReplicas) {
+    PendingUpdate(ClusterDelta delta, ResponseListener listener, int pendingReplicas) {
       this.delta = delta;
       this.listener = listener;
       this.pendingReplicas = pendingReplicas;
@@ -57,30 +57,44 @@ public final class LocalLeaderAndIsrApplier {
   private record ReplicaResult(PendingUpdate update, LeaderAndIsrUpdate state, ErrorCode error) {}
 
   /**
-   * Creates the applier.
+   * Creates the channel.
    *
-   * @param host this broker's replicas
-   * @param image supplies topic configs
-   * @param publish makes a metadata change visible
+   * @param replicas this broker's replicas
+   * @param image supplies the current cluster image
+   * @param publish makes a metadata change visible on this broker
    */
-  public LocalLeaderAndIsrApplier(
-      ReplicaLifecycle host,
+  public LocalBrokerChannel(
+      int brokerId,
+      ReplicaLifecycle replicas,
       Supplier<ClusterImage> image,
       Consumer<ClusterDelta> publish,
       Executor lane) {
-    this.host = host;
+    this.brokerId = brokerId;
+    this.replicas = replicas;
     this.image = image;
     this.publish = publish;
     this.lane = lane;
   }
 
-  /**
-   * Applies the local partition states, then publishes the delta.
-   *
-   * @param listener receives the replicas' error codes
-   */
-  void applyAndPublish(
-      List<LeaderAndIsrUpdate> localStates, ClusterDelta delta, ResultListener listener) {
+  int brokerId() {
+    return brokerId;
+  }
+
+  /** Returns the cluster metadata that is visible on this broker. */
+  ClusterImage image() {
+    return image.get();
+  }
+
+  /** Publishes a change immediately, ahead of those that wait for the local replicas. */
+  void publishNow(ClusterDelta delta) {
+    publish.accept(delta);
+  }
+
+  /** Applies this broker's partition states in an output, then publishes its metadata change. */
+  void applyAndPublish(ControllerOutput output, ResponseListener listener) {
+    List<LeaderAndIsrUpdate> localStates =
+        output.leaderAndIsrUpdates().getOrDefault(brokerId, List.of());
+    ClusterDelta delta = output.delta();
     PendingUpdate last = pendingUpdates.peekLast();
     if (localStates.isEmpty() && last != null) {
       // Merging keeps the queue from growing while replicas are slow.
@@ -90,10 +104,31 @@ public final class LocalLeaderAndIsrApplier {
     PendingUpdate update = new PendingUpdate(delta, listener, localStates.size());
     pendingUpdates.add(update);
     for (LeaderAndIsrUpdate state : localStates) {
-      host.becomeLeaderOrFollower(leaderAndIsr(state))
+      replicas
+          .becomeLeaderOrFollower(leaderAndIsr(state))
           .thenAccept(error -> onApplied(new ReplicaResult(update, state, error)));
     }
     publishReady();
+  }
+
+  /** Stops the replicas that an output removes from this broker. */
+  void stopReplicas(ControllerOutput output, ResponseListener listener) {
+    for (StopReplica stop : output.stopReplicas()) {
+      if (stop.brokerId() == brokerId) {
+        stopReplica(stop, listener);
+      }
+    }
+  }
+
+  private void stopReplica(StopReplica stop, ResponseListener listener) {
+    replicas
+        .stopReplica(stop.topicPartition(), stop.leaderEpoch(), stop.delete())
+        .thenAccept(
+            error ->
+                lane.execute(
+                    () ->
+                        listener.onStopReplicaResponse(
+                            brokerId, List.of(stop), Map.of(stop.topicPartition(), error))));
   }
 
   /** Queues a replica's result. May be called from any thread. */
@@ -112,7 +147,7 @@ public final class LocalLeaderAndIsrApplier {
     ReplicaResult next;
     while ((next = results.poll()) != null) {
       if (last != null && last != next.update) {
-        last.listener.onApplied(states, errors);
+        last.listener.onLeaderAndIsrResponse(brokerId, states, errors);
         states = new ArrayList<>();
         errors = new HashMap<>();
       }
@@ -122,7 +157,7 @@ public final class LocalLeaderAndIsrApplier {
       errors.put(next.state.topicPartition(), next.error);
     }
     if (last != null) {
-      last.listener.onApplied(states, errors);
+      last.listener.onLeaderAndIsrResponse(brokerId, states, errors);
     }
     publishReady();
   }
