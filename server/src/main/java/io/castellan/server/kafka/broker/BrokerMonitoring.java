@@ -8,6 +8,8 @@ import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metrics.BrokerMetricsHttpServer;
 import io.castellan.server.kafka.metrics.BrokerPrometheusMetrics;
 import io.castellan.server.kafka.metrics.ClusterPrometheusMetrics;
+import io.castellan.server.kafka.metrics.NetworkPrometheusMetrics;
+import io.castellan.server.kafka.metrics.StoragePrometheusMetrics;
 import io.castellan.server.kafka.metrics.jmx.ClusterMetricsView;
 import io.castellan.server.kafka.metrics.jmx.KafkaCompatibleMBeans;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
@@ -72,13 +74,13 @@ final class BrokerMonitoring {
     if (metricsPort != null) {
       BrokerPrometheusMetrics metrics =
           new BrokerPrometheusMetrics(
-              network.apiTable(),
-              network.clients(),
+              new NetworkPrometheusMetrics(network.apiTable(), network.clients()),
               topicStats,
-              storage.partitions(),
-              storage.directories(),
-              storage.cleaner(),
-              lifecycle.replicationCounts(),
+              new StoragePrometheusMetrics(
+                  storage.partitions(),
+                  storage.directories(),
+                  lifecycle.replicationCounts(),
+                  storage.cleaner()),
               new ClusterPrometheusMetrics(
                   cluster::isController,
                   cluster::offlinePartitionCount,

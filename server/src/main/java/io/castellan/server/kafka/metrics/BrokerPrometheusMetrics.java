@@ -1,24 +1,13 @@
 package io.castellan.server.kafka.metrics;
 
 import io.castellan.server.kafka.common.GroupLag;
-import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.network.ApiHandlerRegistry;
-import io.castellan.server.kafka.network.ClientConnectionCounts;
-import io.castellan.server.kafka.partition.LogDirectories;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.partition.PartitionTable;
-import io.castellan.server.kafka.partition.ReplicationStats;
-import io.castellan.server.kafka.partition.cleaner.LogCleaner;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import io.castellan.server.metrics.JvmMetrics;
 import io.castellan.server.metrics.PrometheusTextWriter;
-import io.castellan.server.metrics.SummarySnapshot;
-import java.util.List;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,17 +17,10 @@ import org.jspecify.annotations.Nullable;
 public final class BrokerPrometheusMetrics {
   private static final String TOPICS = "kafka_server_brokertopicmetrics_";
   private static final String REPLICAS = "kafka_server_replicamanager_";
-  private static final String LOG = "kafka_log_log_";
-  private static final double[] QUANTILES = {0.5, 0.95, 0.99, 0.999};
-  private static final double MICROS_PER_MILLI = 1000;
 
-  private final ApiHandlerRegistry handlers;
-  private final ClientConnectionCounts clients;
+  private final NetworkPrometheusMetrics network;
   private final BrokerTopicStats topicStats;
-  private final PartitionTable partitions;
-  private final LogDirectories directories;
-  private final @Nullable LogCleaner cleaner;
-  private final ReplicationStats replication;
+  private final StoragePrometheusMetrics storage;
   private final ClusterPrometheusMetrics cluster;
   private final ClientQuotaManager quotas;
   private final IntSupplier lateTransactions;
@@ -48,31 +30,22 @@ public final class BrokerPrometheusMetrics {
   /**
    * Creates the renderer.
    *
-   * @param cleaner null if the log cleaner is disabled
    * @param lateTransactions the number of partitions with late transactions
    * @param unreadableRecords the number of coordinator records that were skipped
    * @param telemetry null if client telemetry is disabled
    */
   public BrokerPrometheusMetrics(
-      ApiHandlerRegistry handlers,
-      ClientConnectionCounts clients,
+      NetworkPrometheusMetrics network,
       BrokerTopicStats topicStats,
-      PartitionTable partitions,
-      LogDirectories directories,
-      @Nullable LogCleaner cleaner,
-      ReplicationStats replication,
+      StoragePrometheusMetrics storage,
       ClusterPrometheusMetrics cluster,
       ClientQuotaManager quotas,
       IntSupplier lateTransactions,
       LongSupplier unreadableRecords,
       @Nullable ClientTelemetryManager telemetry) {
-    this.handlers = handlers;
-    this.clients = clients;
+    this.network = network;
     this.topicStats = topicStats;
-    this.partitions = partitions;
-    this.directories = directories;
-    this.cleaner = cleaner;
-    this.replication = replication;
+    this.storage = storage;
     this.cluster = cluster;
     this.quotas = quotas;
     this.lateTransactions = lateTransactions;
@@ -88,14 +61,10 @@ public final class BrokerPrometheusMetrics {
   public String render(GroupMetricsSnapshot groups) {
     PrometheusTextWriter text = new PrometheusTextWriter();
     addTraffic(text);
-    addRequests(text);
-    addLatencies(text);
-    addClients(text);
-    List<PartitionProxy> all = partitions.all().toList();
-    addLogs(text, all);
-    ReplicationPrometheusMetrics.addTo(text, replication, all, topicStats.bytesToFollowers());
+    network.addTo(text);
+    storage.addReplicas(text, topicStats.bytesToFollowers());
     addGroups(text, groups);
-    addCleaner(text);
+    storage.addCleaner(text);
     cluster.addTo(text);
     gauge(
         text,
@@ -148,130 +117,6 @@ public final class BrokerPrometheusMetrics {
         topicStats.failedFetches());
   }
 
-  private void addRequests(PrometheusTextWriter text) {
-    text.counter(
-        "kafka_network_requestmetrics_requests_total",
-        "Requests by API and version",
-        samples -> {
-          for (ApiHandlerRegistry.ServedApi served : handlers.servedApis()) {
-            for (int version = served.minVersion(); version <= served.maxVersion(); version++) {
-              long count = served.count(version);
-              if (count > 0) {
-                samples.accept(
-                    PrometheusTextWriter.label("request", served.api().displayName())
-                        + PrometheusTextWriter.label("version", String.valueOf(version)),
-                    (double) count);
-              }
-            }
-          }
-        });
-  }
-
-  private void addLatencies(PrometheusTextWriter text) {
-    text.gauge(
-        "kafka_network_requestmetrics_totaltimems",
-        "Request latency in milliseconds, as quantiles since startup",
-        samples -> {
-          for (ApiHandlerRegistry.ServedApi served : handlers.servedApis()) {
-            String request = served.api().displayName();
-            addLatencies(samples, request, served.latencies().clientLatency());
-            addLatencies(samples, request + "Follower", served.latencies().followerLatency());
-          }
-        });
-  }
-
-  private static void addLatencies(
-      PrometheusTextWriter.Samples samples, String request, SummarySnapshot micros) {
-    if (micros.count() > 0) {
-      for (double quantile : QUANTILES) {
-        samples.accept(
-            PrometheusTextWriter.label("request", request)
-                + PrometheusTextWriter.label("quantile", String.valueOf(quantile)),
-            micros.percentile(quantile) / MICROS_PER_MILLI);
-      }
-    }
-  }
-
-  private void addClients(PrometheusTextWriter text) {
-    text.gauge(
-        "kafka_server_socket_server_metrics_connections",
-        "Open connections by client software; a version that starts with ~ is a guess",
-        samples ->
-            clients.forEach(
-                (key, count) ->
-                    samples.accept(
-                        PrometheusTextWriter.label("clientSoftwareName", key.software().name())
-                            + PrometheusTextWriter.label(
-                                "clientSoftwareVersion", key.software().version())
-                            + PrometheusTextWriter.label("listener", key.listener()),
-                        count)));
-  }
-
-  private void addLogs(PrometheusTextWriter text, List<PartitionProxy> all) {
-    gauge(text, REPLICAS + "partitioncount", "Number of replicas on this broker", all.size());
-    gauge(
-        text,
-        REPLICAS + "leadercount",
-        "Number of partitions that this broker leads",
-        all.stream().filter(partition -> partition.role().isLeader()).count());
-    gauge(
-        text,
-        "kafka_log_logmanager_offlinelogdirectorycount",
-        "Number of offline log directories",
-        directories.offline().size());
-    partitionGauge(
-        text,
-        LOG + "size",
-        "Size of the partition's log in bytes",
-        all,
-        p -> p.view().sizeInBytes());
-    partitionGauge(
-        text,
-        LOG + "numlogsegments",
-        "Number of segments in the partition's log",
-        all,
-        p -> p.view().segmentCount());
-    partitionGauge(
-        text,
-        LOG + "logstartoffset",
-        "Log start offset of the partition",
-        all,
-        p -> p.view().logStartOffset());
-    partitionGauge(
-        text,
-        LOG + "logendoffset",
-        "Log end offset of the partition",
-        all,
-        p -> p.view().logEndOffset());
-    partitionGauge(
-        text,
-        "kafka_cluster_partition_laststableoffsetlag",
-        "Offsets between the last stable offset and the high watermark",
-        all,
-        p -> p.view().highWatermark() - p.view().lastStableOffset());
-  }
-
-  private static void partitionGauge(
-      PrometheusTextWriter text,
-      String name,
-      String help,
-      List<PartitionProxy> all,
-      ToLongFunction<PartitionProxy> value) {
-    text.gauge(
-        name,
-        help,
-        samples -> {
-          for (PartitionProxy partition : all) {
-            TopicPartition topicPartition = partition.topicPartition();
-            samples.accept(
-                PrometheusTextWriter.label("topic", topicPartition.topic())
-                    + PrometheusTextWriter.label(
-                        "partition", String.valueOf(topicPartition.partition())),
-                (double) value.applyAsLong(partition));
-          }
-        });
-  }
-
   /**
    * Adds the group metrics, with offsets and lag under the names that the common lag exporter uses.
    */
@@ -306,37 +151,6 @@ public final class BrokerPrometheusMetrics {
     return PrometheusTextWriter.label("consumergroup", lag.group())
         + PrometheusTextWriter.label("topic", lag.partition().topic())
         + PrometheusTextWriter.label("partition", String.valueOf(lag.partition().partition()));
-  }
-
-  private void addCleaner(PrometheusTextWriter text) {
-    if (cleaner == null) {
-      return;
-    }
-    cleanerCounter(
-        text, "kafka_log_logcleaner_runs_total", "Completed log compactions", LogCleaner::runCount);
-    cleanerCounter(
-        text,
-        "kafka_log_logcleaner_bytes_total",
-        "Bytes read and written by the log cleaner",
-        LogCleaner::ioBytes);
-    gauge(
-        text,
-        "kafka_log_logcleanermanager_uncleanable_partitions_count",
-        "Number of logs that cannot be compacted; see the broker log for the cause",
-        cleaner.uncleanableCount());
-    gauge(
-        text,
-        "kafka_log_logcleanermanager_time_since_last_run_ms",
-        "Milliseconds since the log cleaner last compacted a log or checked for one",
-        cleaner.sinceLastRunMs());
-  }
-
-  private void cleanerCounter(
-      PrometheusTextWriter text, String name, String help, ToLongFunction<LogCleaner> value) {
-    LogCleaner current = cleaner;
-    if (current != null) {
-      counter(text, name, help, value.applyAsLong(current));
-    }
   }
 
   private static void counter(PrometheusTextWriter text, String name, String help, long value) {
