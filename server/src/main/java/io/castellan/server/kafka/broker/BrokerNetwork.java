@@ -2,13 +2,18 @@ package io.castellan.server.kafka.broker;
 
 import static io.castellan.server.kafka.broker.BlockingCalls.await;
 
+import io.castellan.kafka.protocol.net.UnfinishedFrames;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.SocketLimits;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.network.AdvertisedListenerChecker;
 import io.castellan.server.kafka.network.ApiHandlerRegistry;
+import io.castellan.server.kafka.network.Authorizer;
 import io.castellan.server.kafka.network.ClientConnectionCounts;
+import io.castellan.server.kafka.network.ListenerContext;
+import io.castellan.server.kafka.network.ProduceRequestBudget;
 import io.castellan.server.kafka.network.StartupGate;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
@@ -16,6 +21,7 @@ import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NetworkTransport;
+import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
 
 /**
@@ -34,6 +40,7 @@ final class BrokerNetwork implements AutoCloseable {
   private final Codecs codecs;
   private final ListenerSecurityManager listenerSecurity;
   private final ClientQuotaManager quotas;
+  private final DynamicConnectionQuotas connectionQuotas;
   private final ListenerManager listeners;
 
   BrokerNetwork(
@@ -49,18 +56,29 @@ final class BrokerNetwork implements AutoCloseable {
     this.listenerSecurity = security.listenerSecurity();
     this.transport = eventLoops.withSecurity(listenerSecurity.linkSecurity(interBrokerListener));
     this.quotas = ClientQuotaLoader.create(config.clients(), clock);
+    this.connectionQuotas = new DynamicConnectionQuotas(config);
+    ListenerContext context = listenerContext(config.sockets(), security.authorizer());
     this.listeners =
-        ListenerManager.bind(
-            config,
-            transport,
-            apiTable,
-            codecs,
-            clients,
-            advertisedChecker,
-            startupGate,
-            listenerSecurity,
-            security.authorizer(),
-            quotas);
+        new ListenerManager(
+            config.listeners(),
+            new KafkaListenerFactory(
+                config.sockets(), transport, apiTable, codecs, listenerSecurity, context));
+  }
+
+  private ListenerContext listenerContext(SocketLimits sockets, Authorizer authorizer) {
+    long directMemoryShare =
+        Math.max(sockets.requestMaxBytes(), PlatformDependent.maxDirectMemory() / 4);
+    return new ListenerContext(
+        connectionQuotas.quotas(),
+        new ProduceRequestBudget(
+            sockets.queuedMaxRequests(),
+            sockets.queuedMaxBytes() > 0 ? sockets.queuedMaxBytes() : directMemoryShare),
+        new UnfinishedFrames(directMemoryShare),
+        clients,
+        advertisedChecker,
+        startupGate,
+        authorizer,
+        quotas);
   }
 
   ApiHandlerRegistry apiTable() {
@@ -73,6 +91,10 @@ final class BrokerNetwork implements AutoCloseable {
 
   ClientQuotaManager quotas() {
     return quotas;
+  }
+
+  DynamicConnectionQuotas connectionQuotas() {
+    return connectionQuotas;
   }
 
   ListenerManager listeners() {

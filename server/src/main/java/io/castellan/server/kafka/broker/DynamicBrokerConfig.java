@@ -117,7 +117,7 @@ final class DynamicBrokerConfig {
   void onImage(
       ClusterImage before,
       ClusterImage after,
-      ListenerManager listeners,
+      DynamicConnectionQuotas connectionQuotas,
       ReplicaLifecycle partitions) {
     Map<String, String> clusterDefaults = after.brokerConfig(BrokerConfigLayers.DEFAULT_NAME);
     Map<String, String> perBroker = after.brokerConfig(brokerId);
@@ -130,7 +130,7 @@ final class DynamicBrokerConfig {
       checkExternalValues(clusterDefaults, perBroker);
       Settings changed =
           effectiveConfig(clusterDefaults, perBroker, DynamicBrokerConfig::logSkipped);
-      listeners.update(changed);
+      connectionQuotas.update(changed);
       effective = changed;
     } catch (ConfigException e) {
       log.error(

@@ -183,7 +183,7 @@ public final class KafkaBroker implements AutoCloseable {
     metadataCache.addImageListener(coordinators::onImage);
     metadataCache.addImageListener(
         (before, after) ->
-            settings.onImage(before, after, network.listeners(), storage.replicaManager()));
+            settings.onImage(before, after, network.connectionQuotas(), storage.replicaManager()));
     metadataCache.addImageListener(listenerReconfigurer::onImage);
     metadataCache.addImageListener(
         (before, after) ->

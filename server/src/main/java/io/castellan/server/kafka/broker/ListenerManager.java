@@ -1,28 +1,9 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.kafka.protocol.net.UnfinishedFrames;
-import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.ListenerSettings;
-import io.castellan.server.config.Settings;
-import io.castellan.server.config.SocketLimits;
-import io.castellan.server.kafka.network.AdvertisedListenerChecker;
-import io.castellan.server.kafka.network.ApiHandlerRegistry;
-import io.castellan.server.kafka.network.Authorizer;
-import io.castellan.server.kafka.network.ClientConnectionCounts;
-import io.castellan.server.kafka.network.ConnectionQuotas;
 import io.castellan.server.kafka.network.KafkaListener;
-import io.castellan.server.kafka.network.ListenerContext;
-import io.castellan.server.kafka.network.ProduceRequestBudget;
-import io.castellan.server.kafka.network.StartupGate;
-import io.castellan.server.kafka.quota.ClientQuotaManager;
-import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
-import io.castellan.server.lane.Clock;
-import io.castellan.server.net.Listener;
-import io.castellan.server.net.NetworkTransport;
-import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -46,11 +27,6 @@ import org.slf4j.LoggerFactory;
 final class ListenerManager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ListenerManager.class);
 
-  /** Binds a listener to its port. */
-  private interface Binder {
-    KafkaListener open(Endpoint endpoint) throws IOException;
-  }
-
   /**
    * A snapshot of the bound listeners.
    *
@@ -66,10 +42,7 @@ final class ListenerManager implements AutoCloseable {
     }
   }
 
-  private final BrokerConfig config;
-  private final ConnectionQuotas limits;
-  private final MaxConnectionsOverrideResolver overrideResolver;
-  private final Binder binder;
+  private final KafkaListenerFactory factory;
 
   /** Listeners that no longer accept connections but may still have open ones. */
   private final Queue<KafkaListener> retired = new ConcurrentLinkedQueue<>();
@@ -77,100 +50,16 @@ final class ListenerManager implements AutoCloseable {
   private volatile BoundListeners bound;
   private volatile boolean closed;
 
-  private ListenerManager(
-      BrokerConfig config,
-      ConnectionQuotas limits,
-      MaxConnectionsOverrideResolver overrideResolver,
-      Binder binder) {
-    this.config = config;
-    this.limits = limits;
-    this.overrideResolver = overrideResolver;
-    this.binder = binder;
-    this.bound = new BoundListeners(config.listeners(), Map.of(), List.of());
-  }
-
-  /** Applies dynamically changed connection limits. Callable from any thread. */
-  void update(Settings settings) {
-    limits.update(limits(config, SocketLimits.of(settings), overrideResolver));
-  }
-
-  private static ConnectionQuotas.Config limits(
-      BrokerConfig config, SocketLimits sockets, MaxConnectionsOverrideResolver overrideResolver) {
-    return new ConnectionQuotas.Config(
-        sockets.maxConnections(),
-        sockets.maxConnectionsPerIp(),
-        overrideResolver.byAddress(sockets.maxConnectionsByHost()),
-        sockets.connectionRate(),
-        sockets.maxConnectionsByListener(),
-        sockets.connectionRateByListener(),
-        config.listeners().interBroker());
-  }
-
   /**
    * Binds the ports in server.properties. A bind failure is not fatal yet, because dynamic config
    * in ZooKeeper may replace the listener. Connections wait until {@link #accept} is called.
    */
-  static ListenerManager bind(
-      BrokerConfig config,
-      NetworkTransport transport,
-      ApiHandlerRegistry table,
-      Codecs codecs,
-      ClientConnectionCounts clients,
-      AdvertisedListenerChecker advertisedMonitor,
-      StartupGate startupGate,
-      ListenerSecurityManager security,
-      Authorizer authorizer,
-      ClientQuotaManager quotas) {
-    SocketLimits sockets = config.sockets();
-    MaxConnectionsOverrideResolver overrideResolver =
-        new MaxConnectionsOverrideResolver(InetAddress::getAllByName);
-    ConnectionQuotas limits =
-        new ConnectionQuotas(limits(config, sockets, overrideResolver), Clock.SYSTEM);
-    long directMemoryShare =
-        Math.max(sockets.requestMaxBytes(), PlatformDependent.maxDirectMemory() / 4);
-    ListenerContext listenerContext =
-        new ListenerContext(
-            limits,
-            new ProduceRequestBudget(
-                sockets.queuedMaxRequests(),
-                sockets.queuedMaxBytes() > 0 ? sockets.queuedMaxBytes() : directMemoryShare),
-            new UnfinishedFrames(directMemoryShare),
-            clients,
-            advertisedMonitor,
-            startupGate,
-            authorizer,
-            quotas);
-    ListenerManager listeners =
-        new ListenerManager(
-            config,
-            limits,
-            overrideResolver,
-            endpoint ->
-                KafkaListener.bind(
-                    new KafkaListener.Config(
-                        endpoint.name(),
-                        address(endpoint),
-                        new Listener.SocketOptions(
-                            sockets.backlog(),
-                            sockets.sendBufferBytes(),
-                            sockets.receiveBufferBytes(),
-                            true),
-                        sockets.requestMaxBytes(),
-                        sockets.maxIdleMs(),
-                        () -> security.guard(endpoint.name())),
-                    transport,
-                    table,
-                    codecs,
-                    listenerContext));
-    listeners.bindStaticListeners();
-    return listeners;
-  }
-
-  private void bindStaticListeners() {
+  ListenerManager(ListenerSettings settings, KafkaListenerFactory factory) {
+    this.factory = factory;
     Map<Endpoint, KafkaListener> open = new LinkedHashMap<>();
-    for (Endpoint endpoint : config.listeners().listeners()) {
+    for (Endpoint endpoint : settings.listeners()) {
       try {
-        open.put(endpoint, binder.open(endpoint));
+        open.put(endpoint, factory.bind(endpoint));
       } catch (IOException e) {
         log.warn(
             "{}; the broker will shut down unless its dynamic config in ZooKeeper moves this"
@@ -178,13 +67,7 @@ final class ListenerManager implements AutoCloseable {
             e.getMessage());
       }
     }
-    bound = new BoundListeners(config.listeners(), open, List.of());
-  }
-
-  private static InetSocketAddress address(Endpoint endpoint) {
-    return endpoint.host().isEmpty()
-        ? new InetSocketAddress(endpoint.port())
-        : new InetSocketAddress(endpoint.host(), endpoint.port());
+    this.bound = new BoundListeners(settings, open, List.of());
   }
 
   /** Starts accepting pending and new connections. Callable from any thread. */
@@ -217,7 +100,7 @@ final class ListenerManager implements AutoCloseable {
       for (Endpoint endpoint : updated.listeners()) {
         KafkaListener listener = kept.get(endpoint);
         if (listener == null) {
-          listener = binder.open(endpoint);
+          listener = factory.bind(endpoint);
           opened.add(listener);
         }
         open.put(endpoint, listener);
@@ -258,7 +141,7 @@ final class ListenerManager implements AutoCloseable {
         (endpoint, listener) -> {
           retired.add(listener);
           try {
-            KafkaListener reopened = binder.open(endpoint);
+            KafkaListener reopened = factory.bind(endpoint);
             open.put(endpoint, reopened);
             reopened.accept();
           } catch (IOException e) {
@@ -298,7 +181,7 @@ final class ListenerManager implements AutoCloseable {
           current.open.values().stream()
               .anyMatch(listener -> listener.address().getPort() == endpoint.port());
       if (endpoint.port() != 0 && !alreadyBound) {
-        binder.open(endpoint).close();
+        factory.bind(endpoint).close();
       }
     }
   }

@@ -6,16 +6,12 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.FreePorts;
 import io.castellan.server.auth.DelegationTokenLookup;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.network.AdvertisedListenerChecker;
 import io.castellan.server.kafka.network.ApiHandlerRegistry;
-import io.castellan.server.kafka.network.Authorizer;
-import io.castellan.server.kafka.network.ClientConnectionCounts;
 import io.castellan.server.kafka.network.KafkaListener;
-import io.castellan.server.kafka.network.StartupGate;
+import io.castellan.server.kafka.network.ListenerContext;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityFactory;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
 import io.castellan.server.kafka.security.runtime.ScramCredentialLookup;
-import io.castellan.server.lane.Clock;
 import io.castellan.server.net.NetworkTransport;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -67,16 +63,14 @@ class ListenerManagerTest {
     Codecs codecs = Codecs.interpreted();
     ListenerSecurityFactory securityFactory =
         new ListenerSecurityFactory(new ScramCredentialLookup(), DelegationTokenLookup.NONE);
-    return ListenerManager.bind(
-        config,
-        transport,
-        new ApiHandlerRegistry(),
-        codecs,
-        new ClientConnectionCounts(),
-        new AdvertisedListenerChecker(),
-        new StartupGate(),
-        new ListenerSecurityManager(config, securityFactory, codecs),
-        Authorizer.ALLOW_ALL,
-        ClientQuotaLoader.create(config.clients(), Clock.SYSTEM));
+    return new ListenerManager(
+        config.listeners(),
+        new KafkaListenerFactory(
+            config.sockets(),
+            transport,
+            new ApiHandlerRegistry(),
+            codecs,
+            new ListenerSecurityManager(config, securityFactory, codecs),
+            ListenerContext.unlimited()));
   }
 }

@@ -1,0 +1,65 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.SocketLimits;
+import io.castellan.server.kafka.network.ApiHandlerRegistry;
+import io.castellan.server.kafka.network.KafkaListener;
+import io.castellan.server.kafka.network.ListenerContext;
+import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
+import io.castellan.server.net.Listener;
+import io.castellan.server.net.NetworkTransport;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+
+/** Binds listeners that share the broker's socket options, request handlers and limits. */
+final class KafkaListenerFactory {
+  private final SocketLimits sockets;
+  private final NetworkTransport transport;
+  private final ApiHandlerRegistry handlers;
+  private final Codecs codecs;
+  private final ListenerSecurityManager security;
+  private final ListenerContext context;
+
+  KafkaListenerFactory(
+      SocketLimits sockets,
+      NetworkTransport transport,
+      ApiHandlerRegistry handlers,
+      Codecs codecs,
+      ListenerSecurityManager security,
+      ListenerContext context) {
+    this.sockets = sockets;
+    this.transport = transport;
+    this.handlers = handlers;
+    this.codecs = codecs;
+    this.security = security;
+    this.context = context;
+  }
+
+  /**
+   * Binds a listener to its port. Connections wait until {@link KafkaListener#accept} is called.
+   *
+   * @throws IOException if the port cannot be bound; the message names the address
+   */
+  KafkaListener bind(Endpoint endpoint) throws IOException {
+    return KafkaListener.bind(
+        new KafkaListener.Config(
+            endpoint.name(),
+            address(endpoint),
+            new Listener.SocketOptions(
+                sockets.backlog(), sockets.sendBufferBytes(), sockets.receiveBufferBytes(), true),
+            sockets.requestMaxBytes(),
+            sockets.maxIdleMs(),
+            () -> security.guard(endpoint.name())),
+        transport,
+        handlers,
+        codecs,
+        context);
+  }
+
+  private static InetSocketAddress address(Endpoint endpoint) {
+    return endpoint.host().isEmpty()
+        ? new InetSocketAddress(endpoint.port())
+        : new InetSocketAddress(endpoint.host(), endpoint.port());
+  }
+}
