@@ -8,7 +8,6 @@ import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.DelayedFetchTrigger;
 import io.castellan.server.kafka.quota.ClientQuotaType;
-import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -44,29 +43,24 @@ final class DelayedFetch {
   private final Runnable onInputClosed = this::expire;
 
   DelayedFetch(
-      PartitionLookup partitions,
+      FetchHandler handler,
       RequestContext context,
       Fetch.Request request,
       FetchContext fetchContext,
-      KafkaResponder<Fetch.Response> responder,
-      Executor readExecutor,
-      BackfillScheduler backfillScheduler,
-      int maxBytes,
-      BrokerTopicStats topicStats,
-      ReplicationThrottle throttle) {
-    this.partitions = partitions;
+      KafkaResponder<Fetch.Response> responder) {
+    this.partitions = handler.partitions();
     this.context = context;
     this.fetchContext = fetchContext;
     this.responder = responder;
-    this.readExecutor = readExecutor;
-    this.backfillScheduler = backfillScheduler;
-    this.topicStats = topicStats;
-    this.params = FetchParams.of(request, context.version(), throttle);
+    this.readExecutor = handler.readExecutor();
+    this.backfillScheduler = handler.backfillScheduler(context.eventLoop());
+    this.topicStats = handler.topicStats();
+    this.params = FetchParams.of(request, context.version(), handler.throttle());
     this.maxBytes =
         Math.min(
             Math.max(request.maxBytes(), 0),
             params.replica() == null
-                ? (int) Math.min(maxBytes, maxBytesInQuotaWindow(context))
+                ? (int) Math.min(handler.maxBytes(), maxBytesInQuotaWindow(context))
                 : Integer.MAX_VALUE);
     // A minimum above the maximum could never be reached.
     this.minBytes = Math.min(Math.max(request.minBytes(), 0), this.maxBytes);

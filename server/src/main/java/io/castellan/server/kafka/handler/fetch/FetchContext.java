@@ -29,7 +29,7 @@ public final class FetchContext {
   private final int epoch;
   private List<FetchPartition> partitions;
 
-  FetchContext(
+  private FetchContext(
       FetchSessionCache sessions,
       ErrorCode error,
       @Nullable FetchSession session,
@@ -42,10 +42,43 @@ public final class FetchContext {
     this.session = session;
     // a delayed fetch must not retain the request
     this.follower = FetchSessionCache.isFollower(request);
-
     this.usesTopicIds = usesTopicIds;
     this.partitions = partitions;
     this.epoch = epoch;
+  }
+
+  /**
+   * Returns the context of a request that continues no session.
+   *
+   * @param epoch {@link FetchSessionCache#INITIAL_EPOCH} if the response may open a session
+   */
+  static FetchContext full(
+      FetchSessionCache sessions,
+      Fetch.Request request,
+      boolean usesTopicIds,
+      List<FetchPartition> partitions,
+      int epoch) {
+    return new FetchContext(
+        sessions, ErrorCode.NONE, null, request, usesTopicIds, partitions, epoch);
+  }
+
+  /** Returns the context of a request that continues a session, which the caller has claimed. */
+  static FetchContext incremental(
+      FetchSessionCache sessions, Fetch.Request request, FetchSession session) {
+    return new FetchContext(
+        sessions,
+        ErrorCode.NONE,
+        session,
+        request,
+        session.usesTopicIds(),
+        session.activePartitions(),
+        session.epoch());
+  }
+
+  /** Returns the context of a request that fails with a session error. */
+  static FetchContext failed(FetchSessionCache sessions, Fetch.Request request, ErrorCode error) {
+    return new FetchContext(
+        sessions, error, null, request, false, List.of(), FetchSessionCache.FINAL_EPOCH);
   }
 
   /** Returns the fetch session error, or {@code NONE}. */

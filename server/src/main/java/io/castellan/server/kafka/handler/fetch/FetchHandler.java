@@ -105,20 +105,33 @@ public final class FetchHandler implements ApiHandler<Fetch.Request, Fetch.Respo
               + " brokerId={}",
           request.replicaId());
     }
-    BackfillScheduler backfillScheduler =
-        schedulersByLoop.computeIfAbsent(context.eventLoop(), this::newBackfillScheduler);
-    new DelayedFetch(
-            partitions,
-            context,
-            request,
-            fetchContext,
-            responder,
-            readExecutor,
-            backfillScheduler,
-            limits.maxBytes(),
-            topicStats,
-            throttle)
-        .start();
+    new DelayedFetch(this, context, request, fetchContext, responder).start();
+  }
+
+  PartitionLookup partitions() {
+    return partitions;
+  }
+
+  Executor readExecutor() {
+    return readExecutor;
+  }
+
+  BrokerTopicStats topicStats() {
+    return topicStats;
+  }
+
+  ReplicationThrottle throttle() {
+    return throttle;
+  }
+
+  /** Returns {@code fetch.max.bytes}. */
+  int maxBytes() {
+    return limits.maxBytes();
+  }
+
+  /** Returns the scheduler that the fetches of one event loop share. */
+  BackfillScheduler backfillScheduler(EventExecutor loop) {
+    return schedulersByLoop.computeIfAbsent(loop, this::newBackfillScheduler);
   }
 
   private BackfillScheduler newBackfillScheduler(EventExecutor loop) {

@@ -75,21 +75,15 @@ public final class FetchSessionCache {
       if (request.sessionId() != NO_SESSION) {
         sessions.remove(request.sessionId());
       }
-      return new FetchContext(
-          this,
-          ErrorCode.NONE,
-          null,
-          request,
-          usesTopicIds,
-          requestedPartitions(request),
-          request.sessionEpoch());
+      return FetchContext.full(
+          this, request, usesTopicIds, requestedPartitions(request), request.sessionEpoch());
     }
     FetchSession session = sessions.get(request.sessionId());
     if (session == null) {
-      return failed(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, request);
+      return FetchContext.failed(this, request, ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
     }
     if (!session.claim()) {
-      return failed(ErrorCode.INVALID_FETCH_SESSION_EPOCH, request);
+      return FetchContext.failed(this, request, ErrorCode.INVALID_FETCH_SESSION_EPOCH);
     }
     try {
       return resume(session, request, usesTopicIds);
@@ -100,48 +94,31 @@ public final class FetchSessionCache {
 
   private FetchContext resume(FetchSession session, Fetch.Request request, boolean usesTopicIds) {
     if (session.epoch() != request.sessionEpoch()) {
-      return failed(ErrorCode.INVALID_FETCH_SESSION_EPOCH, request);
+      return FetchContext.failed(this, request, ErrorCode.INVALID_FETCH_SESSION_EPOCH);
     }
     if (session.usesTopicIds() != usesTopicIds) {
-      return failed(ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR, request);
+      return FetchContext.failed(this, request, ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR);
     }
     if (hasOversizedTopicName(request)) {
       sessions.remove(session.id(), session);
       // the client falls back to full fetch requests
-      return failed(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, request);
+      return FetchContext.failed(this, request, ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
     }
     int before = session.size();
     session.update(request);
     if (session.size() > before && partitionCount() > MAX_PARTITIONS) {
       sessions.remove(session.id(), session);
-      return failed(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, request);
+      return FetchContext.failed(this, request, ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
     }
     if (session.size() == 0) {
       sessions.remove(session.id(), session);
-      return new FetchContext(
-          this,
-          ErrorCode.NONE,
-          null,
-          request,
-          usesTopicIds,
-          requestedPartitions(request),
-          FINAL_EPOCH);
+      return FetchContext.full(
+          this, request, usesTopicIds, requestedPartitions(request), FINAL_EPOCH);
     }
     long nowMs = clock.monotonicMs();
     session.advance(nowMs);
     session.wakeAll(nowMs, maxParkMs);
-    return new FetchContext(
-        this,
-        ErrorCode.NONE,
-        session,
-        request,
-        usesTopicIds,
-        session.activePartitions(),
-        session.epoch());
-  }
-
-  private FetchContext failed(ErrorCode error, Fetch.Request request) {
-    return new FetchContext(this, error, null, request, false, List.of(), FINAL_EPOCH);
+    return FetchContext.incremental(this, request, session);
   }
 
   private static List<FetchPartition> requestedPartitions(Fetch.Request request) {

@@ -2,8 +2,6 @@ package io.castellan.server.kafka.handler.share;
 
 import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.handler.LeaderHints;
-import io.castellan.server.kafka.handler.PartitionLookup;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -50,8 +48,8 @@ final class DelayedShareFetch {
   private final long deadlineNanos;
   private final Runnable onClosed = this::cancel;
   private final Runnable onInputClosed = this::endWait;
-  private int maxBytes;
-  private @Nullable BrokerTopicStats topicStats;
+  private final int maxBytes;
+  private final BrokerTopicStats topicStats;
   private List<DelayedFetchTrigger.Watch> watches = new ArrayList<>();
   private @Nullable ShareFetchWaiter wake;
   private @Nullable DelayedFetchTrigger wait;
@@ -63,40 +61,32 @@ final class DelayedShareFetch {
    *
    * @param sessionPartitions all partitions of the member's session, or none if the request closes
    *     it
+   * @param brokerMaxBytes caps the response size, as do the request and the client's quota
    */
   DelayedShareFetch(
-      PartitionLookup partitions,
-      SharePartitionManager sharePartitionManager,
       ShareRequestContext member,
-      RequestContext context,
       ShareFetch.Request request,
       List<SharePartitionKey> sessionPartitions,
-      KafkaResponder<ShareFetch.Response> responder) {
-    this.sharePartitionManager = sharePartitionManager;
+      KafkaResponder<ShareFetch.Response> responder,
+      int brokerMaxBytes,
+      BrokerTopicStats topicStats) {
+    this.sharePartitionManager = member.sharePartitionManager();
     this.member = member;
-    this.context = context;
+    this.context = member.context();
     this.request = request;
     this.sessionPartitions = sessionPartitions;
     this.responder = responder;
     this.committedOnly = sharePartitionManager.settings(member.groupId()).readCommitted();
     this.responseBuilder =
         new ShareFetchResponseBuilder(
-            new LeaderHints(partitions, context.listenerName(), true),
+            member.newLeaderHints(),
             sharePartitionManager.settings(member.groupId()).lockDurationMs());
     this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.maxWaitMs());
-  }
-
-  /**
-   * Caps the response size at the broker's limit and the client's quota, and sets where metrics are
-   * recorded.
-   */
-  DelayedShareFetch withLimits(int brokerMaxBytes, BrokerTopicStats stats) {
     long allowed =
         context.quotas().maxBurst(QUOTA_KEY, context.principal().name(), context.clientId());
     this.maxBytes =
         (int) Math.min(Math.max(request.maxBytes(), 0), Math.min(brokerMaxBytes, allowed));
-    this.topicStats = stats;
-    return this;
+    this.topicStats = topicStats;
   }
 
   /**
@@ -290,9 +280,7 @@ final class DelayedShareFetch {
     stopWaiting();
     context.closeHooks().remove(onClosed);
     context.closeHooks().removeInputClosedHook(onInputClosed);
-    if (topicStats != null) {
-      topicStats.onFetched(responseBuilder.bytes());
-    }
+    topicStats.onFetched(responseBuilder.bytes());
     // A member over its quota is throttled afterwards, because it has already acquired the records.
     context.recordQuotaUsage(QUOTA_KEY, (double) responseBuilder.bytes());
     responder.send(responseBuilder.response());

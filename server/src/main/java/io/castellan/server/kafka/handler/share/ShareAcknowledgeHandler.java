@@ -89,7 +89,7 @@ public final class ShareAcknowledgeHandler
           if (epoch == ShareSessionCache.FINAL_EPOCH) {
             member.endSession();
           }
-          responder.send(response(context, member, outcomes));
+          responder.send(response(member, outcomes));
         });
   }
 
@@ -112,10 +112,8 @@ public final class ShareAcknowledgeHandler
   }
 
   private ShareAcknowledge.Response response(
-      RequestContext context,
-      ShareRequestContext member,
-      Map<SharePartitionKey, ErrorCode> outcomes) {
-    LeaderHints hints = new LeaderHints(partitions, context.listenerName(), true);
+      ShareRequestContext member, Map<SharePartitionKey, ErrorCode> outcomes) {
+    LeaderHints hints = member.newLeaderHints();
     Map<Uuid, List<ShareAcknowledge.Response.PartitionData>> topics = new LinkedHashMap<>();
     outcomes.forEach(
         (key, error) -> {

@@ -89,14 +89,7 @@ public final class ShareFetchHandler
     // the decoded request does not refer to the frame, and the fetch may be delayed
     context.releaseFrame();
     new DelayedShareFetch(
-            partitions,
-            sharePartitionManager,
-            member,
-            context,
-            withoutEntries(request),
-            scope.partitions(),
-            responder)
-        .withLimits(maxBytes, topicStats)
+            member, withoutEntries(request), scope.partitions(), responder, maxBytes, topicStats)
         .start(acknowledgements);
   }
 

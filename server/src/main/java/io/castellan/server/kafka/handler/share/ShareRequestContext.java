@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.handler.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.handler.LeaderHints;
 import io.castellan.server.kafka.handler.PartitionLookup;
 import io.castellan.server.kafka.handler.ResultCollector;
 import io.castellan.server.kafka.network.RequestContext;
@@ -45,6 +46,19 @@ final class ShareRequestContext {
     this.context = context;
     this.groupId = groupId;
     this.memberId = memberId;
+  }
+
+  RequestContext context() {
+    return context;
+  }
+
+  SharePartitionManager sharePartitionManager() {
+    return sharePartitionManager;
+  }
+
+  /** Returns a collector of the current leaders of partitions that this broker does not lead. */
+  LeaderHints newLeaderHints() {
+    return new LeaderHints(partitions, context.listenerName(), true);
   }
 
   String groupId() {
