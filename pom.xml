@@ -51,11 +51,11 @@
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.12.12</nullaway.version>
     <!-- The Apache releases that tests compare with. 3.9.2 has the protocol versions that 4.0 dropped; 4.4.0 has the newest. -->
-    <stock.kafka.version>4.4.0</stock.kafka.version>
-    <stock.kafka.old.version>3.9.2</stock.kafka.old.version>
+    <apache.kafka.version>4.4.0</apache.kafka.version>
+    <apache.kafka.old.version>3.9.2</apache.kafka.old.version>
     <kerby.version>2.1.0</kerby.version>
     <curator.version>5.9.0</curator.version>
-    <stock.zookeeper.version>3.9.5</stock.zookeeper.version>
+    <apache.zookeeper.version>3.9.5</apache.zookeeper.version>
     <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid</surefire.argLine>
   </properties>
 
@@ -207,7 +207,7 @@
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-clients</artifactId>
-        <version>${stock.kafka.version}</version>
+        <version>${apache.kafka.version}</version>
         <scope>test</scope>
         <exclusions>
           <exclusion>
@@ -220,7 +220,7 @@
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-streams</artifactId>
-        <version>${stock.kafka.version}</version>
+        <version>${apache.kafka.version}</version>
         <scope>test</scope>
         <exclusions>
           <exclusion>
@@ -233,7 +233,7 @@
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-group-coordinator</artifactId>
-        <version>${stock.kafka.version}</version>
+        <version>${apache.kafka.version}</version>
         <scope>test</scope>
         <exclusions>
           <exclusion>
@@ -246,7 +246,7 @@
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-transaction-coordinator</artifactId>
-        <version>${stock.kafka.version}</version>
+        <version>${apache.kafka.version}</version>
         <scope>test</scope>
         <exclusions>
           <exclusion>
@@ -259,7 +259,7 @@
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-share-coordinator</artifactId>
-        <version>${stock.kafka.version}</version>
+        <version>${apache.kafka.version}</version>
         <scope>test</scope>
         <exclusions>
           <exclusion>
@@ -271,7 +271,7 @@
       <dependency>
         <groupId>org.apache.zookeeper</groupId>
         <artifactId>zookeeper</artifactId>
-        <version>${stock.zookeeper.version}</version>
+        <version>${apache.zookeeper.version}</version>
         <scope>test</scope>
         <exclusions>
           <exclusion>
@@ -283,7 +283,7 @@
       <dependency>
         <groupId>org.apache.zookeeper</groupId>
         <artifactId>zookeeper-jute</artifactId>
-        <version>${stock.zookeeper.version}</version>
+        <version>${apache.zookeeper.version}</version>
         <scope>test</scope>
         <exclusions>
           <exclusion>

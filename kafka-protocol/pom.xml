@@ -98,22 +98,22 @@
             <configuration>
               <silent>true</silent>
               <stripVersion>true</stripVersion>
-              <outputDirectory>${project.build.directory}/stock-old</outputDirectory>
+              <outputDirectory>${project.build.directory}/apache-old</outputDirectory>
               <artifactItems>
                 <artifactItem>
                   <groupId>org.apache.kafka</groupId>
                   <artifactId>kafka-clients</artifactId>
-                  <version>${stock.kafka.old.version}</version>
+                  <version>${apache.kafka.old.version}</version>
                 </artifactItem>
                 <artifactItem>
                   <groupId>org.apache.kafka</groupId>
                   <artifactId>kafka-group-coordinator</artifactId>
-                  <version>${stock.kafka.old.version}</version>
+                  <version>${apache.kafka.old.version}</version>
                 </artifactItem>
                 <artifactItem>
                   <groupId>org.apache.kafka</groupId>
                   <artifactId>kafka-transaction-coordinator</artifactId>
-                  <version>${stock.kafka.old.version}</version>
+                  <version>${apache.kafka.old.version}</version>
                 </artifactItem>
               </artifactItems>
             </configuration>
@@ -124,7 +124,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <castellan.stock.old>${project.build.directory}/stock-old</castellan.stock.old>
+            <castellan.stock.old>${project.build.directory}/apache-old</castellan.stock.old>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -124,7 +124,7 @@ final class LocalMavenRepository {
     <project>
       <modelVersion>4.0.0</modelVersion>
       <groupId>io.castellan.compat</groupId>
-      <artifactId>stock-jars</artifactId>
+      <artifactId>apache-jars</artifactId>
       <version>1</version>
       <packaging>pom</packaging>
       <build><plugins><plugin>

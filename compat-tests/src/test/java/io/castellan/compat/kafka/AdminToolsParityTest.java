@@ -28,8 +28,8 @@ class AdminToolsParityTest {
   @BeforeAll
   static void startBoth() {
     PAIRS.add(
-        ZkAndBroker.apache(ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("stock"), List.of()));
-    PAIRS.add(ZkAndBroker.castellan(WORKSPACE.directory("ours"), List.of()));
+        ZkAndBroker.apache(ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("apache"), List.of()));
+    PAIRS.add(ZkAndBroker.castellan(WORKSPACE.directory("castellan"), List.of()));
   }
 
   @AfterAll

@@ -106,7 +106,7 @@ class ClientAuthenticationCompatTest {
             + " required user_alice=\"secret\";");
     SERVERS.add(
         CastellanProcess.combined(
-            WORKSPACE.directory("ours"),
+            WORKSPACE.directory("castellan"),
             ZOOKEEPER,
             PLAINTEXT,
             lines,

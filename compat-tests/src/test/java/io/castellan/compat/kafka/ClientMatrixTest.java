@@ -40,7 +40,7 @@ class ClientMatrixTest {
 
   @BeforeAll
   static void startAndWrite() {
-    servers = ZkAndBroker.castellan(WORKSPACE.directory("ours"), List.of());
+    servers = ZkAndBroker.castellan(WORKSPACE.directory("castellan"), List.of());
     for (ApacheRelease release : ApacheRelease.kafkaClients()) {
       try (ToolRunner tools = ToolRunner.withTestClients(release)) {
         new VersionedKafkaTools(tools, servers).createTopicsOnZooKeeper(CONSOLE, "measured");

@@ -65,7 +65,7 @@ class CompactionParityTest {
       run(apache, seed);
     }
     List<String> before = dump(partition(original));
-    Path apacheDir = copy(original, root.resolve("stock"));
+    Path apacheDir = copy(original, root.resolve("apache"));
     Path castellanDir = copy(original, root.resolve("castellan"));
     List<List<String>> expected = compactTwice(ZkAndBroker::apache, apacheDir);
     List<List<String>> found = compactTwice(ZkAndBroker::castellan, castellanDir);
@@ -101,7 +101,7 @@ class CompactionParityTest {
       }
     }
     List<String> before = dump(partition(original));
-    Path apacheDir = copy(original, root.resolve("stock"));
+    Path apacheDir = copy(original, root.resolve("apache"));
     Path castellanDir = copy(original, root.resolve("castellan"));
     List<String> expected = compactAndRead(oldFormatBroker, apacheDir);
     assertEquals(expected, compactAndRead(ZkAndBroker::castellan, castellanDir));

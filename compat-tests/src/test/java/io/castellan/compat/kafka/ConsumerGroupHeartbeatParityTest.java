@@ -42,9 +42,10 @@ class ConsumerGroupHeartbeatParityTest {
         ZkAndBroker apache =
             ZkAndBroker.kraft(
                 ApacheRelease.KAFKA_4_4_0,
-                workspace.directory("stock"),
+                workspace.directory("apache"),
                 JavaCommand.LIGHTWEIGHT_OPTIONS);
-        ZkAndBroker castellan = ZkAndBroker.castellan(workspace.directory("ours"), List.of())) {
+        ZkAndBroker castellan =
+            ZkAndBroker.castellan(workspace.directory("castellan"), List.of())) {
       TranscriptAssertions.assertEqual("? ", runScenarios(apache), runScenarios(castellan));
     }
   }

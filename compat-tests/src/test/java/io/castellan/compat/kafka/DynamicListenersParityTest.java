@@ -64,7 +64,7 @@ class DynamicListenersParityTest {
       String apache =
           runScenario(
               tools,
-              "stock",
+              "apache",
               (directory, port, connect) ->
                   ApacheServers.kafka(
                       RELEASE,
@@ -76,7 +76,7 @@ class DynamicListenersParityTest {
       String castellan =
           runScenario(
               tools,
-              "ours",
+              "castellan",
               (directory, port, connect) ->
                   CastellanProcess.kafka(
                       directory, port, connect, BROKER_CONFIG, JavaCommand.LIGHTWEIGHT_OPTIONS));

@@ -49,13 +49,13 @@ class HangingTransactionToolTest {
       if (CompatibilityMatrix.isFull()) {
         try (ZkAndBroker apache =
             ZkAndBroker.apache(
-                ApacheRelease.KAFKA_3_9_2, workspace.directory("stock"), VERIFICATION_DISABLED)) {
+                ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), VERIFICATION_DISABLED)) {
           createHangingTransaction(apache, testClient);
           assertEquals(EXPECTED_TRANSCRIPT, findAndAbort(apache, testClient), "on Apache Kafka");
         }
       }
       try (ZkAndBroker castellan =
-          ZkAndBroker.castellan(workspace.directory("ours"), VERIFICATION_DISABLED)) {
+          ZkAndBroker.castellan(workspace.directory("castellan"), VERIFICATION_DISABLED)) {
         createHangingTransaction(castellan, testClient);
         Await.until(
             "the broker to log the hanging transaction",

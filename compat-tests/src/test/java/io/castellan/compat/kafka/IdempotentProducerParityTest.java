@@ -93,11 +93,12 @@ class IdempotentProducerParityTest {
     try (TempWorkspace workspace = new TempWorkspace("odd-producers");
         ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_3_4_1)) {
       if (CompatibilityMatrix.isFull()) {
-        try (ZkAndBroker apache = ZkAndBroker.apache(workspace.directory("stock"), List.of())) {
+        try (ZkAndBroker apache = ZkAndBroker.apache(workspace.directory("apache"), List.of())) {
           assertEquals(EXPECTED_RESPONSES, sendBatches(apache, tools), "on Apache Kafka");
         }
       }
-      try (ZkAndBroker castellan = ZkAndBroker.castellan(workspace.directory("ours"), List.of())) {
+      try (ZkAndBroker castellan =
+          ZkAndBroker.castellan(workspace.directory("castellan"), List.of())) {
         assertEquals(EXPECTED_RESPONSES, sendBatches(castellan, tools));
       }
     }

@@ -32,11 +32,11 @@ class Kafka4ToolsParityTest {
     PAIRS.add(
         ZkAndBroker.kraft(
             ApacheRelease.KAFKA_4_4_0,
-            WORKSPACE.directory("stock"),
+            WORKSPACE.directory("apache"),
             JavaCommand.LIGHTWEIGHT_OPTIONS));
     PAIRS.add(
         ZkAndBroker.castellan(
-            WORKSPACE.directory("ours"),
+            WORKSPACE.directory("castellan"),
             List.of(
                 "broker.id=" + BROKER_ID,
                 "share.coordinator.state.topic.replication.factor=1",

@@ -28,8 +28,8 @@ class KafkaToolsParityTest {
     // covered.
     ApacheRelease apacheRelease =
         CompatibilityMatrix.isFull() ? ApacheRelease.KAFKA_3_9_2 : ApacheRelease.KAFKA_3_4_1;
-    PAIRS.add(ZkAndBroker.apache(apacheRelease, WORKSPACE.directory("stock"), List.of()));
-    PAIRS.add(ZkAndBroker.castellan(WORKSPACE.directory("ours"), List.of()));
+    PAIRS.add(ZkAndBroker.apache(apacheRelease, WORKSPACE.directory("apache"), List.of()));
+    PAIRS.add(ZkAndBroker.castellan(WORKSPACE.directory("castellan"), List.of()));
   }
 
   @AfterAll

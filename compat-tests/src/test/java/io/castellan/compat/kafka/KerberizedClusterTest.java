@@ -91,7 +91,7 @@ class KerberizedClusterTest {
                   jvm);
           ServerProcess castellan =
               CastellanProcess.kafka(
-                  Files.createDirectory(directory.resolve("ours")),
+                  Files.createDirectory(directory.resolve("castellan")),
                   first,
                   connect,
                   brokerConfig(0, first),
@@ -99,7 +99,7 @@ class KerberizedClusterTest {
           ServerProcess apache =
               ApacheServers.kafka(
                   ApacheRelease.KAFKA_3_4_1,
-                  Files.createDirectory(directory.resolve("stock")),
+                  Files.createDirectory(directory.resolve("apache")),
                   second,
                   connect,
                   brokerConfig(1, second),

@@ -38,13 +38,14 @@ class LargeConsumerGroupParityTest {
     try (TempWorkspace workspace = new TempWorkspace("crowd")) {
       Durations castellan;
       Durations apache;
-      try (ZkAndBroker servers = ZkAndBroker.castellan(workspace.directory("ours"), List.of())) {
+      try (ZkAndBroker servers =
+          ZkAndBroker.castellan(workspace.directory("castellan"), List.of())) {
         castellan = measure(servers);
       }
       try (ZkAndBroker servers =
           ZkAndBroker.kraft(
               ApacheRelease.KAFKA_4_4_0,
-              workspace.directory("stock"),
+              workspace.directory("apache"),
               JavaCommand.LIGHTWEIGHT_OPTIONS)) {
         apache = measure(servers);
       }

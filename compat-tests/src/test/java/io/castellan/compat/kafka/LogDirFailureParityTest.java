@@ -43,7 +43,7 @@ class LogDirFailureParityTest {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
       List<String> expected =
-          runScenario(client, ZkAndBroker::apache, Files.createDirectory(root.resolve("stock")));
+          runScenario(client, ZkAndBroker::apache, Files.createDirectory(root.resolve("apache")));
       assertEquals(
           expected,
           runScenario(

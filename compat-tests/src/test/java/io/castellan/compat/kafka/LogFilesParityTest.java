@@ -44,7 +44,7 @@ class LogFilesParityTest {
 
   @Test
   void responsesLogFilesAndMBeansMatchApacheKafka(@TempDir Path root) throws Exception {
-    Path apacheDir = root.resolve("stock");
+    Path apacheDir = root.resolve("apache");
     Path castellan = Files.createDirectory(root.resolve("castellan"));
     try (ToolRunner client = ToolRunner.forLoad(ApacheRelease.KAFKA_3_9_2)) {
       Outcome expected = runOnApacheKafka(client, apacheDir);

@@ -51,11 +51,13 @@ class MirrorMakerTest {
       throws IOException {
     Path mirrorDirectory = Files.createDirectory(directory.resolve("mirror"));
     try (ZkAndBroker apache =
-            ZkAndBroker.apache(Files.createDirectory(directory.resolve("stock")), List.of());
+            ZkAndBroker.apache(Files.createDirectory(directory.resolve("apache")), List.of());
         ZkAndBroker castellan =
-            ZkAndBroker.castellan(Files.createDirectory(directory.resolve("ours")), List.of());
+            ZkAndBroker.castellan(
+                Files.createDirectory(directory.resolve("castellan")), List.of());
         KafkaSetupClient testClient = new KafkaSetupClient()) {
-      Map<String, ZkAndBroker> clusters = new TreeMap<>(Map.of("stock", apache, "ours", castellan));
+      Map<String, ZkAndBroker> clusters =
+          new TreeMap<>(Map.of("apache", apache, "castellan", castellan));
       for (ZkAndBroker cluster : clusters.values()) {
         testClient.createTopic(
             cluster.bootstrap(), "t", PARTITIONS, "--config", "max.message.bytes=2000000");
@@ -69,8 +71,8 @@ class MirrorMakerTest {
       try {
         awaitCopies(testClient, apache, castellan, 1);
         // Newer releases do not translate offsets from before their start.
-        awaitGroup(testClient, castellan, "stock.t");
-        awaitGroup(testClient, apache, "ours.t");
+        awaitGroup(testClient, castellan, "apache.t");
+        awaitGroup(testClient, apache, "castellan.t");
         mirror.kill();
         write(testClient, clusters);
         mirror = startMirrorMaker2(release, mirrorDirectory, apache, castellan);
@@ -78,7 +80,8 @@ class MirrorMakerTest {
         assertEquals(
             List.of("max.message.bytes=2000000", "max.message.bytes=2000000"),
             Stream.of(
-                    config(testClient, castellan, "stock.t"), config(testClient, apache, "ours.t"))
+                    config(testClient, castellan, "apache.t"),
+                    config(testClient, apache, "castellan.t"))
                 .toList());
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError(e.getMessage() + "\n" + mirror.output(), e);
@@ -101,11 +104,11 @@ class MirrorMakerTest {
     List<String> lines =
         new ArrayList<>(
             List.of(
-                "clusters=stock,ours",
-                "stock.bootstrap.servers=" + apache.bootstrap(),
-                "ours.bootstrap.servers=" + castellan.bootstrap(),
-                "apache->ours.enabled=true",
-                "ours->stock.enabled=true",
+                "clusters=apache,castellan",
+                "apache.bootstrap.servers=" + apache.bootstrap(),
+                "castellan.bootstrap.servers=" + castellan.bootstrap(),
+                "apache->castellan.enabled=true",
+                "castellan->apache.enabled=true",
                 "topics=t",
                 "groups=g",
                 "tasks.max=2",
@@ -138,8 +141,8 @@ class MirrorMakerTest {
 
   private static void awaitCopies(
       KafkaSetupClient testClient, ZkAndBroker apache, ZkAndBroker castellan, int times) {
-    awaitCopy(testClient, apache, "t", castellan, "stock.t", times);
-    awaitCopy(testClient, castellan, "t", apache, "ours.t", times);
+    awaitCopy(testClient, apache, "t", castellan, "apache.t", times);
+    awaitCopy(testClient, castellan, "t", apache, "castellan.t", times);
   }
 
   /**
@@ -209,9 +212,10 @@ class MirrorMakerTest {
   @Test
   void mirrorMaker1ReplicatesInBothDirections(@TempDir Path directory) throws IOException {
     try (ZkAndBroker apache =
-            ZkAndBroker.apache(Files.createDirectory(directory.resolve("stock")), List.of());
+            ZkAndBroker.apache(Files.createDirectory(directory.resolve("apache")), List.of());
         ZkAndBroker castellan =
-            ZkAndBroker.castellan(Files.createDirectory(directory.resolve("ours")), List.of());
+            ZkAndBroker.castellan(
+                Files.createDirectory(directory.resolve("castellan")), List.of());
         KafkaSetupClient testClient = new KafkaSetupClient()) {
       mirrorWithMirrorMaker1(
           testClient,

@@ -65,7 +65,7 @@ class PreparedTransactionsTest {
       testClient.run(
           ApacheTool.TOPICS, bootstrap, "--create --topic t --replica-assignment " + leader);
       List<String> committed = new ArrayList<>();
-      for (String preparedBy : List.of("ours", "stocks")) {
+      for (String preparedBy : List.of("castellan", "apache")) {
         testClient.run(
             EndTransactionsAfterLeaderKill.class,
             bootstrap,
@@ -76,7 +76,7 @@ class PreparedTransactionsTest {
         brokers.get(coordinator).kill();
         committed.add(preparedBy + "-committed");
         brokers =
-            preparedBy.equals("ours")
+            preparedBy.equals("castellan")
                 ? List.of(cluster.startApache(0, release), cluster.startApache(1, release))
                 : List.of(cluster.startCastellan(0), cluster.startCastellan(1));
         Await.until(

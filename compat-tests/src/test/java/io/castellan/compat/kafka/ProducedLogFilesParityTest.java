@@ -50,7 +50,7 @@ class ProducedLogFilesParityTest {
   void logFilesAreByteIdenticalToApacheKafka(ApacheRelease writer, @TempDir Path root)
       throws Exception {
     SortedMap<String, byte[]> expected =
-        write(writer, ProducedLogFilesParityTest::startApache, root.resolve("stock"));
+        write(writer, ProducedLogFilesParityTest::startApache, root.resolve("apache"));
     SortedMap<String, byte[]> found =
         write(writer, ZkAndBroker::castellan, root.resolve("castellan"));
     assertEquals(expected.keySet(), found.keySet());

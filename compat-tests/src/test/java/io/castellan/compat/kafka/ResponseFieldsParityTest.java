@@ -44,8 +44,8 @@ class ResponseFieldsParityTest {
   static void start() throws IOException {
     workspace = new TempWorkspace("fields");
     apache =
-        ZkAndBroker.apache(ApacheRelease.KAFKA_3_9_2, workspace.directory("stock"), BROKER_CONFIG);
-    castellan = ZkAndBroker.castellan(workspace.directory("ours"), BROKER_CONFIG);
+        ZkAndBroker.apache(ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), BROKER_CONFIG);
+    castellan = ZkAndBroker.castellan(workspace.directory("castellan"), BROKER_CONFIG);
   }
 
   @AfterAll
@@ -96,9 +96,9 @@ class ResponseFieldsParityTest {
         ZkAndBroker kraft =
             ZkAndBroker.kraft(
                 ApacheRelease.KAFKA_4_4_0,
-                newest.directory("stock"),
+                newest.directory("apache"),
                 JavaCommand.LIGHTWEIGHT_OPTIONS);
-        ZkAndBroker fresh = ZkAndBroker.castellan(newest.directory("ours"), List.of())) {
+        ZkAndBroker fresh = ZkAndBroker.castellan(newest.directory("castellan"), List.of())) {
       Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(kraft);
       assertAll(
           () ->

@@ -94,14 +94,14 @@ class SaslSslMixedClusterTest {
                 "ssl.trustStore.password=" + SelfSignedKeyStore.PASSWORD);
         ServerProcess castellan =
             CastellanProcess.kafka(
-                Files.createDirectory(directory.resolve("ours")),
+                Files.createDirectory(directory.resolve("castellan")),
                 first,
                 connect,
                 brokerConfig(0, first, certificate, trust).toArray(String[]::new));
         ServerProcess apache =
             ApacheServers.kafka(
                 ApacheRelease.KAFKA_3_4_1,
-                Files.createDirectory(directory.resolve("stock")),
+                Files.createDirectory(directory.resolve("apache")),
                 second,
                 connect,
                 brokerConfig(1, second, certificate, trust),

@@ -32,7 +32,10 @@ class ShareGroupCompatTest {
     "share.coordinator.state.topic.num.partitions=5"
   };
 
-  /** The expected output, which {@link #stockDoesTheSame} checks against Apache Kafka 4.4.0. */
+  /**
+   * The expected output, which {@link #apacheKafkaProducesSameTranscript} checks against Apache
+   * Kafka 4.4.0.
+   */
   private static final String EXPECTED_TRANSCRIPT =
       """
       first: {0=1, 1=1, 2=1, 3=1, 4=1, 5=1, 6=1, 7=1, 8=1, 9=1}
@@ -67,7 +70,7 @@ class ShareGroupCompatTest {
       try (ServerProcess server =
           ApacheServers.kraft(
               ApacheRelease.KAFKA_4_4_0,
-              Files.createDirectory(directory.resolve("stock")),
+              Files.createDirectory(directory.resolve("apache")),
               port,
               PortAllocator.free(),
               JavaCommand.LIGHTWEIGHT_OPTIONS)) {

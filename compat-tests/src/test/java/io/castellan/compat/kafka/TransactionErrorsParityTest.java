@@ -82,12 +82,13 @@ class TransactionErrorsParityTest {
       if (CompatibilityMatrix.isFull()) {
         try (ZkAndBroker apache =
             ZkAndBroker.apache(
-                ApacheRelease.KAFKA_3_9_2, workspace.directory("stock"), List.of())) {
+                ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), List.of())) {
           assertEquals(
               String.join("\n", EXPECTED_RESPONSES), runScenario(apache, tools), "on Apache Kafka");
         }
       }
-      try (ZkAndBroker castellan = ZkAndBroker.castellan(workspace.directory("ours"), List.of())) {
+      try (ZkAndBroker castellan =
+          ZkAndBroker.castellan(workspace.directory("castellan"), List.of())) {
         assertEquals(String.join("\n", EXPECTED_RESPONSES), runScenario(castellan, tools));
       }
     }

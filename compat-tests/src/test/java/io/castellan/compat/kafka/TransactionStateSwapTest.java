@@ -32,8 +32,8 @@ class TransactionStateSwapTest {
   private static final String TOOL = "org.apache.kafka.tools.TransactionsCommand";
   private static final List<String> TURNS =
       CompatibilityMatrix.isFull()
-          ? List.of("ours", "stocks", "ours-again")
-          : List.of("stocks", "ours");
+          ? List.of("castellan", "apache", "castellan-again")
+          : List.of("apache", "castellan");
   private static final List<String> BROKER_CONFIG =
       List.of("transaction.state.log.num.partitions=3");
 
@@ -52,7 +52,7 @@ class TransactionStateSwapTest {
     try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
       for (String name : TURNS) {
         try (ZkAndBroker servers =
-            name.equals("stocks")
+            name.equals("apache")
                 ? ZkAndBroker.apache(release, directory, BROKER_CONFIG)
                 : ZkAndBroker.castellan(directory, BROKER_CONFIG)) {
           if (committed.isEmpty()) {
@@ -83,7 +83,7 @@ class TransactionStateSwapTest {
           List<String> expected = new ArrayList<>(committed);
           expected.add("committed " + offset);
           assertEquals(expected, list(client, servers), "after " + name);
-          if (name.equals("stocks") && release.isAtLeast(3, 0)) {
+          if (name.equals("apache") && release.isAtLeast(3, 0)) {
             apacheToolOutput = describeTransactions(client, servers);
           }
         }

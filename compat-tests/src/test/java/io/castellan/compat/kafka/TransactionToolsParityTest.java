@@ -44,8 +44,8 @@ class TransactionToolsParityTest {
             "transaction.state.log.min.isr=1",
             // Keep open transactions from being aborted, however slow the tools are.
             "transaction.abort.timed.out.transaction.cleanup.interval.ms=3600000");
-    PAIRS.add(ZkAndBroker.apache(ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("stock"), lines));
-    PAIRS.add(ZkAndBroker.castellan(WORKSPACE.directory("ours"), lines));
+    PAIRS.add(ZkAndBroker.apache(ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("apache"), lines));
+    PAIRS.add(ZkAndBroker.castellan(WORKSPACE.directory("castellan"), lines));
     try (KafkaSetupClient testClient = new KafkaSetupClient()) {
       for (ZkAndBroker pair : PAIRS) {
         testClient.createTopic(pair.bootstrap(), "t", 1);

@@ -76,13 +76,14 @@ class TransactionV2ParityTest {
         try (ZkAndBroker apache =
             ZkAndBroker.kraft(
                 ApacheRelease.KAFKA_4_4_0,
-                workspace.directory("stock"),
+                workspace.directory("apache"),
                 JavaCommand.LIGHTWEIGHT_OPTIONS)) {
           assertEquals(
               String.join("\n", EXPECTED_RESPONSES), runScenario(apache), "on Apache Kafka");
         }
       }
-      try (ZkAndBroker castellan = ZkAndBroker.castellan(workspace.directory("ours"), List.of())) {
+      try (ZkAndBroker castellan =
+          ZkAndBroker.castellan(workspace.directory("castellan"), List.of())) {
         assertEquals(String.join("\n", EXPECTED_RESPONSES), runScenario(castellan));
       }
     }

@@ -80,12 +80,12 @@ class QuorumSecurityTest {
       both.put(2, ApacheRelease.ZOOKEEPER_3_9_6);
       members.start(both);
       members.awaitLeader(2);
-      members.write(1, "/stock-leads-", WRITES);
+      members.write(1, "/apache-leads-", WRITES);
       members.startCastellan(3);
       members.awaitLeader(2);
       members.kill(2);
       members.awaitLeader(3);
-      members.write(1, "/ours-leads-", WRITES);
+      members.write(1, "/castellan-leads-", WRITES);
       assertEquals(sorted(members.tree(1)), sorted(members.tree(3)));
     }
   }
@@ -142,12 +142,12 @@ class QuorumSecurityTest {
               "quorum.auth.kerberos.servicePrincipal=zkquorum/_HOST"));
       members.start(both);
       members.awaitLeader(2);
-      members.write(1, "/stock-leads-", WRITES);
+      members.write(1, "/apache-leads-", WRITES);
       members.startCastellan(3);
       members.awaitLeader(2);
       members.kill(2);
       members.awaitLeader(3);
-      members.write(1, "/ours-leads-", WRITES);
+      members.write(1, "/castellan-leads-", WRITES);
     }
   }
 

@@ -79,8 +79,8 @@ class ZkAuthCompatTest {
     jvm.add("-Djava.security.auth.login.config=" + jaas);
     SERVERS.add(
         ApacheServers.zooKeeper(
-            ApacheRelease.ZOOKEEPER_3_9_6, WORKSPACE.directory("stock"), APACHE_PORT, LINES, jvm));
-    SERVERS.add(CastellanProcess.zooKeeper(WORKSPACE.directory("ours"), PORT, LINES, jvm));
+            ApacheRelease.ZOOKEEPER_3_9_6, WORKSPACE.directory("apache"), APACHE_PORT, LINES, jvm));
+    SERVERS.add(CastellanProcess.zooKeeper(WORKSPACE.directory("castellan"), PORT, LINES, jvm));
   }
 
   @AfterAll

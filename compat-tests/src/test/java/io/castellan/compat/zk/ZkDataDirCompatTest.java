@@ -129,7 +129,7 @@ class ZkDataDirCompatTest {
     String written =
         fillAndList(
             () -> CastellanProcess.zooKeeper(directory, port, "snapCount=700"),
-            "/ours",
+            "/castellan",
             ZNODES / 5);
     assertEquals(written, list(() -> ApacheServers.zooKeeper(release, directory, port)));
   }

@@ -103,16 +103,16 @@ class ZkEnsembleProcessTest {
       members.startCastellan(3);
       members.awaitLeader(2);
       for (int id = 1; id <= ZkEnsembleProcesses.COUNT; id++) {
-        members.write(id, "/stock-leads-" + id + "-", WRITES);
+        members.write(id, "/apache-leads-" + id + "-", WRITES);
       }
       assertSameTrees(members);
       members.kill(2);
       members.awaitLeader(3); // Castellan leads
-      members.write(1, "/ours-leads-", WRITES);
+      members.write(1, "/castellan-leads-", WRITES);
       members.start(Map.of(2, release));
       members.awaitLeader(3);
       for (int id = 1; id <= ZkEnsembleProcesses.COUNT; id++) {
-        members.write(id, "/stock-follows-" + id + "-", WRITES);
+        members.write(id, "/apache-follows-" + id + "-", WRITES);
       }
       assertSameTrees(members);
       members.kill(1); // the quorum now depends on the Apache server's ACKs

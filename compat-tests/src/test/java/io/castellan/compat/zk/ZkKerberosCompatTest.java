@@ -105,12 +105,12 @@ class ZkKerberosCompatTest {
     String apache;
     try (ServerProcess server =
         ApacheServers.zooKeeper(
-            ApacheRelease.ZOOKEEPER_3_9_6, WORKSPACE.directory("stock"), port, lines, JVM)) {
+            ApacheRelease.ZOOKEEPER_3_9_6, WORKSPACE.directory("apache"), port, lines, JVM)) {
       apache = transcript(port);
       server.stop();
     }
     try (ServerProcess server =
-        CastellanProcess.zooKeeper(WORKSPACE.directory("ours"), port, lines, JVM)) {
+        CastellanProcess.zooKeeper(WORKSPACE.directory("castellan"), port, lines, JVM)) {
       String castellan = transcript(port);
       TranscriptAssertions.assertEqual("> ", apache, castellan);
       server.stop();

@@ -86,10 +86,10 @@ class ZkMonitoringCompatTest {
     try (TempWorkspace workspace = new TempWorkspace("administration");
         ServerProcess apache =
             ApacheServers.zooKeeper(
-                release, workspace.directory("stock"), apachePort, lines(apacheAdminPort, texts));
+                release, workspace.directory("apache"), apachePort, lines(apacheAdminPort, texts));
         ServerProcess castellan =
             CastellanProcess.zooKeeper(
-                workspace.directory("ours"), castellanPort, lines(castellanAdminPort, texts));
+                workspace.directory("castellan"), castellanPort, lines(castellanAdminPort, texts));
         RawZkSession apacheSession = load(apachePort);
         RawZkSession castellanSession = load(castellanPort)) {
       String apacheMetrics = fourLetterWord(apachePort, "mntr");

@@ -67,8 +67,8 @@ final class ZkServerPair implements AutoCloseable {
             .toList();
     List<String> jvm =
         Stream.concat(JavaCommand.LIGHTWEIGHT_OPTIONS.stream(), flags.stream()).toList();
-    Path apacheDirectory = workspace.directory("stock");
-    Path castellanDirectory = workspace.directory("ours");
+    Path apacheDirectory = workspace.directory("apache");
+    Path castellanDirectory = workspace.directory("castellan");
     prepare.accept(apacheDirectory);
     prepare.accept(castellanDirectory);
     CompletableFuture<ServerProcess> starting =

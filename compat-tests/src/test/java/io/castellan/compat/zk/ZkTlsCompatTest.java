@@ -73,13 +73,13 @@ class ZkTlsCompatTest {
     SERVERS.add(
         ApacheServers.zooKeeper(
             ApacheRelease.ZOOKEEPER_3_9_6,
-            WORKSPACE.directory("stock"),
+            WORKSPACE.directory("apache"),
             APACHE_PORT,
             with(lines, APACHE_TLS_PORT, APACHE_ADMIN_PORT),
             JavaCommand.LIGHTWEIGHT_OPTIONS));
     SERVERS.add(
         CastellanProcess.zooKeeper(
-            WORKSPACE.directory("ours"),
+            WORKSPACE.directory("castellan"),
             PORT,
             with(lines, TLS_PORT, ADMIN_PORT),
             JavaCommand.LIGHTWEIGHT_OPTIONS));

@@ -32,7 +32,7 @@ class ForeignDataDirectoryTest {
         new TestEnsemble(directory, 3, 0).with("initLimit", "15").with("syncLimit", "10")) {
       ensemble.startAll();
       long leader = ensemble.awaitLeader();
-      create(ensemble, leader, "/ours");
+      create(ensemble, leader, "/castellan");
       long replacedServer = leader == 1 ? 2 : 1;
       ensemble.stop(replacedServer);
       replaceWithForeignData(ensemble.dataDir(replacedServer));
@@ -45,7 +45,7 @@ class ForeignDataDirectoryTest {
       ensemble.stop(replacedServer);
       assertEquals(leader, ensemble.awaitLeader());
       try (ZooKeeper client = ensemble.client(leader)) {
-        assertNotNull(client.exists("/ours", false));
+        assertNotNull(client.exists("/castellan", false));
         assertNull(client.exists("/theirs-0", false));
       }
     }
@@ -59,7 +59,7 @@ class ForeignDataDirectoryTest {
       ensemble.startAll();
       long leader = ensemble.awaitLeader();
       for (int i = 0; i < 6; i++) {
-        create(ensemble, leader, "/ours-" + i);
+        create(ensemble, leader, "/castellan-" + i);
       }
       long replacedServer = leader == 1 ? 2 : 1;
       ensemble.stop(replacedServer);

@@ -140,8 +140,8 @@ class ZkExtremeSizesTest {
 
   @Test
   void sequenceNumberOverflowMatchesApacheZooKeeper() throws Exception {
-    Path apacheDir = Files.createDirectory(directory.resolve("stock"));
-    Path castellanDir = Files.createDirectory(directory.resolve("ours"));
+    Path apacheDir = Files.createDirectory(directory.resolve("apache"));
+    Path castellanDir = Files.createDirectory(directory.resolve("castellan"));
     String expected;
     SnapshotFileWriter.write(
         ZkDataLayout.open(apacheDir, apacheDir), new NearOverflowSnapshot(), WITHOUT_DIGEST);

@@ -1,4 +1,4 @@
-<!-- Stock releases that log through Logback: everything on standard error, so that standard output is the tool's own. -->
+<!-- For Apache releases that use Logback. Logs go to standard error, so that standard output holds only the output of the tool. -->
 <configuration>
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>

@@ -50,13 +50,13 @@ class ApacheZkFileFormatTest {
 
   @BeforeEach
   void makeLayout() {
-    layout = ZkDataLayout.open(directory.resolve("ours"), directory.resolve("ours"));
+    layout = ZkDataLayout.open(directory.resolve("castellan"), directory.resolve("castellan"));
   }
 
   @Test
   void writesLogByteIdenticalToApache() throws Exception {
     List<LoggedTxn> txns = LongStream.rangeClosed(1, 30).mapToObj(TxnLogFixtures::create).toList();
-    Path apache = Files.createDirectories(directory.resolve("stock"));
+    Path apache = Files.createDirectories(directory.resolve("apache"));
     FileTxnLog apacheLog = new FileTxnLog(apache.toFile());
     for (LoggedTxn txn : txns) {
       TxnLogEntry entry = SerializeUtils.deserializeTxn(bytes(txn));
@@ -104,8 +104,8 @@ class ApacheZkFileFormatTest {
   void rewritesApacheSnapshotByteForByte() throws Exception {
     DataTree tree = apacheTree();
     Map<Long, Integer> sessions = new HashMap<>(Map.of(5L, 30_000));
-    Path apache = Files.createDirectories(directory.resolve("stock")).resolve("snapshot.9");
-    new FileSnap(directory.resolve("stock").toFile())
+    Path apache = Files.createDirectories(directory.resolve("apache")).resolve("snapshot.9");
+    new FileSnap(directory.resolve("apache").toFile())
         .serialize(tree, sessions, apache.toFile(), false);
 
     RecordingTreeSink sink = new RecordingTreeSink();
@@ -149,7 +149,7 @@ class ApacheZkFileFormatTest {
   @EnumSource(SnapshotCompression.class)
   void readsCompressedApacheSnapshot(SnapshotCompression compression) throws Exception {
     Path apache =
-        Files.createDirectories(directory.resolve("stock"))
+        Files.createDirectories(directory.resolve("apache"))
             .resolve("snapshot.9" + compression.suffix());
     SnapStream.setStreamMode(
         switch (compression) {
@@ -158,7 +158,7 @@ class ApacheZkFileFormatTest {
           case SNAPPY -> SnapStream.StreamMode.SNAPPY;
         });
     try {
-      new FileSnap(directory.resolve("stock").toFile())
+      new FileSnap(directory.resolve("apache").toFile())
           .serialize(apacheTree(), new HashMap<>(), apache.toFile(), false);
     } finally {
       SnapStream.setStreamMode(SnapStream.StreamMode.CHECKED);
@@ -208,8 +208,8 @@ class ApacheZkFileFormatTest {
 
   private RecordingTreeSink apacheSnapshot() throws Exception {
     DataTree tree = apacheTree();
-    Path apache = Files.createDirectories(directory.resolve("stock")).resolve("snapshot.9");
-    new FileSnap(directory.resolve("stock").toFile())
+    Path apache = Files.createDirectories(directory.resolve("apache")).resolve("snapshot.9");
+    new FileSnap(directory.resolve("apache").toFile())
         .serialize(tree, new HashMap<>(Map.of(5L, 30_000)), apache.toFile(), false);
     RecordingTreeSink sink = new RecordingTreeSink();
     SnapshotReader.read(

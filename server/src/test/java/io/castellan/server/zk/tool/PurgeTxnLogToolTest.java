@@ -23,8 +23,8 @@ class PurgeTxnLogToolTest {
   @Test
   void deletesSameFilesAsApache() throws Exception {
     for (boolean separate : new boolean[] {false, true}) {
-      Path apache = fill("stock" + separate, separate);
-      Path castellan = fill("ours" + separate, separate);
+      Path apache = fill("apache" + separate, separate);
+      Path castellan = fill("castellan" + separate, separate);
       String logs = separate ? "log" : "data";
       String expected =
           ApacheToolOutput.of(
