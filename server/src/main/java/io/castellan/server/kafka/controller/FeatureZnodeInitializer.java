@@ -51,6 +51,13 @@ final class FeatureZnodeInitializer {
               znodes.write(
                   FeatureZnode.PATH, desired, result.get().stat().version(), w -> done.run());
             }
+          } else if (result.error() != KeeperError.SESSION_EXPIRED) {
+            log.error(
+                "Cannot read the feature znode, leaving it unchanged. Check its ACL path={}"
+                    + " error={}",
+                FeatureZnode.PATH,
+                result.error());
+            done.run();
           }
         });
   }

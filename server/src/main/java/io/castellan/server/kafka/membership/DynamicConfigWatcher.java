@@ -84,6 +84,8 @@ final class DynamicConfigWatcher {
     reader.childNames(
         ConfigChangeNotificationZnode.PARENT,
         names -> {
+          // Sequence numbers go back if ZooKeeper was restored or wiped.
+          lastSequence = -1;
           for (String name : names) {
             lastSequence = Math.max(lastSequence, ConfigChangeNotificationZnode.sequence(name));
             recordCreationTime(name);
@@ -219,6 +221,12 @@ final class DynamicConfigWatcher {
           if (result.isOk() || result.error() == KeeperError.NO_NODE) {
             reader.configs(
                 parent, result.isOk() ? result.get().children() : List.of(), action, done);
+          } else if (result.error() != KeeperError.SESSION_EXPIRED) {
+            log.error(
+                "Cannot list configs in ZooKeeper, so the broker cannot register. Check the ACL of"
+                    + " the znode and restart the broker path={} error={}",
+                parent,
+                result.error());
           }
         });
   }

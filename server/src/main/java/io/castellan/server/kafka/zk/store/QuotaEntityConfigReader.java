@@ -83,6 +83,13 @@ public final class QuotaEntityConfigReader {
         result -> {
           if (result.isOk() || result.error() == KeeperError.NO_NODE) {
             done.accept(result.isOk() ? result.get().children() : List.of());
+          } else if (result.error() != KeeperError.SESSION_EXPIRED) {
+            log.error(
+                "Cannot list quotas in ZooKeeper, so the broker cannot register. Check the ACL of"
+                    + " the znode and restart the broker path={}/{} error={}",
+                ConfigZnode.ROOT,
+                parent,
+                result.error());
           }
         });
   }

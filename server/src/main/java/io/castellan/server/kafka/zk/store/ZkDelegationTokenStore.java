@@ -87,6 +87,8 @@ public final class ZkDelegationTokenStore {
             reader.childNames(
                 DelegationTokenZnode.CHANGES,
                 notifications -> {
+                  // Sequence numbers go back if ZooKeeper was restored or wiped.
+                  lastSequence = -1;
                   // Skip the existing notifications, because a full load follows.
                   notifications.forEach(
                       name -> lastSequence = Math.max(lastSequence, sequence(name)));

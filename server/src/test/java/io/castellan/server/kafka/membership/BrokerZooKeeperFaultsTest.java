@@ -1,0 +1,99 @@
+package io.castellan.server.kafka.membership;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.auth.Principal;
+import io.castellan.server.kafka.controller.ClusterMemberTestBase;
+import io.castellan.server.kafka.security.DelegationToken;
+import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
+import io.castellan.server.kafka.zk.data.DelegationTokenZnode;
+import io.castellan.server.kafka.zk.data.FeatureZnode;
+import io.castellan.server.kafka.zk.store.ZkDelegationTokenStore;
+import io.castellan.zk.protocol.CreateMode;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.Id;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Test;
+
+/** Tests a broker whose ZooKeeper was restored from a backup, or denies it access to a znode. */
+class BrokerZooKeeperFaultsTest extends ClusterMemberTestBase {
+  @Test
+  void appliesConfigChangeWithReusedSequenceNumber() throws Exception {
+    BrokerLifecycle broker = joinedMember("");
+    setConfig(broker, "brokers/3", Map.of("log.cleaner.threads", "2"));
+    awaitImage(broker, image -> image.brokerConfig("3").containsValue("2"));
+    long epoch = broker.controllerClient().brokerEpoch();
+
+    resetSequence(ConfigChangeNotificationZnode.PARENT, ConfigChangeNotificationZnode.PREFIX);
+    // The broker registers again only after it has reloaded the configs.
+    awaitCondition(() -> broker.controllerClient().brokerEpoch() != epoch);
+
+    setConfig(broker, "brokers/3", Map.of("log.cleaner.threads", "4"));
+    awaitImage(broker, image -> image.brokerConfig("3").containsValue("4"));
+  }
+
+  @Test
+  void loadsDelegationTokenWithReusedSequenceNumber() throws Exception {
+    ZkDelegationTokenStore store = joinedMember("").zkStores().tokenStore();
+    store.loadAndWatch().get(10, TimeUnit.SECONDS);
+    writeToken("before");
+    createSequential(DelegationTokenZnode.CHANGE_PREFIX, "before");
+    awaitCondition(() -> store.tokens().containsKey("before"));
+
+    // This token has no notification, so it appears only with the reload.
+    writeToken("restored");
+    resetSequence(DelegationTokenZnode.CHANGES, DelegationTokenZnode.CHANGE_PREFIX);
+    awaitCondition(() -> store.tokens().containsKey("restored"));
+
+    writeToken("after");
+    createSequential(DelegationTokenZnode.CHANGE_PREFIX, "after");
+    awaitCondition(() -> store.tokens().containsKey("after"));
+  }
+
+  @Test
+  void electsControllerWhenFeatureZnodeIsUnreadable() throws Exception {
+    CompletableFuture<KeeperError> created = new CompletableFuture<>();
+    List<Acl> otherHostOnly = List.of(new Acl(Acl.OPEN.get(0).perms(), new Id("ip", "192.0.2.1")));
+    tool.create(
+        FeatureZnode.PATH,
+        bytes("{}"),
+        otherHostOnly,
+        CreateMode.PERSISTENT,
+        result -> created.complete(result.error()));
+    assertEquals(KeeperError.OK, created.get(10, TimeUnit.SECONDS));
+
+    assertTrue(joinedMember("").metadataCache().isController());
+  }
+
+  /** Replaces a parent that has one notification with an empty one, and expires the session. */
+  private void resetSequence(String parent, String prefix) throws Exception {
+    delete(prefix + "0000000000");
+    delete(parent);
+    put(parent, null);
+    zookeeper.expireAllExcept(tool.sessionId());
+  }
+
+  private void writeToken(String id) throws Exception {
+    Principal owner = new Principal(Principal.USER, "alice");
+    DelegationToken token =
+        new DelegationToken(id, owner, owner, List.of(), 1, Long.MAX_VALUE, Long.MAX_VALUE);
+    put(
+        DelegationTokenZnode.path(id),
+        new String(DelegationTokenZnode.encode(token), StandardCharsets.UTF_8));
+  }
+
+  private void awaitCondition(BooleanSupplier condition) throws Exception {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    while (!condition.getAsBoolean()) {
+      assertTrue(System.nanoTime() < deadline, "timed out");
+      exists("/"); // A round trip avoids busy spinning.
+    }
+  }
+}
