@@ -142,7 +142,7 @@ class KafkaAdminEdgeCasesTest {
     setLevel("share.version", 2);
     ExecutionException failure =
         assertThrows(ExecutionException.class, () -> setLevel("share.version", 1));
-    assertTrue(String.valueOf(failure.getMessage()).contains("always 2"), failure::toString);
+    assertTrue(String.valueOf(failure.getMessage()).contains("fixed at 2"), failure::toString);
     setLevel("transaction.version", 2);
     assertEquals(4, await(admin.describeFeatures().featureMetadata()).finalizedFeatures().size());
   }

@@ -281,18 +281,23 @@ class KafkaRequestLimitsTest {
 
   @Test
   void limitsResponseAmplificationFromDuplicateEntries() throws Exception {
+    // A separate topic, because the oversized DeleteTopics requests delete the shared one.
+    String topic = "large-offsets";
+    assertEquals(0, create(topic, 1).errorCode());
     OffsetCommit.Request.Partition offset =
         new OffsetCommit.Request.Partition(0, 1, -1, -1, "m".repeat(4000));
-    sendAndReceive(
-        ApiKey.OFFSET_COMMIT,
-        8,
+    OffsetCommit.Request commit =
         new OffsetCommit.Request(
             "large",
             -1,
             "",
             null,
             -1,
-            List.of(new OffsetCommit.Request.Topic(TOPIC, Uuid.ZERO, List.of(offset)))));
+            List.of(new OffsetCommit.Request.Topic(topic, Uuid.ZERO, List.of(offset))));
+    OffsetCommit.Response committed =
+        (OffsetCommit.Response)
+            Objects.requireNonNull(sendAndReceive(ApiKey.OFFSET_COMMIT, 8, commit));
+    assertEquals(0, committed.topics().get(0).partitions().get(0).errorCode());
     IntFunction<OffsetFetch.Request> repeated =
         times ->
             new OffsetFetch.Request(

@@ -129,7 +129,9 @@ class LagToolTest {
       List<String> errorLines =
           runTool(
               1, "--bootstrap-server", server, "--command-config", config(keys, module, "wrong"));
-      assertTrue(errorLines.get(0).contains("PLAIN as alice refused"), errorLines::toString);
+      assertTrue(
+          errorLines.get(0).contains("PLAIN as alice failed to authenticate"),
+          errorLines::toString);
     }
   }
 
