@@ -356,29 +356,52 @@ class AdminServerTest {
   }
 
   @Test
-  void limitsConcurrentLargeResponsesAndTimesOutUnreadOnes() throws Exception {
+  void limitsConcurrentLargeResponses() throws Exception {
+    withFourUnreadResponses(
+        600_000,
+        server -> {
+          HttpResponse<String> fifth = get(server, "/commands/watches");
+          assertEquals(503, fifth.statusCode());
+          assertTrue(
+              fifth.body().contains("Too many concurrent requests: 4 large responses"),
+              fifth.body());
+          assertEquals(200, get(server, "/commands/ruok").statusCode());
+        });
+  }
+
+  @Test
+  void timesOutUnreadLargeResponses() throws Exception {
+    withFourUnreadResponses(
+        12_000,
+        server -> {
+          long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+          while (get(server, "/commands/watches").statusCode() != 200) {
+            assertTrue(System.nanoTime() - deadline < 0, "unread responses were never released");
+          }
+        });
+  }
+
+  private interface ServerCheck {
+    void run(TestZkServer server) throws Exception;
+  }
+
+  private void withFourUnreadResponses(int idleTimeoutMs, ServerCheck check) throws Exception {
     Map<String, String> settings = new TreeMap<>(ADMIN);
-    settings.put("admin.idleTimeout", "12000");
-    try (TestZkServer server = TestZkServer.start(directory, settings)) {
-      try (RawZkClient watching = server.rawClient()) {
-        watching.connect(0, new byte[16], 20 * TestZkServer.TICK_MS);
-        addWatches(watching, 20, 5_000);
-        List<Socket> unread = new ArrayList<>();
-        for (int i = 0; i < 4; i++) {
-          unread.add(sendWithoutReading(server, "/commands/watches"));
-        }
-        HttpResponse<String> fifth = get(server, "/commands/watches");
-        assertEquals(503, fifth.statusCode());
-        assertTrue(
-            fifth.body().contains("Too many concurrent requests: 4 large responses"), fifth.body());
-        assertEquals(200, get(server, "/commands/ruok").statusCode());
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (get(server, "/commands/watches").statusCode() != 200) {
-          assertTrue(System.nanoTime() - deadline < 0, "unread responses were never released");
-        }
-        for (Socket socket : unread) {
-          socket.close();
-        }
+    settings.put("admin.idleTimeout", Integer.toString(idleTimeoutMs));
+    // The raw client sends no pings, and its watches must outlive the check.
+    int sessionTimeoutMs = 600_000;
+    settings.put("maxSessionTimeout", Integer.toString(sessionTimeoutMs));
+    try (TestZkServer server = TestZkServer.start(directory, settings);
+        RawZkClient watching = server.rawClient()) {
+      watching.connect(0, new byte[16], sessionTimeoutMs);
+      addWatches(watching, 20, 5_000);
+      List<Socket> unread = new ArrayList<>();
+      for (int i = 0; i < 4; i++) {
+        unread.add(sendWithoutReading(server, "/commands/watches"));
+      }
+      check.run(server);
+      for (Socket socket : unread) {
+        socket.close();
       }
     }
   }
