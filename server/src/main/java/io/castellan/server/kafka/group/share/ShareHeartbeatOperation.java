@@ -88,6 +88,11 @@ final class ShareHeartbeatOperation implements GroupOperation {
       return;
     }
     ShareGroupTables tables = group.tables;
+    if (tables.members.get(request.memberId()) == null) {
+      // A later operation of the same batch has removed the member.
+      responses.respond(callback, ShareGroup.unknownMember(request.memberId()));
+      return;
+    }
     ShareMemberAssignment before = tables.current(request.memberId());
     ShareMemberAssignment after =
         before.reconcile(tables.targetEpoch.get().epoch(), tables.target(request.memberId()));

@@ -169,6 +169,18 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
+  void writesNoAssignmentForMemberThatJoinsAndLeavesInOneBatch() {
+    heartbeat("a", 0);
+    heartbeat("b", 0);
+    heartbeat("b", -1);
+    while (!appends.isEmpty()) {
+      completeAppend(ErrorCode.NONE);
+    }
+
+    assertEquals(Set.of("a"), replayed().tables.currentAssignments.rows().keySet());
+  }
+
+  @Test
   void keepsShareStateAfterLastMemberLeaves() {
     heartbeat("a", 0);
     completeAppend(ErrorCode.NONE);
