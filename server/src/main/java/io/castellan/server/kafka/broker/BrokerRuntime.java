@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.broker;
 
+import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
@@ -7,6 +8,7 @@ import io.castellan.server.lane.SharedQueueExecutor;
 import io.castellan.server.lifecycle.CloseStack;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The lanes and other resources of one broker. {@link #close} stops the maintenance lane first, so
@@ -21,6 +23,7 @@ final class BrokerRuntime implements AutoCloseable {
   private final CloseStack resources = new CloseStack();
   private final CloseStack maintenance = new CloseStack();
   private final Lane maintenanceLane;
+  private @Nullable LogManager logManager;
 
   BrokerRuntime(Clock clock, BiConsumer<Lane, Throwable> onFailure) {
     this.clock = clock;
@@ -42,6 +45,16 @@ final class BrokerRuntime implements AutoCloseable {
   /** Registers a resource to close with the broker, and returns it. */
   <T extends AutoCloseable> T add(T resource) {
     return resources.add(resource);
+  }
+
+  /** Registers the log manager to close with the broker, once its lanes have started. */
+  void addLogManager(LogManager started) {
+    logManager = add(started);
+  }
+
+  /** Returns whether a storage lane still runs; after {@link #close}, one that hangs in a write. */
+  boolean isWritingLogs() {
+    return logManager != null && !logManager.isTerminated();
   }
 
   /** Registers a resource whose {@code close} still needs the maintenance lane, and returns it. */

@@ -74,7 +74,7 @@ record BrokerStorage(
             mover,
             lifecycle.zkStores()::reportLogDirEvent);
     // Everything that writes to the logs is registered after them, and so is closed before them.
-    runtime.add(logManager);
+    runtime.addLogManager(logManager);
     runtime.add(replication);
     runtime.add(moverLane).start();
     settings.subscribe(replication::reconfigure);

@@ -14,7 +14,6 @@ import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.network.RequestLimits;
 import io.castellan.server.kafka.partition.LogDirectories;
-import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.partition.ReplicaLifecycle;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
@@ -63,7 +62,6 @@ public final class KafkaBroker implements AutoCloseable {
   private final CloseStack locks = new CloseStack();
 
   private @Nullable ListenerManager listeners;
-  private @Nullable LogManager logManager;
 
   private KafkaBroker(BrokerConfig config, BrokerRuntime runtime) {
     this.config = config;
@@ -106,7 +104,7 @@ public final class KafkaBroker implements AutoCloseable {
     // An invalid limit must fail the start here, not in a half-built component or in a request.
     RequestLimits unused = RequestLimits.get();
     LogDirectories directories =
-        locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), this::isStillWriting);
+        locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), runtime::isWritingLogs);
 
     // Network: bind the ports.
     NetworkTransport eventLoops =
@@ -132,7 +130,7 @@ public final class KafkaBroker implements AutoCloseable {
         new ReplicationService(config, lifecycle, network.interBroker());
     BrokerStorage storage =
         BrokerStorage.start(config, settings, directories, lifecycle, replication, runtime);
-    logManager = storage.logManager();
+
     reportDiskFailures(directories, lifecycle, onAllLogDirsFailed);
     Executor reads = runtime.startBlockingPool("reader", BrokerStorage.MAX_STORAGE_LANES);
 
@@ -285,10 +283,6 @@ public final class KafkaBroker implements AutoCloseable {
     if (directories.clearDataLossFlag()) {
       lifecycle.updateRegistration();
     }
-  }
-
-  private boolean isStillWriting() {
-    return logManager != null && !logManager.isTerminated();
   }
 
   /** Returns the bound address of a listener, by its index in the listener config. */
