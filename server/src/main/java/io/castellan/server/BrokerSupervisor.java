@@ -109,8 +109,9 @@ final class BrokerSupervisor implements AutoCloseable {
     failed = true;
     attempt++;
     LOG.error(
-        "The broker is down, but the ZooKeeper server in this process keeps serving. The broker"
-            + " restarts once a directory in log.dirs is usable reason=[{}] retryInSeconds={}",
+        "The broker is down, but the ZooKeeper server in this process keeps serving. Fix the disks"
+            + " in log.dirs; the broker restarts by itself once one directory is usable reason=[{}]"
+            + " retryInSeconds={}",
         reason,
         backoffMs / 1_000);
     lane.schedule(backoffMs, this::restart);
@@ -126,7 +127,7 @@ final class BrokerSupervisor implements AutoCloseable {
       broker = brokerStarter.start(logDirFailureCallback(attempt));
       failed = false;
       backoffMs = initialBackoffMs;
-      LOG.info("The broker has restarted");
+      LOG.info("The broker is running again after its log directories became usable");
     } catch (Exception e) {
       if (!closing) {
         scheduleRestart(String.valueOf(e.getMessage()));

@@ -114,7 +114,7 @@ final class YoungGenerationSizer {
     flags.setVMOption(MAX_FREE, originalMax);
     if (edenBytes() > edenBefore) {
       log.info(
-          "Enlarged the young generation to reduce GC frequency edenMiB={} pauseMs={}",
+          "Enlarged the JVM's young generation to reduce GC frequency edenMiB={} pauseMs={}",
           edenBytes() >> 20,
           pauseMs);
     }

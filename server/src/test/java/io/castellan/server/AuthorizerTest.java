@@ -165,12 +165,15 @@ class AuthorizerTest {
           .all()
           .get();
       // Each update ends with the line that lists the per-broker keys.
-      for (String line = next(lines); !line.contains("perBroker=["); line = next(lines)) {
+      for (String line = next(lines); !line.contains("perBrokerKeys=["); line = next(lines)) {
         warnings.add(line);
       }
     }
     assertEquals(1, warnings.size(), warnings::toString);
-    assertTrue(warnings.get(0).matches(".*no effect.*key=sasl.kerberos.min.time.before.relogin"));
+    assertTrue(
+        warnings
+            .get(0)
+            .matches(".*sasl.kerberos.min.time.before.relogin is stored but has no effect.*"));
   }
 
   private static String next(BlockingQueue<String> lines) throws InterruptedException {

@@ -69,7 +69,7 @@ public final class BenchmarkMain {
       try {
         phases.add(BenchmarkPhase.valueOf(arg.toUpperCase(Locale.ROOT)));
       } catch (IllegalArgumentException e) {
-        System.err.println("Unknown phase: " + arg + " (expected: " + names() + ")");
+        System.err.println("Unknown phase: " + arg + ". The phases are " + names());
         System.exit(2);
       }
     }

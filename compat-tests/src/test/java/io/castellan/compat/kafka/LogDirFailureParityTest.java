@@ -35,8 +35,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ExtendWith(ProcessLeakCheck.class)
 class LogDirFailureParityTest {
   private static final String EXPECTED_LOG_ERRORS =
-      "Log directory is offline|[Pp]artition (is|stays) offline|Cannot serve the"
-          + " partition|LeaderAndIsr failed on a replica";
+      "Log directory is offline|[Pp]artition (is|stays) offline|Cannot serve the partition|A broker"
+          + " failed to become leader or follower";
 
   @Test
   void servesSameTopicsAsApacheKafka(@TempDir Path root) throws Exception {

@@ -164,7 +164,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
 
   private static void warnOnce(String warning) {
     if (LOGGED_WARNINGS.add(warning)) {
-      log.warn("{}", warning);
+      log.warn("Problem in the JAAS configuration: {}", warning);
     }
   }
 

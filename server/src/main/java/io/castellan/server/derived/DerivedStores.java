@@ -34,7 +34,9 @@ public final class DerivedStores {
       return MapDbStore.open(file);
     } catch (MapDbStore.UnreadableException e) {
       log.warn(
-          "Derived state file {} is corrupt; deleting it and rebuilding it from the logs", file);
+          "Deleting the corrupt cache file {}; its contents are rebuilt from the Kafka logs, so no"
+              + " data is lost",
+          file);
       log.debug("Failed to open derived state file {}", file, e);
     }
     delete(file);

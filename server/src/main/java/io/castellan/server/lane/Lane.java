@@ -384,7 +384,11 @@ public final class Lane implements Executor, AutoCloseable {
     LockSupport.unpark(thread);
     try {
       if (!stopped.await(10, TimeUnit.SECONDS)) {
-        log.warn("Lane did not stop within 10 s lane={} queuedTasks={}", name, depth());
+        log.warn(
+            "A worker thread did not stop within 10 s; continuing without waiting for it thread={}"
+                + " queuedTasks={}",
+            name,
+            depth());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -461,7 +465,7 @@ public final class Lane implements Executor, AutoCloseable {
     failed = true;
     LockSupport.unpark(thread);
     try {
-      log.error("Lane stopped after an unexpected error lane={}", name, cause);
+      log.error("A worker thread stopped after an unexpected error thread={}", name, cause);
     } finally {
       onFailure.accept(this, cause); // even if logging runs out of memory
     }

@@ -46,8 +46,9 @@ public final class CloseStack implements AutoCloseable {
       String name = entry.resource().getClass().getSimpleName();
       if (entry.inUse().getAsBoolean()) {
         log.error(
-            "A thread did not stop, possibly in a write to a failed disk, so its files stay open"
-                + " until the process exits component={}",
+            "Cannot close a component during shutdown because its thread is still running, possibly"
+                + " blocked on a failed disk. Its files stay open until the process exits"
+                + " component={}",
             name);
         continue;
       }

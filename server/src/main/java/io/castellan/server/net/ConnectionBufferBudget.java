@@ -153,9 +153,9 @@ final class ConnectionBufferBudget {
         return;
       }
       log.warn(
-          "Closing the longest-stalled connection, because all connections together buffer too"
-              + " much. Its client does not read its responses or finish its request. Fix the"
-              + " client, or raise -D{} peer={} bufferedBytes={} limitBytes={}",
+          "Closing the longest-stalled connection, because the memory limit for connection buffers"
+              + " is reached. Its client is not reading responses or has not finished sending a"
+              + " request. Fix the client, or raise -D{} peer={} bufferedBytes={} limitBytes={}",
           PROPERTY,
           channel.remoteAddress(),
           measuredBytes,

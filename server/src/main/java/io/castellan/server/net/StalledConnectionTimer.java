@@ -55,7 +55,8 @@ final class StalledConnectionTimer implements Runnable {
     boolean unread = unsent != null && !unsent.isEmpty();
     if (stalledPeriods >= (unread ? 1 : MAX_SILENT_PERIODS)) {
       log.info(
-          "Closing a connection before its last response, because {} peer={} waitedMs={}",
+          "Closing a client connection without delivering its last response, because {} peer={}"
+              + " waitedMs={}",
           unread
               ? "the client is not reading"
               : "the client has closed its side and no response is ready",

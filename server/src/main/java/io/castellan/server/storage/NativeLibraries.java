@@ -243,8 +243,8 @@ public final class NativeLibraries {
       Files.delete(directory);
     } catch (IOException e) {
       log.warn(
-          "Cannot delete an extracted native library; it is not needed any more directory={}"
-              + " reason={}",
+          "Failed to delete the temporary copy of a native library; it is safe to delete manually"
+              + " directory={} reason={}",
           directory,
           e.toString());
     }

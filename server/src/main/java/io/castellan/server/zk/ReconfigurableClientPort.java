@@ -67,16 +67,20 @@ final class ReconfigurableClientPort implements AutoCloseable {
     try {
       open(newAddress);
       address = newAddress;
-      log.info("Client port moved after reconfiguration address={}", address());
+      log.info(
+          "ZooKeeper now listens for clients on a new address after a reconfig address={}",
+          address());
     } catch (IOException e) {
       log.error(
-          "Failed to move the client port, rebinding to the previous address: {}", e.getMessage());
+          "Failed to bind the new ZooKeeper client address after a reconfig; returning to the"
+              + " previous address: {}",
+          e.getMessage());
       try {
         open(previousAddress);
       } catch (IOException rebindFailure) {
         log.error(
-            "Failed to rebind the client port, so it accepts no new connections; free the port and"
-                + " restart the server: {}",
+            "Failed to rebind the ZooKeeper client port after a reconfig, so clients cannot"
+                + " connect; free the port and restart the server: {}",
             rebindFailure.getMessage());
       }
     }

@@ -122,7 +122,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   public void channelActive(ChannelHandlerContext context) {
     String rejection = serverContext.limits().tryAcquire(ip);
     if (rejection != null) {
-      log.warn("Rejected client connection: {} client={}", rejection, remoteAddress);
+      log.warn("Rejected a ZooKeeper client connection: {} client={}", rejection, remoteAddress);
       serverContext.metrics().onRejected();
       state = State.CLOSED;
       channel.close();
@@ -144,7 +144,8 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
     int handshakesInProgress = serverContext.metrics().onHandshakeStarted();
     if (serverContext.maxHandshakes() > 0 && handshakesInProgress > serverContext.maxHandshakes()) {
       log.warn(
-          "Rejected client connection: {} TLS handshakes are already in progress client={}",
+          "Rejected a ZooKeeper client connection because {} TLS handshakes are already in progress"
+              + " client={}",
           handshakesInProgress - 1,
           remoteAddress);
       serverContext.metrics().onHandshakeRejected();

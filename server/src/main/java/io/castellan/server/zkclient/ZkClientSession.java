@@ -265,7 +265,10 @@ final class ZkClientSession {
    */
   void onCloseSessionResponse(ZkClientConnection source, ReplyHeader header) {
     if (abandoned != null && header.err() == KeeperError.OK.code()) {
-      log.info("Closed the ZooKeeper session of a previous process server={}", source.peer());
+      log.info(
+          "Closed the ZooKeeper session left by this broker's previous process, so the broker can"
+              + " register without waiting for it to expire server={}",
+          source.peer());
       connector.onConnected();
       abandoned = null;
     } else if (header.err() == KeeperError.OK.code()) {
@@ -381,7 +384,7 @@ final class ZkClientSession {
 
   private void expire() {
     log.warn(
-        "ZooKeeper session expired server={} session=0x{}",
+        "The broker's ZooKeeper session expired server={} session=0x{}",
         servers.description(),
         Long.toHexString(sessionId));
     sessionId = 0;

@@ -82,7 +82,7 @@ public final class AutoTopicCreationManager {
               error -> {
                 inFlight.remove(topic);
                 loggedFailures.remove(topic);
-                log.info("Finished auto-creation of topic={} error={}", topic, error);
+                log.info("Automatic topic creation finished topic={} result={}", topic, error);
               });
     }
     return ErrorCode.LEADER_NOT_AVAILABLE;

@@ -83,7 +83,10 @@ final class DelegationTokenManager implements DelegationTokenLookup {
               token.id(),
               error ->
                   log.info(
-                      "Removing expired delegation token tokenId={} error={}", token.id(), error));
+                      "Removal of an expired delegation token from ZooKeeper finished tokenId={}"
+                          + " result={}",
+                      token.id(),
+                      error));
         }
       }
     }

@@ -144,7 +144,7 @@ final class DynamicBrokerConfig {
         .forEach(topic -> partitions.updateTopicConfig(topic, after.topicConfig(topic)));
     subscribers.forEach(subscriber -> subscriber.accept(effective));
     log.info(
-        "Applied dynamic broker config clusterDefaults={} perBroker={}",
+        "Applied the dynamic broker config clusterDefaultKeys={} perBrokerKeys={}",
         clusterDefaults.keySet(),
         perBroker.keySet());
   }
@@ -157,7 +157,7 @@ final class DynamicBrokerConfig {
     for (String name : names) {
       String reason = seenKeys.contains(name) ? null : DynamicBrokerKeys.noEffectReason(name);
       if (reason != null) {
-        log.warn("Dynamic broker config is stored but has no effect: {} key={}", reason, name);
+        log.warn("Dynamic broker config {} is stored but has no effect: {}", name, reason);
       }
     }
     seenKeys = names;

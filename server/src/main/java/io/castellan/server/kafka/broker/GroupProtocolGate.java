@@ -240,13 +240,15 @@ final class GroupProtocolGate implements AutoCloseable {
     }
     loggedBlockers = blockers;
     if (blockers.isEmpty()) {
-      log.info("New consumer, share and streams groups are now allowed");
+      log.info(
+          "New groups can now use the consumer (KIP-848), share and streams protocols, because no"
+              + " broker that may be older than Kafka 3.4 remains");
     } else {
       log.warn(
-          "New consumer, share and streams groups are blocked because brokers older than Kafka 3.4"
-              + " lose committed offsets when they load such groups' records. These brokers are"
-              + " live or host replicas of {}, and are older or of unknown version; upgrade or"
-              + " start them brokers={}",
+          "New groups cannot use the consumer (KIP-848), share or streams protocol, because the"
+              + " listed brokers may be older than Kafka 3.4 and would lose committed offsets when"
+              + " loading such groups from {}. Upgrade these brokers, or start them if they are"
+              + " down brokers={}",
           OffsetsTopic.NAME,
           blockers);
     }
@@ -261,9 +263,9 @@ final class GroupProtocolGate implements AutoCloseable {
         && !loggedWithoutShareSupport.containsAll(withoutShareSupport)) {
       loggedWithoutShareSupport = new TreeSet<>(withoutShareSupport);
       log.warn(
-          "Share groups cannot consume a partition while it, or its state partition in {}, is led"
-              + " by a broker without share group support. Replace these brokers or move leadership"
-              + " off them brokers={}",
+          "Some brokers do not support share groups, so share consumers cannot read partitions that"
+              + " they lead, or whose {} partition they lead. Replace these brokers or move"
+              + " leadership off them brokers={}",
           ShareStateTopic.NAME,
           loggedWithoutShareSupport);
     }

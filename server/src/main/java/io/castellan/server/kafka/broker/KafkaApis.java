@@ -267,8 +267,8 @@ public final class KafkaApis {
   private void disableProduceByTopicId() {
     if (table.capAdvertisedVersion(ApiKey.PRODUCE, LAST_PRODUCE_BY_NAME)) {
       log.warn(
-          "A producer sent a Produce request without a topic ID, because brokers older than Kafka"
-              + " 2.8 provide none. Limiting Produce to version {} from now on",
+          "Limiting the Produce API to version {}, which uses topic names, because a producer sent"
+              + " no topic ID (brokers older than Kafka 2.8 provide none). No action is needed",
           LAST_PRODUCE_BY_NAME);
     }
   }

@@ -62,8 +62,10 @@ final class ListenerManager implements AutoCloseable {
         open.put(endpoint, factory.bind(endpoint));
       } catch (IOException e) {
         log.warn(
-            "{}; the broker will shut down unless its dynamic config in ZooKeeper moves this"
-                + " listener",
+            "Failed to bind listener {}: {}. Free the port or correct listeners in"
+                + " server.properties. Startup will fail unless a dynamic broker config gives this"
+                + " listener another address",
+            endpoint.name(),
             e.getMessage());
       }
     }

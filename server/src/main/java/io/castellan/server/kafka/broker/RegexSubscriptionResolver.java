@@ -110,8 +110,9 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
       }
       if (more) {
         log.warn(
-            "Resolving regex subscriptions exceeded its time budget and will be retried group={}"
-                + " regex={} finishedRegexes={} topics={} ms={}",
+            "Matching a consumer group's subscription regex against the topic names took too long"
+                + " and will be retried. Simplify the regex if this repeats group={} regex={}"
+                + " finishedRegexes={} topicCount={} elapsedMs={}",
             groupId,
             regex,
             topics.size(),

@@ -156,7 +156,11 @@ public final class ActiveControllerApi {
    * @param target the target replicas, or null to cancel the ongoing reassignment
    */
   public void reassign(TopicPartition partition, @Nullable List<Integer> target) {
-    log.info("Reassignment requested partition={} target={}", partition, target);
+    log.info(
+        "Received a request to {} a partition reassignment partition={} targetReplicas={}",
+        target == null ? "cancel" : "start",
+        partition,
+        target == null ? "original" : target);
     driver.execute(controller().onReassignment(partition, target));
   }
 

@@ -91,7 +91,7 @@ final class AdminZnodeWatcher {
 
   private void electPreferredLeaders(List<TopicPartition> partitions) {
     log.info(
-        "Starting preferred leader election requested through ZooKeeper partitions={}",
+        "Starting preferred leader election requested through ZooKeeper partitionCount={}",
         partitions.size());
     outputHandler.accept(controller.onElection(ElectionType.PREFERRED, partitions));
     deleteElectionZnode.run();
@@ -196,7 +196,11 @@ final class AdminZnodeWatcher {
 
   private void onLogDirEvents(List<Integer> brokers, Runnable done) {
     for (int broker : new LinkedHashSet<>(brokers)) {
-      log.warn("Broker reported a log directory failure or recovery broker={}", broker);
+      log.warn(
+          "A broker reported that a log directory failed or recovered; the controller is checking"
+              + " which of its replicas are online. See that broker's log for the directory"
+              + " broker={}",
+          broker);
       outputHandler.accept(controller.onLogDirEvent(broker));
     }
     done.run();

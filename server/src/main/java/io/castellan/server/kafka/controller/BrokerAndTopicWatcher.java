@@ -127,7 +127,7 @@ final class BrokerAndTopicWatcher {
         found -> reader.newTopics(added, found),
         topics -> {
           topicsBeingRead.removeAll(added);
-          log.info("Discovered new topics {}", added);
+          log.info("Controller found new topics in ZooKeeper topics={}", added);
           outputHandler.accept(controller.onNewTopics(topics));
           // Deletion requests for these topics were deferred while they were being read.
           refreshDeletions();

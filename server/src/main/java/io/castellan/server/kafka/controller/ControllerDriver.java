@@ -332,9 +332,10 @@ public final class ControllerDriver
     if (!output.skippedLeaderCandidates().isEmpty()) {
       output.skippedLeaderCandidates().forEach(partition -> stats.onLossPrevented());
       log.warn(
-          "Not electing replicas that may have lost records in an unclean shutdown; other replicas"
-              + " are elected or awaited instead. If those never return, run"
-              + " kafka-leader-election.sh --election-type unclean count={} partitions={}",
+          "Leader election skipped replicas that may have lost records in an unclean shutdown. A"
+              + " partition with no other eligible replica stays offline until one returns; if none"
+              + " will, run kafka-leader-election.sh --election-type unclean count={}"
+              + " partitions={}",
           output.skippedLeaderCandidates().size(),
           output.skippedLeaderCandidates().stream().limit(MAX_LOGGED_PARTITIONS).toList());
     }
@@ -358,7 +359,8 @@ public final class ControllerDriver
       ErrorCode error = errors.getOrDefault(stop.topicPartition(), ErrorCode.NONE);
       if (error != ErrorCode.NONE) {
         log.error(
-            "StopReplica failed broker={} partition={} delete={} error={}",
+            "A broker failed to stop or delete a replica (StopReplica); see that broker's log for"
+                + " the cause broker={} partition={} delete={} error={}",
             replica,
             stop.topicPartition(),
             stop.delete(),
@@ -386,7 +388,7 @@ public final class ControllerDriver
         leaderAndIsrErrorLog.log(
             log,
             update.state().leader() < 0 ? Level.WARN : Level.ERROR,
-            "LeaderAndIsr failed on a replica",
+            "A broker failed to become leader or follower (LeaderAndIsr)",
             partition,
             "broker={} leader={} leaderEpoch={} error={}; see that broker's log for the cause",
             replica,
@@ -402,8 +404,8 @@ public final class ControllerDriver
   public void onLivenessChanged(int broker, boolean gone) {
     if (gone) {
       log.warn(
-          "Broker process is down, moving its leadership before its ZooKeeper session expires"
-              + " broker={}",
+          "Detected that a broker's process is down; moving its partition leadership to other"
+              + " brokers without waiting for its ZooKeeper session to expire broker={}",
           broker);
       execute(controller.onControlledShutdown(broker));
     } else {
@@ -430,7 +432,7 @@ public final class ControllerDriver
                       .imbalancedPartitions(settings.config().controller().imbalancePercentage());
               if (!imbalanced.isEmpty()) {
                 log.info(
-                    "Starting automatic preferred leader election partitions={}",
+                    "Starting automatic preferred leader election partitionCount={}",
                     imbalanced.size());
                 execute(controller.onElection(ElectionType.PREFERRED, imbalanced));
               }

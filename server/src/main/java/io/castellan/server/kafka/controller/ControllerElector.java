@@ -249,7 +249,7 @@ public final class ControllerElector {
               int epoch = Math.max(highestInStates, highestSeenEpoch.getAsInt());
               if (epoch > ControllerEpochZnode.INITIAL) {
                 log.warn(
-                    "{} is missing, recreating it with the highest known epoch={}",
+                    "Recreating the missing znode {} with the highest known controller epoch={}",
                     ControllerEpochZnode.PATH,
                     epoch);
               }
@@ -272,8 +272,8 @@ public final class ControllerElector {
     } catch (ZnodeFormatException e) {
       // Do not guess: brokers would reject a controller whose epoch is too low.
       log.error(
-          "Cannot elect a controller ({}). Set the znode to the highest controller_epoch found in"
-              + " the partition states",
+          "Cannot elect a controller ({}). Set /controller_epoch to the highest controller_epoch"
+              + " found in the partition state znodes under /brokers/topics",
           e.getMessage());
       awaitEpochZnodeRepair(epochNode.stat().version());
       return;

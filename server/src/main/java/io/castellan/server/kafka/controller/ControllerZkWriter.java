@@ -109,7 +109,11 @@ final class ControllerZkWriter {
           List.of(new ZkWrite.SetNode(ReassignmentZnode.PATH, data, -1)),
           result -> {
             if (!result.isOk() && result.error() != KeeperError.NO_NODE) {
-              log.warn("Failed to write {} error={}", ReassignmentZnode.PATH, result.error());
+              log.warn(
+                  "Failed to write the ongoing partition reassignments to ZooKeeper path={}"
+                      + " error={}",
+                  ReassignmentZnode.PATH,
+                  result.error());
             }
           });
     }

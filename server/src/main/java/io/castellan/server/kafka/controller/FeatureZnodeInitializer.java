@@ -35,7 +35,8 @@ final class FeatureZnodeInitializer {
             try {
               found = FeatureZnode.decode(result.get().data());
             } catch (ZnodeFormatException e) {
-              log.error("Cannot parse the feature znode, leaving it unchanged: {}", e.getMessage());
+              log.error(
+                  "Cannot parse the /feature znode, leaving it unchanged: {}", e.getMessage());
               done.run(); // Leader election does not depend on this znode.
               return;
             }
@@ -46,7 +47,7 @@ final class FeatureZnodeInitializer {
               done.run();
             } else {
               log.info(
-                  "Rewriting the feature znode in the current format features={}",
+                  "Updating the /feature znode to match inter.broker.protocol.version features={}",
                   found.maxLevels());
               znodes.write(
                   FeatureZnode.PATH, desired, result.get().stat().version(), w -> done.run());

@@ -30,7 +30,9 @@ final class StalledOperationReporter {
     reported = stalls;
     reportedAtMs = nowMs;
     if (stalls.isEmpty()) {
-      log.info("No partition is waiting for a broker any more");
+      log.info(
+          "All leader elections, reassignments and topic deletions that were waiting for offline"
+              + " brokers are unblocked");
     }
     for (StalledOperation stall : stalls.subList(0, Math.min(MAX_LINES, stalls.size()))) {
       log.warn(
@@ -43,8 +45,8 @@ final class StalledOperationReporter {
     }
     if (stalls.size() > MAX_LINES) {
       log.warn(
-          "More partitions wait for other brokers; see kafka-topics.sh --describe"
-              + " --unavailable-partitions groups={}",
+          "More partitions are waiting for offline brokers than were logged. List them with"
+              + " kafka-topics.sh --describe --unavailable-partitions omittedLines={}",
           stalls.size() - MAX_LINES);
     }
   }

@@ -280,8 +280,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       return true;
     } catch (RuntimeException e) {
       log.error(
-          "Failed to initialize the coordinator from inconsistent log records topic={}"
-              + " partition={}",
+          "Failed to start the coordinator for a partition of an internal topic, because its"
+              + " records are inconsistent topic={} partition={}",
           topic,
           context.partition,
           e);

@@ -91,7 +91,7 @@ final class GroupDeletionManager {
           if (error == ErrorCode.NONE) {
             removeOffsets(groupId, toDelete);
             log.info(
-                "Deleted a group and its offsets on a DeleteGroups request group={} offsets={}",
+                "Deleted a group and its offsets on a DeleteGroups request group={} offsetCount={}",
                 groupId,
                 toDelete.size());
             boolean idle = entry.group.isEmpty() && entry.offsets.isEmpty();
@@ -152,7 +152,7 @@ final class GroupDeletionManager {
             metrics.onOffsetsDeleted(toDelete.size());
             if (!toDelete.isEmpty()) {
               log.info(
-                  "Deleted committed offsets on an OffsetDelete request group={} offsets={}"
+                  "Deleted committed offsets on an OffsetDelete request group={} offsetCount={}"
                       + " topics={}",
                   groupId,
                   toDelete.size(),
@@ -266,7 +266,7 @@ final class GroupDeletionManager {
             log.info(
                 "Deleted expired offsets; consumers of these partitions will start at"
                     + " auto.offset.reset. Raise offsets.retention.minutes to keep offsets longer"
-                    + " group={} offsets={} retentionMs={} topics={}",
+                    + " group={} offsetCount={} retentionMs={} topics={}",
                 entry.group.id(),
                 expired.size(),
                 settings.offsetsRetentionMs(),
@@ -290,8 +290,8 @@ final class GroupDeletionManager {
           partitions,
           (nowMs, next) ->
               log.info(
-                  "Deleted committed offsets because their topics were deleted group={} offsets={}"
-                      + " topics={}",
+                  "Deleted committed offsets because their topics were deleted group={}"
+                      + " offsetCount={} topics={}",
                   groupId,
                   partitions.size(),
                   topics(partitions)),

@@ -60,9 +60,9 @@ public final class MemberMetadataBudget {
       if (growth > 0 && usedBytes + growth > maxBytes) {
         if (!rejecting) {
           log.warn(
-              "Rejecting JoinGroup requests with large metadata, because group members already hold"
-                  + " too much of it. Their clients will retry. Raise the broker's heap or -D{}"
-                  + " group={} client={} requestBytes={} usedBytes={} maxBytes={}",
+              "Rejecting JoinGroup requests with large metadata, because the memory limit for group"
+                  + " member metadata is reached. The clients will retry. Raise the broker's heap"
+                  + " or -D{} group={} client={} requestBytes={} usedBytes={} maxBytes={}",
               RequestLimits.MAX_HELD_BYTES_PROPERTY,
               group.id(),
               request.clientId(),

@@ -42,7 +42,11 @@ public final class BulkRequestExecutor {
               try {
                 work.run();
               } catch (RuntimeException e) {
-                log.error("Unexpected error while handling request=[{}]", context, e);
+                log.error(
+                    "Unexpected error while handling a Kafka request; closing the connection"
+                        + " request=[{}]",
+                    context,
+                    e);
                 responder.close("unexpected error in the request handler");
               }
             });

@@ -80,8 +80,8 @@ public final class BootIdFile {
       return true;
     } catch (StorageException e) {
       log.warn(
-          "Failed to record the boot id; the next startup cannot distinguish a power loss from a"
-              + " process crash reason={}",
+          "Failed to write the host's boot ID to a log directory; check the disk. The next startup"
+              + " cannot distinguish a power loss from a process crash reason={}",
           e.getMessage());
       return false;
     }
@@ -97,8 +97,9 @@ public final class BootIdFile {
       Files.writeString(file, DATA_LOSS_MARKER);
     } catch (IOException e) {
       log.warn(
-          "Cannot record that the directory may have lost writes. The next start verifies its"
-              + " unflushed batches in the background file={} reason={}",
+          "Failed to write the marker that flags a log directory for possible data loss; check the"
+              + " disk. The next startup still verifies its unflushed batches in the background"
+              + " file={} reason={}",
           file,
           e.toString());
     }

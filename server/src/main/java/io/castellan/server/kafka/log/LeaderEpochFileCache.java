@@ -54,7 +54,8 @@ public final class LeaderEpochFileCache {
         throw e;
       }
       log.warn(
-          "Leader epoch checkpoint is damaged; rebuilding it from the log reason={}",
+          "Leader epoch checkpoint is damaged; rebuilding it from the log file={} reason={}",
+          checkpoint.path(),
           e.getMessage());
       SegmentFiles.delete(checkpoint.path());
       return new LeaderEpochFileCache(checkpoint, List.of());
@@ -77,7 +78,9 @@ public final class LeaderEpochFileCache {
         }
       } catch (InvalidRecordException e) {
         log.warn(
-            "Skipped the rest of a damaged segment while rebuilding leader epochs reason={}",
+            "Skipped the rest of a damaged segment while rebuilding the leader epoch checkpoint"
+                + " segment={} reason={}",
+            segment.path(),
             e.getMessage());
       }
       segment.closeFiles();

@@ -630,8 +630,8 @@ public final class LogRecovery {
               + " and delete the later segments");
     }
     LOG.warn(
-        "Truncating a torn write at the end of the segment file={} position={} bytes={} offset={}"
-            + " problem=\"{}\"",
+        "Truncating an incomplete write at the end of a log segment during recovery file={}"
+            + " position={} bytes={} offset={} problem=\"{}\"",
         segment.path(),
         validBytes,
         segment.sizeInBytes() - validBytes,
@@ -649,7 +649,8 @@ public final class LogRecovery {
     List<LogSegment> removed = segments.subList(index + 1, segments.size());
     for (LogSegment segment : removed) {
       LOG.warn(
-          "Deleting a segment that follows records lost in a power failure file={} bytes={}",
+          "Deleting a log segment during recovery, because records before it were lost in a power"
+              + " failure and the log cannot have a gap file={} bytes={}",
           segment.path(),
           segment.sizeInBytes());
       segment.deleteFiles();

@@ -130,8 +130,9 @@ final class LogRepair {
           .log(
               log,
               Level.ERROR,
-              "Removed damaged batches: the volume has lost writes that were not flushed, as after"
-                  + " a forced detach or a restored snapshot. The batches around them are kept",
+              "Removed damaged record batches from a segment and kept the rest. The disk lost"
+                  + " unflushed writes, for example in a forced volume detach or a snapshot"
+                  + " restore",
               partition,
               "file={} firstLostOffset={} bytes={}",
               segment.path(),

@@ -125,7 +125,8 @@ record RecoveryMark(
       return null;
     } catch (IOException | IndexOutOfBoundsException e) {
       log.warn(
-          "Recovery mark is damaged; reading the whole segment instead file={} reason={}",
+          "The file that records how much of a log segment is already verified is damaged; log"
+              + " recovery scans the whole segment instead. No action is needed file={} reason={}",
           path,
           e.toString());
       return null;

@@ -78,11 +78,11 @@ public final class AuthorizerZkSession implements AutoCloseable {
     int resources = store.snapshot().acls().size();
     if (resources == 0) {
       log.warn(
-          "The authorizer's ZooKeeper has no ACLs. If there should be some, check"
-              + " authorizer.zookeeper.url; ACLs stored anywhere else are not enforced address={}",
+          "The authorizer found no Kafka ACLs in ZooKeeper. If you expect ACLs, check the hosts and"
+              + " chroot in authorizer.zookeeper.url address={}",
           address);
     } else {
-      log.info("Loaded ACLs address={} resources={}", address, resources);
+      log.info("Loaded Kafka ACLs from ZooKeeper address={} resourceCount={}", address, resources);
     }
     return store;
   }

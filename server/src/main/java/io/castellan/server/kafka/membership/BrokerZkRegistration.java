@@ -83,7 +83,8 @@ final class BrokerZkRegistration {
         result -> {
           if (result.error() != KeeperError.OK) {
             log.warn(
-                "Failed to report a log directory event to the controller reason={}",
+                "Failed to notify the controller through ZooKeeper that a log directory failed or"
+                    + " recovered error={}",
                 result.error());
           }
         });
@@ -137,7 +138,11 @@ final class BrokerZkRegistration {
         BrokerZnode.path(brokerId),
         contents.get(),
         -1,
-        result -> log.info("Updated the broker registration result={}", result.error()));
+        result ->
+            log.info(
+                "Update of the broker's registration in ZooKeeper finished brokerId={} result={}",
+                brokerId,
+                result.error()));
   }
 
   private void onRegistered() {

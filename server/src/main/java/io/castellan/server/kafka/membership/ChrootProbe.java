@@ -61,9 +61,9 @@ public final class ChrootProbe implements SessionListener {
       return config;
     }
     log.warn(
-        "zookeeper.connect is read literally, as Apache Kafka reads it, because the cluster's"
-            + " metadata is already under that chroot. Do not edit the line unless you move the"
-            + " metadata too chroot=\"{}\" intended=\"{}\"",
+        "The chroot in zookeeper.connect has extra characters, such as a trailing comment. Using it"
+            + " as written, because the cluster's metadata is already stored there. Do not correct"
+            + " the line unless you also move the metadata chroot=\"{}\" intended=\"{}\"",
         literal.zooKeeper().chroot(),
         config.zooKeeper().chroot());
     return literal;

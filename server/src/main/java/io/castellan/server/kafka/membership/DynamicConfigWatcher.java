@@ -178,7 +178,10 @@ final class DynamicConfigWatcher {
     reader.configIfReadable(
         ConfigZnode.USERS + "/" + name,
         config -> {
-          log.info("User config changed user={} keys={}", name, config.keySet());
+          log.info(
+              "User config (quotas or SCRAM credentials) changed user={} keys={}",
+              name,
+              config.keySet());
           ClusterDelta delta = new ClusterDelta();
           delta.putUserConfig(EntityNameSanitizer.desanitize(name), config);
           publish.accept(delta);

@@ -59,7 +59,7 @@ final class FinalizedFeatureWatcher {
             found = FeatureZnode.decode(result.get().data());
           } catch (ZnodeFormatException e) {
             log.error(
-                "Cannot parse the feature znode, keeping the previous finalized features: {}",
+                "Cannot parse the /feature znode, keeping the previous finalized features: {}",
                 e.getMessage());
             return;
           }

@@ -86,7 +86,7 @@ final class GroupAndMetricsConfigWatcher {
           delta.putEntityConfig(type + "/" + name, config);
         },
         () -> {
-          log.info("Loaded {} configs for {}", type, names);
+          log.info("Loaded dynamic configs from ZooKeeper entityType={} names={}", type, names);
           publish.accept(delta);
         });
   }

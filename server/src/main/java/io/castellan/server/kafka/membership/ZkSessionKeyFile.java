@@ -35,8 +35,8 @@ final class ZkSessionKeyFile {
       return line == null ? null : SessionCredentials.fromLine(line);
     } catch (StorageException unreadable) {
       log.warn(
-          "Cannot read the previous ZooKeeper session's key; registration may wait for that session"
-              + " to expire reason={}",
+          "Cannot read the file with the broker's previous ZooKeeper session ID and password;"
+              + " broker registration may be delayed until that session expires reason={}",
           unreadable.getMessage());
       return null;
     }
@@ -58,8 +58,8 @@ final class ZkSessionKeyFile {
       }
     } catch (StorageException failed) {
       log.warn(
-          "Cannot store the ZooKeeper session key; a restart after a kill will wait for the session"
-              + " to expire reason={}",
+          "Cannot save the broker's ZooKeeper session ID and password to disk; after a crash, the"
+              + " restarted broker will have to wait for this session to expire reason={}",
           failed.getMessage());
     }
   }

@@ -37,9 +37,9 @@ final class ZnodeFormatDetector {
             String configured = settings.config().controller().interBrokerVersion();
             if (old != null && settings.format().featureVersion() > 1) {
               log.warn(
-                  "{} is {}, but the cluster's znodes have the format of {}. Brokers older than {}"
-                      + " cannot read what this broker writes as controller; upgrade them first or"
-                      + " lower the setting",
+                  "The configured {}={} is newer than the Kafka {} metadata format found in"
+                      + " ZooKeeper. If this broker becomes controller, brokers older than Kafka {}"
+                      + " cannot read what it writes. Upgrade them first or lower the setting",
                   IBP_KEY,
                   configured,
                   old,
@@ -50,7 +50,8 @@ final class ZnodeFormatDetector {
           }
           if (old != null) {
             log.info(
-                "The cluster was written by brokers older than {}, using the znode format of {}",
+                "Found ZooKeeper metadata from brokers older than Kafka {}; this broker writes"
+                    + " znodes in the Kafka {} format to stay compatible with them",
                 FEATURE_ZNODE_V2_VERSION,
                 old);
           }
@@ -69,8 +70,8 @@ final class ZnodeFormatDetector {
           : FeatureZnode.decode(data).enabled() ? OLD_CLUSTER_VERSION : PRE_FEATURES_VERSION;
     } catch (ZnodeFormatException e) {
       log.error(
-          "Cannot parse the feature znode ({}), assuming a cluster of old brokers. Set {} to"
-              + " override",
+          "Cannot parse the /feature znode ({}); assuming that the cluster has old brokers and"
+              + " writing znodes in their format. Set {} to choose the format",
           e.getMessage(),
           IBP_KEY);
       return OLD_CLUSTER_VERSION; // Every broker can read this format.

@@ -126,8 +126,8 @@ public final class AdvertisedListenerChecker {
       InetSocketAddress local,
       String reason) {
     log.warn(
-        "Client {} connected through {}:{} but was given {} (advertised.listeners, listener {}),"
-            + " {}",
+        "Client {} may be unable to reach the broker's advertised address. It connected to {}:{}"
+            + " and was told to use {} (advertised.listeners, listener {}), {}",
         peer.getHostAddress(),
         local.getAddress().getHostAddress(),
         local.getPort(),

@@ -273,7 +273,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     try {
       route.handler().handle(context, request, responder);
     } catch (RuntimeException failure) {
-      log.error("Unexpected error while handling request=[{}]", context, failure);
+      log.error(
+          "Unexpected error while handling a Kafka request; closing the connection request=[{}]",
+          context,
+          failure);
       responder.close("unexpected error in the request handler");
     }
   }

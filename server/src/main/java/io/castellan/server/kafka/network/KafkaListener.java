@@ -162,7 +162,7 @@ public final class KafkaListener implements AutoCloseable {
   public void accept() {
     if (accepting.compareAndSet(false, true)) {
       listener.accept();
-      log.info("Listener is accepting connections name={} address={}", name(), address());
+      log.info("Listener is accepting connections listener={} address={}", name(), address());
     }
   }
 

@@ -117,7 +117,8 @@ final class CheckpointWriter {
       write(directory, () -> directory.restoreMeta(lane.clock().wallClockMs()));
       if (directory.checkpoints().isFileMissing()) {
         log.warn(
-            "Checkpoint was deleted while the server was running; writing it again directory={}",
+            "An offset checkpoint file in a log directory was deleted while the broker was running;"
+                + " writing it again directory={}",
             directory.path());
         writtenHighWatermarks.remove(directory);
         writtenOffsets.remove(directory);

@@ -33,8 +33,8 @@ final class DataLossMarkerFile {
           : OptionalLong.of(Math.max(0, Long.parseLong(text.strip())));
     } catch (StorageException | NumberFormatException e) {
       log.warn(
-          "Cannot read which records this replica has lost; it fetches all of them again if another"
-              + " replica is in sync file={}",
+          "Cannot read a replica's data loss marker file; the whole partition will be replicated"
+              + " again if another replica is in sync file={}",
           file);
       return OptionalLong.of(0);
     }
@@ -49,8 +49,10 @@ final class DataLossMarkerFile {
       new CheckpointFile(directory.resolve(NAME)).write(fromOffset + "\n");
     } catch (StorageException e) {
       log.warn(
-          "Cannot record that this replica has lost records; do not restart the broker until the"
-              + " replica is in sync again fromOffset={} reason={}",
+          "Failed to write the data loss marker file of a replica that lost records. Do not restart"
+              + " the broker until the replica is back in the ISR directory={} firstLostOffset={}"
+              + " reason={}",
+          directory,
           fromOffset,
           e.getMessage());
     }

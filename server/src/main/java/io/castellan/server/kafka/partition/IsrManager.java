@@ -159,7 +159,8 @@ final class IsrManager {
         && isDefiniteRejection(rejected.error())
         && tracker.onRejected(change, nowMs())) {
       log.info(
-          "ISR change was rejected partition={} proposedIsr={} error={}",
+          "The controller or ZooKeeper rejected this leader's ISR change partition={}"
+              + " proposedIsr={} error={}",
           topicPartition,
           change.isr(),
           rejected.error());

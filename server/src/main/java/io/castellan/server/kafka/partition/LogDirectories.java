@@ -121,7 +121,11 @@ public final class LogDirectories implements AutoCloseable {
       LostLogGuard.recordPossiblyLost(directory, missing.keySet());
       directory.markPossibleDataLoss();
     } catch (StorageException e) {
-      log.warn("Cannot record which partitions are missing reason={}", e.getMessage());
+      log.warn(
+          "Failed to save the list of missing partition directories; check the disk before"
+              + " restarting the broker directory={} reason={}",
+          directory.path(),
+          e.getMessage());
     }
   }
 
@@ -248,8 +252,8 @@ public final class LogDirectories implements AutoCloseable {
       possibleDataLoss |= directory.mayHaveLostRecords();
       if (meta == null && !isNew(directory)) {
         log.warn(
-            "Directory has logs but no meta.properties; assuming that they are this broker's"
-                + " directory={} brokerId={} clusterId={}",
+            "Log directory has partitions but no meta.properties; assuming that it belongs to this"
+                + " broker directory={} brokerId={} clusterId={}",
             directory.path(),
             brokerId,
             clusterId);

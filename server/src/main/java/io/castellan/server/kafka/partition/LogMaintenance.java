@@ -190,8 +190,9 @@ public final class LogMaintenance {
                     LOG,
                     Level.WARN,
                     "No controller has assigned this log to the broker, so it is not served and"
-                        + " retention does not apply. If its topic no longer exists, as after"
-                        + " ZooKeeper lost its data, stop the broker and delete the directory",
+                        + " retention does not apply. If its topic no longer exists (for example,"
+                        + " because ZooKeeper lost its data), stop the broker and delete the"
+                        + " directory",
                     partition.topicPartition(),
                     "directory={} bytes={}",
                     log.directory(),
@@ -251,7 +252,8 @@ public final class LogMaintenance {
                 partition.lane().execute(() -> verify(entry, next));
               } catch (StorageException failed) {
                 LOG.warn(
-                    "Cannot verify unflushed batches in the background; they are verified when read"
+                    "Background check of the record batches that were unflushed at the last"
+                        + " shutdown failed; they will be checked when they are first read"
                         + " partition={} reason={}",
                     partition.topicPartition(),
                     failed.getMessage());

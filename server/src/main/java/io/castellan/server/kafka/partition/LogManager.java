@@ -264,7 +264,10 @@ public final class LogManager implements AutoCloseable {
    */
   public void onDiskFailure(LogDirectory directory, StorageException cause) {
     if (cause.isMissing() && directory.isInPlace()) {
-      log.warn("File was deleted while the server was running reason={}", cause.getMessage());
+      log.warn(
+          "A file in a log directory was deleted while the broker was running; repairing the"
+              + " affected log file={}",
+          cause.path());
       Path file = Objects.requireNonNull(cause.path());
       storageLanes.values().forEach(owner -> owner.lane().execute(() -> owner.repair(file)));
       return;
@@ -316,7 +319,9 @@ public final class LogManager implements AutoCloseable {
     }
     try {
       if (!pending.await(60, TimeUnit.SECONDS)) {
-        log.error("Logs did not close within 60 s; the next startup will run log recovery");
+        log.error(
+            "Partition logs did not close within 60 s during shutdown; the next startup will run"
+                + " log recovery");
         return;
       }
     } catch (InterruptedException e) {

@@ -148,8 +148,8 @@ public final class ReplicaManager implements ReplicaLifecycle {
           .log(
               log,
               Level.WARN,
-              "Log ends before its last high watermark: committed records were deleted or never"
-                  + " reached the disk. They are fetched again if another replica is in sync",
+              "Replica has lost committed records: its log ends below the checkpointed high"
+                  + " watermark. They are fetched again if another replica is in sync",
               partition.topicPartition(),
               "logEndOffset={} highWatermark={}",
               opened.logEndOffset(),
@@ -337,7 +337,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
               partitionState.isWaitingForOtherIsrMember(managerConfig.brokerId())
                   ? Level.WARN
                   : Level.ERROR,
-              "Cannot serve the partition",
+              "Cannot serve the partition; this broker's replica stays offline",
               topicPartition,
               "reason={}",
               cause);
@@ -357,8 +357,8 @@ public final class ReplicaManager implements ReplicaLifecycle {
           .log(
               log,
               Level.WARN,
-              "The directory of a partition with a single replica is missing, so any records it had"
-                  + " are lost and offsets start at 0 again. To get them back, stop the broker and"
+              "The directory of a partition with a single replica is missing, so the partition"
+                  + " restarts empty at offset 0. To get its records back, stop the broker and"
                   + " restore the directory, or correct log.dirs",
               topicPartition,
               "directory={}",
@@ -401,9 +401,9 @@ public final class ReplicaManager implements ReplicaLifecycle {
           .log(
               log,
               Level.ERROR,
-              "Partition is not served because its log has another topic id than ZooKeeper has."
-                  + " Stop the broker; then delete partition.metadata in the directory to keep the"
-                  + " records, or move the directory away to start empty",
+              "Partition is offline because the topic ID in its log differs from the one in"
+                  + " ZooKeeper. Stop the broker, then either delete partition.metadata in the"
+                  + " directory to keep the records, or move the directory away to start empty",
               topicPartition,
               "directory={} logTopicId={} topicId={}",
               partition.log().directory(),
@@ -422,9 +422,9 @@ public final class ReplicaManager implements ReplicaLifecycle {
         .log(
             log,
             Level.WARN,
-            "Set aside the log of an earlier topic with the same name, as is left when ZooKeeper"
-                + " loses its data. The new topic starts empty; delete the directory when its"
-                + " records are not needed",
+            "Renamed the log of an earlier topic with the same name to a stray directory; ZooKeeper"
+                + " may have lost its data. The new topic starts empty. Delete the directory if the"
+                + " old records are not needed",
             topicPartition,
             "directory={} logTopicId={} topicId={}",
             strayDirectory,
@@ -496,7 +496,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
             .log(
                 log,
                 Level.INFO,
-                "Deleted partition",
+                "Deleted the local replica",
                 topicPartition,
                 "reason=[{}] bytes={}",
                 leaderEpoch == TOPIC_DELETED_EPOCH

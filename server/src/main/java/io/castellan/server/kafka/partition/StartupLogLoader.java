@@ -83,7 +83,7 @@ final class StartupLogLoader {
       total += partitions.size();
       if (!partitions.isEmpty()) {
         log.info(
-            "Loading logs directory={} partitions={} clean={}",
+            "Loading logs directory={} partitionCount={} cleanShutdown={}",
             directory.path(),
             partitions.size(),
             directory.hadCleanShutdown());
@@ -114,7 +114,7 @@ final class StartupLogLoader {
     groups.forEach(LaneGroup::close);
     if (total > 0) {
       log.info(
-          "Loaded logs count={} corrupt={} ms={}",
+          "Loaded partition logs count={} corrupt={} ms={}",
           loaded.size(),
           corruptLogs.size(),
           clock.monotonicMs() - startedMs);

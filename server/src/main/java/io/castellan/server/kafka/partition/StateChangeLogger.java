@@ -47,7 +47,8 @@ final class StateChangeLogger {
   private void endWindow() {
     if (suppressedLeaders + suppressedFollowers > 0) {
       log.info(
-          "More partitions changed role and were not logged individually leaders={} followers={}",
+          "This broker became leader or follower of more partitions than are logged individually"
+              + " becameLeader={} becameFollower={}",
           suppressedLeaders,
           suppressedFollowers);
     }

@@ -163,7 +163,7 @@ final class StorageLane {
     } catch (StorageException e) {
       // The file is already unused and the next startup deletes it, so the log is unaffected.
       log.warn(
-          "Failed to delete an unused log file; the next startup will retry reason={}",
+          "Failed to delete an obsolete log segment file; the next startup will retry reason={}",
           e.getMessage());
     }
   }

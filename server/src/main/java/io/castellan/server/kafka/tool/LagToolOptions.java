@@ -53,7 +53,9 @@ record LagToolOptions(
           watchIntervalSeconds =
               hasInterval ? Integer.parseInt(args.get(++i)) : DEFAULT_WATCH_INTERVAL_SECONDS;
         }
-        default -> throw new ConfigException(args.get(i) + ": unknown option");
+        default ->
+            throw new ConfigException(
+                "Unknown option " + args.get(i) + ". Run castellan lag --help for the options");
       }
     }
     return new LagToolOptions(

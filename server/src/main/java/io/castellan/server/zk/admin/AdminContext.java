@@ -89,7 +89,10 @@ public record AdminContext(
       try {
         task.run();
       } catch (RuntimeException e) {
-        log.error("An admin command failed; the server keeps running", e);
+        log.error(
+            "A ZooKeeper four-letter word or AdminServer command failed with an unexpected error;"
+                + " the server keeps running",
+            e);
         onFailure.run();
       }
     };

@@ -35,7 +35,10 @@ record CommandResponse(
     try {
       return of(fields.get());
     } catch (RuntimeException e) {
-      log.error("AdminServer command failed", e);
+      log.error(
+          "A ZooKeeper AdminServer command failed with an unexpected error; the server keeps"
+              + " running",
+          e);
       return failed();
     }
   }

@@ -104,7 +104,10 @@ public final class SnapshotCommands {
       headers.put("snapshot_size", Long.toString(Files.size(file)));
     } catch (IOException e) {
       log.error(
-          "Snapshot command failed because the file just written cannot be read file={}", file, e);
+          "The AdminServer snapshot command failed because the snapshot it wrote cannot be read;"
+              + " check the disk file={}",
+          file,
+          e);
       metrics.onSnapshotFailed();
       return CommandResponse.error(
           INTERNAL_SERVER_ERROR, "Failed to read the snapshot file; see the server log");

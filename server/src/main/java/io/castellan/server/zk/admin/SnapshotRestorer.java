@@ -210,7 +210,8 @@ public final class SnapshotRestorer {
           .execute(
               () -> {
                 closeFile();
-                log.info("Restore aborted because the snapshot upload was incomplete");
+                log.info(
+                    "ZooKeeper restore was aborted because the snapshot upload was incomplete");
                 onComplete.accept(RestoreResult.failed("The snapshot upload was incomplete"));
               });
     }

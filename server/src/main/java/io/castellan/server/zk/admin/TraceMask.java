@@ -23,7 +23,8 @@ final class TraceMask {
 
   long set(long newMask) {
     mask = newMask;
-    log.info("Set the ZooKeeper trace mask mask=0x{}", Long.toHexString(newMask));
+    log.info(
+        "An admin command changed the ZooKeeper trace mask mask=0x{}", Long.toHexString(newMask));
     return newMask;
   }
 }

@@ -68,7 +68,8 @@ final class SessionExpirer {
     ensemble.metrics().onSessionsExpired(expired.size());
     for (TrackedSession session : expired) {
       log.info(
-          "Session expired session=0x{} timeoutMs={}",
+          "Expired a ZooKeeper client session that sent no heartbeat within its timeout"
+              + " session=0x{} timeoutMs={}",
           Long.toHexString(session.id()),
           session.timeoutMs());
       closer.accept(session);

@@ -139,7 +139,7 @@ public final class PeerDiskStateManager {
   /** Runs on the txnlog lane. */
   private Runnable install(SnapshotImage image) {
     log.info(
-        "Replacing the local data with the leader's state zxid={} nodes={}",
+        "Replacing the local ZooKeeper data with a snapshot from the leader zxid={} nodes={}",
         Zxid.hex(image.zxid()),
         image.tree().count());
     store.install(image);

@@ -198,7 +198,7 @@ public final class QuorumPeer implements QuorumStepExecutor, QuorumPeerView, Aut
       trafficRecorder.onSent(
           send.to(), send.message(), connections.send(send.to(), send.message(), held));
     } else if (step instanceof ZabStep.DropLearner drop) {
-      log.warn("Disconnecting a learner: {}", drop.reason());
+      log.warn("Disconnecting a follower or observer: {}", drop.reason());
       connections.close(drop.connection());
     } else if (step instanceof ZabStep.StartServing serve) {
       serve(serve);

@@ -275,7 +275,8 @@ final class QuorumPeerLifecycle implements ElectionDriver.Listener {
     term++;
     ZabRole role = ensemble.role();
     log.warn(
-        "Leaving the quorum role and closing client connections mode={} epoch={} zxid={} reason={}",
+        "This ZooKeeper server is leaving the quorum, closing its client connections and returning"
+            + " to leader election mode={} epoch={} zxid={} reason={}",
         role.mode(),
         storage.currentEpoch(),
         Zxid.hex(ensemble.tree().lastZxid()),

@@ -128,7 +128,10 @@ final class QuorumPort implements AutoCloseable {
         .addListener(
             (ChannelFuture future) -> {
               if (!future.isSuccess()) {
-                log.info("Cannot connect to the leader yet: {}", future.cause().getMessage());
+                log.info(
+                    "Cannot connect to the ZooKeeper leader's quorum port yet leader={} reason={}",
+                    leader,
+                    future.cause().getMessage());
               }
               connected.accept(
                   future.isSuccess() ? future.channel().pipeline().get(ZabConnection.class) : null);

@@ -363,7 +363,10 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
             peer.onClosed(ZabRole.LEADER_CONNECTION);
           } else if (learners.remove(connection.id()) != null) {
             heldLearnerInfo.remove(connection.id());
-            log.info("Learner disconnected: {} peer={}", connection.name(), connection.peer());
+            log.info(
+                "A follower or observer disconnected from this server learner=[{}] peer={}",
+                connection.name(),
+                connection.peer());
             peer.onClosed(connection.id());
           }
         });

@@ -35,7 +35,8 @@ final class ConnectRequestHandler {
   void connect(Connect.Request request, ResponseSlot reply) {
     String reason = rejectionReason(request);
     if (reason != null) {
-      log.info("Refusing session request: {} client={}", reason, client.remoteAddress());
+      log.info(
+          "Refusing a ZooKeeper session request: {} client={}", reason, client.remoteAddress());
       reply.close();
       return;
     }

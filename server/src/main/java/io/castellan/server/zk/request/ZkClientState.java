@@ -611,8 +611,9 @@ public final class ZkClientState implements ServerWatcher {
       }
       case LIMIT_EXCEEDED ->
           log.warn(
-              "Closed a connection with too many or too long identities; raise -D{} or -D{} if the"
-                  + " client needs them maxIdentities={} maxBytes={} session=0x{} client={}",
+              "Closed a ZooKeeper client connection whose authentication identities (addauth)"
+                  + " exceed the count or size limit; raise -D{} or -D{} if the client needs them"
+                  + " maxIdentities={} maxBytes={} session=0x{} client={}",
               ZooRequestLimits.IDENTITIES,
               ZooRequestLimits.IDENTITY_BYTES,
               limits().maxIdentities(),

@@ -64,7 +64,10 @@ public final class DeletedFileMonitor {
           missing);
       checksSinceLoss = 0;
     } else if (missing.isEmpty() && !reported.isEmpty()) {
-      log.info("A new snapshot replaces the deleted files; no data was lost files={}", reported);
+      log.info(
+          "Wrote a new ZooKeeper snapshot to replace data files that were deleted; no data was lost"
+              + " deletedFiles={}",
+          reported);
     }
     reported = missing;
     if (missing.isEmpty()) {

@@ -123,7 +123,8 @@ final class DigestCheckingTreeSink implements TreeSink {
   private void logMismatch(String source, long zxid) {
     if (tree.digestMismatchCount() <= MAX_LOGGED_MISMATCHES) {
       log.error(
-          "Digest mismatch between the data tree and the {} zxid=0x{}",
+          "Digest mismatch between the data tree and the {}; this server's ZooKeeper data may be"
+              + " corrupt zxid=0x{}",
           source,
           Long.toHexString(zxid));
     }

@@ -73,7 +73,8 @@ public final class DynamicConfigWriter {
       new CheckpointFile(zooCfg).write(ByteBuffer.wrap(edited));
     } catch (IOException | StorageException | ConfigException e) {
       log.error(
-          "Cannot point the ZooKeeper config at the new dynamic config file file={} error={}",
+          "Failed to update dynamicConfigFile in the ZooKeeper config after a reconfig; check that"
+              + " the file is writable file={} error={}",
           zooCfg,
           e.toString());
     }
@@ -101,8 +102,8 @@ public final class DynamicConfigWriter {
     }
     if (!found.contains(membership)) {
       log.warn(
-          "Storing the new ensemble config in dataDir because the config directory does not have it"
-              + " file={}",
+          "Saving the new ensemble config in dataDir because it could not be saved next to zoo.cfg;"
+              + " check that the config directory is writable file={}",
           fallbackFile);
       new CheckpointFile(fallbackFile)
           .write(FallbackProposalFile.text(found.membership(), membership));
@@ -114,7 +115,8 @@ public final class DynamicConfigWriter {
     try {
       Files.deleteIfExists(file);
     } catch (IOException e) {
-      log.warn("Cannot delete an obsolete proposed ensemble config: {}", e.toString());
+      log.warn(
+          "Failed to delete an obsolete ensemble config file after a reconfig: {}", e.toString());
     }
   }
 

@@ -80,7 +80,10 @@ final class PreallocatedTxnLog {
       return AppendFile.recycle(path, name);
     } catch (StorageException e) {
       if (Files.notExists(path) && Files.notExists(name)) {
-        log.warn("The preallocated log file was deleted; it held no data file={}", path);
+        log.warn(
+            "The spare file preallocated for the next ZooKeeper transaction log was deleted; no"
+                + " data was lost, and a new file is used file={}",
+            path);
         return null;
       }
       throw e;

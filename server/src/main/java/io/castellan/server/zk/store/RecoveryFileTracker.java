@@ -108,8 +108,8 @@ final class RecoveryFileTracker {
       return text == null ? 0 : Long.parseLong(text.trim());
     } catch (NumberFormatException e) {
       log.warn(
-          "The record of a gap in the transaction logs is corrupt; older logs are not used to sync"
-              + " learners file={}",
+          "The file that marks a gap in the ZooKeeper transaction logs is corrupt; lagging"
+              + " followers will be synced with a snapshot instead of from older logs file={}",
           file.path());
       return Long.MAX_VALUE;
     }

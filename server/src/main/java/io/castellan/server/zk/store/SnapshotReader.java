@@ -143,7 +143,11 @@ public final class SnapshotReader {
   private void logProgress() {
     if (nodeCount % CLOCK_CHECK_INTERVAL == 0 && nanoTime.getAsLong() - nextProgressNanos >= 0) {
       nextProgressNanos = nanoTime.getAsLong() + PROGRESS_NANOS;
-      log.info("Loading a snapshot nodes={} bytes={} file={}", nodeCount, in.position(), file);
+      log.info(
+          "Still loading a ZooKeeper snapshot nodesLoaded={} bytesRead={} file={}",
+          nodeCount,
+          in.position(),
+          file);
     }
   }
 

@@ -123,7 +123,8 @@ final class TxnLogReplayer {
         rewrite(appendFile, reader.endOfEntries());
         if (reader.tailProblem() != null) {
           log.warn(
-              "Truncating the torn tail of a transaction log file={} position={} problem={}",
+              "Truncating an incomplete entry at the end of a ZooKeeper transaction log file={}"
+                  + " position={} problem={}",
               file,
               reader.endOfEntries(),
               reader.tailProblem());

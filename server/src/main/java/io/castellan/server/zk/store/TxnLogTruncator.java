@@ -89,6 +89,9 @@ public final class TxnLogTruncator {
 
   private static void delete(Path file) {
     DurableFileOps.delete(file);
-    log.info("Deleted a file that the leader's history replaces file={}", file);
+    log.info(
+        "Deleted a local ZooKeeper snapshot or transaction log that is obsolete after syncing with"
+            + " the leader file={}",
+        file);
   }
 }

@@ -222,7 +222,8 @@ public final class ZkDataDirectories implements AutoCloseable {
         writeSnapshot(new SnapshotImage(tree.lastZxid(), tree.sessions(), tree.image()));
       } catch (StorageException e) {
         log.error(
-            "Cannot write the snapshot; restore the missing files before the next start: {}",
+            "Failed to write a ZooKeeper snapshot to replace deleted data files at shutdown;"
+                + " restore those files before the next start: {}",
             e.getMessage());
       }
     }

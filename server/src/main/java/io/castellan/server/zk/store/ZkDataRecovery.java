@@ -93,9 +93,10 @@ public final class ZkDataRecovery {
       // A snapshot at the start of an epoch is named after a zxid that no transaction has.
       if (skipped.zxid() > recoveredZxid && (int) skipped.zxid() != 0) {
         log.error(
-            "The logs end before a corrupt snapshot, so its last transactions are missing. A member"
-                + " of an ensemble gets them from the leader; on a standalone server restore the"
-                + " file from a backup file={} recoveredZxid=0x{}",
+            "Recent ZooKeeper transactions are missing, because a snapshot is corrupt and the"
+                + " transaction logs end before its zxid. An ensemble member gets them from the"
+                + " leader; on a standalone server restore the file from a backup file={}"
+                + " recoveredZxid=0x{}",
             skipped.path(),
             Long.toHexString(recoveredZxid));
       }

@@ -38,8 +38,9 @@ final class RequestAclChecker {
     expansionBytes += resolved.expansionBytes();
     if (expansionBytes > maxExpansionBytes) {
       log.warn(
-          "Rejected a request whose auth ACL entries expand beyond the limit; split the request or"
-              + " raise -D{} limit={} identities={} session=0x{}",
+          "Rejected a request because its ZooKeeper ACLs with the auth scheme exceed the size limit"
+              + " when expanded to the client's identities; split the request or raise -D{}"
+              + " limit={} identities={} session=0x{}",
           ZooRequestLimits.ACL_EXPANSION_BYTES,
           maxExpansionBytes,
           step.identities().size(),

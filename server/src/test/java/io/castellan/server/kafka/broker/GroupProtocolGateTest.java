@@ -141,7 +141,7 @@ class GroupProtocolGateTest {
     assertEquals(ErrorCode.NONE, drainAndCheckNewGroup());
     return appender.list.stream()
         .map(ILoggingEvent::getFormattedMessage)
-        .filter(line -> line.startsWith("Share groups cannot consume"))
+        .filter(line -> line.startsWith("Some brokers do not support share groups"))
         .map(line -> line.substring(line.indexOf("brokers=")))
         .toList();
   }

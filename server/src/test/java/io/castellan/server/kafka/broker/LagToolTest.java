@@ -55,7 +55,9 @@ class LagToolTest {
       assertTrue(runTool(0, "--bootstrap-server", server).get(1).startsWith("a\\nb\\u001b[2J "));
     }
     assertEquals(
-        List.of("castellan: --what: unknown option"), runTool(2, "--what"), "invalid arguments");
+        List.of("castellan: Unknown option --what. Run castellan lag --help for the options"),
+        runTool(2, "--what"),
+        "invalid arguments");
     assertTrue(
         runTool(1, "--bootstrap-server", "127.0.0.1:1").get(0).startsWith("castellan: broker at"));
   }

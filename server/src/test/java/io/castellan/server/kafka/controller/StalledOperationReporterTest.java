@@ -30,7 +30,7 @@ class StalledOperationReporterTest {
       reporter.report(stalls, Set.of(1002), StalledOperationReporter.REPEAT_MS + 1);
       reporter.report(List.of(), Set.of(1002), StalledOperationReporter.REPEAT_MS + 2);
       assertEquals(2, lines.containing("WARN").size());
-      lines.assertOne("INFO No partition is waiting");
+      lines.assertOne("INFO All leader elections, reassignments and topic deletions");
     }
   }
 }

@@ -225,12 +225,13 @@ class GroupCoordinatorShardTest {
       advanceTime(RETENTION_MS + CHECK_MS);
       assertEquals(
           List.of(
-              "Deleted a group and its offsets on a DeleteGroups request group=deleted offsets=1",
-              "Deleted committed offsets on an OffsetDelete request group=emptied offsets=1"
+              "Deleted a group and its offsets on a DeleteGroups request group=deleted"
+                  + " offsetCount=1",
+              "Deleted committed offsets on an OffsetDelete request group=emptied offsetCount=1"
                   + " topics=[t]",
               "Deleted expired offsets; consumers of these partitions will start at"
                   + " auto.offset.reset. Raise offsets.retention.minutes to keep offsets longer"
-                  + " group=idle offsets=1 retentionMs="
+                  + " group=idle offsetCount=1 retentionMs="
                   + RETENTION_MS
                   + " topics=[t]"),
           log.lines());

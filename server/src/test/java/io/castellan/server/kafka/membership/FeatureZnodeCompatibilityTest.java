@@ -58,15 +58,14 @@ final class FeatureZnodeCompatibilityTest extends ClusterMemberTestBase {
             .list
             .get(0)
             .getFormattedMessage()
-            .startsWith(VERSION + " is 3.9, but the cluster's znodes"));
+            .startsWith("The configured " + VERSION + "=3.9 is newer than"));
   }
 
   @Test
   void failsToJoinWhenFinalizedFeatureLevelIsUnsupported() throws Exception {
     put(
         "/feature",
-        "{\"features\":{\"transaction.version\":{\"max_version_level\":9}},"
-            + "\"version\":2,\"status\":1}");
+        "{\"features\":{\"transaction.version\":{\"max_version_level\":9}},\"version\":2,\"status\":1}");
     BrokerLifecycle member = newMember("");
     member.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
     CompletableFuture<?> joined = member.join(host, () -> ENDPOINTS, () -> false);

@@ -38,9 +38,10 @@ class AdvertisedListenerCheckerTest {
     sendMetadata("10.0.0.7", "10.0.0.1", 9092);
     assertEquals(
         List.of(
-            "Client 10.0.0.7 connected through 10.0.0.1:9092 but was given 127.0.0.1:9092"
-                + " (advertised.listeners, listener PLAINTEXT), which is a loopback address. Set"
-                + " advertised.listeners to an address that remote clients can reach"),
+            "Client 10.0.0.7 may be unable to reach the broker's advertised address. It connected"
+                + " to 10.0.0.1:9092 and was told to use 127.0.0.1:9092 (advertised.listeners,"
+                + " listener PLAINTEXT), which is a loopback address. Set advertised.listeners to"
+                + " an address that remote clients can reach"),
         lines());
   }
 
@@ -53,7 +54,7 @@ class AdvertisedListenerCheckerTest {
     sendMetadata("10.0.0.7", "10.0.0.1", 9092);
     sendMetadata("10.0.0.7", "10.0.0.1", 9092);
     assertEquals(1, lines().size());
-    assertTrue(lines().get(0).contains("was given 192.0.2.1:9092"), lines().get(0));
+    assertTrue(lines().get(0).contains("was told to use 192.0.2.1:9092"), lines().get(0));
   }
 
   @Test

@@ -235,7 +235,7 @@ class ExternallyDeletedLogFilesTest {
     try (BrokerLogCapture lines = new BrokerLogCapture();
         ReplicaManagerFixture broker = start()) {
       assertEquals(ErrorCode.INCONSISTENT_TOPIC_ID, leadWithAnotherId(broker, false));
-      lines.assertOne("ERROR", "another topic id", "partition=one-0");
+      lines.assertOne("ERROR", "topic ID in its log differs", "partition=one-0");
       Path checkpoint = root.resolve("replication-offset-checkpoint");
       assertTrue(Files.readAllLines(checkpoint).contains("one 0 5"));
       assertEquals(ErrorCode.NONE, leadWithAnotherId(broker, true));
@@ -245,7 +245,7 @@ class ExternallyDeletedLogFilesTest {
         Path stray =
             files.filter(file -> file.toString().endsWith("-stray")).findAny().orElseThrow();
         assertTrue(Files.size(stray.resolve("00000000000000000004.log")) > 0);
-        lines.assertOne("WARN Set aside", stray.toString());
+        lines.assertOne("WARN Renamed the log of an earlier topic", stray.toString());
       }
     }
   }

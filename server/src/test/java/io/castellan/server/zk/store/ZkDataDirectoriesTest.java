@@ -158,8 +158,8 @@ class ZkDataDirectoriesTest {
       logger.detachAppender(lines);
     }
     assertEquals(2, lines.list.size());
-    assertTrue(lines.list.get(0).getFormattedMessage().contains("nodes=2048"));
-    assertTrue(lines.list.get(1).getFormattedMessage().contains("nodes=4096"));
+    assertTrue(lines.list.get(0).getFormattedMessage().contains("nodesLoaded=2048"));
+    assertTrue(lines.list.get(1).getFormattedMessage().contains("nodesLoaded=4096"));
   }
 
   private ZnodeTree startOnce(Map<String, String> diskConfig) {

@@ -241,7 +241,8 @@ final class BrokerChannel {
     if (!failing) {
       failing = true;
       log.warn(
-          "Controller request failed, retrying broker={} request={} reason={}",
+          "Controller failed to send a request to a broker and will retry broker={} request={}"
+              + " reason={}",
           broker.id(),
           api,
           reason);

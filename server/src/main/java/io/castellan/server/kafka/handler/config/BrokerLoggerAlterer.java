@@ -29,7 +29,10 @@ final class BrokerLoggerAlterer {
     if (!validateOnly) {
       for (AlterableConfig change : resource.configs()) {
         LogLevels.set(change.name(), change.configOperation() == 0 ? change.value() : null);
-        log.warn("Changed log level logger={} level={}", change.name(), change.value());
+        log.warn(
+            "Changed a logger's level on an admin request logger={} level={}",
+            change.name(),
+            change.configOperation() == 0 ? change.value() : "default");
       }
     }
   }

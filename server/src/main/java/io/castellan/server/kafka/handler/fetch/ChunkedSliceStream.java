@@ -91,7 +91,8 @@ final class ChunkedSliceStream implements RecordsPayload, RecordsStream, Streama
       return buffer;
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
       log.error(
-          "Failed to read records while sending a response; closing the connection slice={}",
+          "Failed to read records from a log segment while sending a fetch response; closing the"
+              + " connection segment=[{}]",
           slice,
           e);
       ReferenceCountUtil.release(buffer);

@@ -173,7 +173,11 @@ public final class DownConvertedSlice implements RecordsPayload, RecordsStream {
       return ErrorCode.NONE;
     } catch (InvalidRecordException e) {
       // The response ends before a corrupt batch. A fetch that starts at that batch gets the error.
-      log.warn("Failed to down-convert a corrupt batch file={} reason={}", slice, e.getMessage());
+      log.warn(
+          "Cannot down-convert a corrupt record batch for an old consumer; fetches at that batch"
+              + " get CORRUPT_MESSAGE segment=[{}] reason={}",
+          slice,
+          e.getMessage());
       finished = true;
       return ErrorCode.CORRUPT_MESSAGE;
     }
@@ -209,7 +213,11 @@ public final class DownConvertedSlice implements RecordsPayload, RecordsStream {
           try {
             chunk = nextChunk();
           } catch (RuntimeException | OutOfMemoryError e) {
-            log.error("Down-conversion failed, closing the connection file={}", slice, e);
+            log.error(
+                "Failed to down-convert records for an old consumer; closing the connection"
+                    + " segment=[{}]",
+                slice,
+                e);
           }
           onChunk.accept(chunk);
         });

@@ -101,8 +101,8 @@ public final class FetchHandler implements ApiHandler<Fetch.Request, Fetch.Respo
       loggedOldFollower = true;
       log.warn(
           "Rejecting fetches from a follower that requests a message format older than Kafka 0.11."
-              + " Raise inter.broker.protocol.version on all brokers that use such a version"
-              + " brokerId={}",
+              + " Raise inter.broker.protocol.version to 0.11.0 or later on that broker"
+              + " followerBrokerId={}",
           request.replicaId());
     }
     new DelayedFetch(this, context, request, fetchContext, responder).start();

@@ -63,8 +63,8 @@ public final class LogSlicePayload implements RecordsPayload {
       return buffer;
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
       log.warn(
-          "Failed to copy records into a buffer; sending them directly from the segment file"
-              + " slice={} reason={}",
+          "Failed to buffer records for a fetch response; sending them directly from the segment"
+              + " file instead segment=[{}] reason={}",
           slice,
           e.toString());
       ReferenceCountUtil.release(buffer);

@@ -115,7 +115,7 @@ public final class LogDirectory implements AutoCloseable {
     if (known != null && Files.notExists(path.resolve(MetaProperties.FILE)) && isInPlace()) {
       known.write(path, nowMs);
       LOG.warn(
-          "File was deleted while the server was running; wrote it again file={}",
+          "Recreated meta.properties, which was deleted while the broker was running file={}",
           path.resolve(MetaProperties.FILE));
     }
   }
@@ -294,16 +294,17 @@ public final class LogDirectory implements AutoCloseable {
     }
     if (!deleting.isEmpty()) {
       LOG.info(
-          "Deleting directories that were marked for deletion before the restart directory={}"
-              + " count={} examples={}",
+          "Deleting partition directories that were marked for deletion before the restart"
+              + " directory={} count={} examples={}",
           path,
           deleting.size(),
           deleting.stream().limit(10).toList());
     }
     if (!stray.isEmpty()) {
       LOG.warn(
-          "Stray logs are neither served nor deleted; remove them when their records are not needed"
-              + " directory={} count={} examples={}",
+          "Found stray partition directories (*-stray), which the broker neither serves nor"
+              + " deletes. Delete them if their records are not needed directory={} count={}"
+              + " examples={}",
           path,
           stray.size(),
           stray.stream().limit(10).toList());

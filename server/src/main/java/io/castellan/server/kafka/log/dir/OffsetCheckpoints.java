@@ -253,7 +253,8 @@ public final class OffsetCheckpoints {
       }
       corruptCheckpoints.add(checkpoint);
       LOG.warn(
-          "Checkpoint is damaged and is rebuilt; {} reason={}",
+          "Rebuilding the damaged checkpoint file {}. As a result, {} reason={}",
+          path.resolve(checkpoint),
           consequence(checkpoint),
           e.getMessage());
       SegmentFiles.delete(path.resolve(checkpoint));
@@ -272,9 +273,9 @@ public final class OffsetCheckpoints {
         && (hadCleanShutdown
             || (checkpoint.equals(RECOVERY_POINT_CHECKPOINT) && !names.contains(checkpoint)))) {
       LOG.warn(
-          "Checkpoint is missing or empty and is rebuilt; {} file={}",
-          consequence(checkpoint),
-          path.resolve(checkpoint));
+          "Rebuilding the missing or empty checkpoint file {}. As a result, {}",
+          path.resolve(checkpoint),
+          consequence(checkpoint));
     }
     Map<TopicPartition, Long> present = new ConcurrentHashMap<>(all);
     present.keySet().removeIf(partition -> !names.contains(partition.toString()));

@@ -173,7 +173,8 @@ final class SharePartitionHolder {
       initialState = needsStartOffset ? state.withStartOffset(initialStartOffset(proxy)) : state;
     } catch (StorageException e) {
       log.error(
-          "Failed to read the log to determine the start offset of a share partition key={}",
+          "Failed to read the log to determine the start offset of a share partition"
+              + " sharePartition={}",
           key,
           e);
       reject(all, ErrorCode.KAFKA_STORAGE_ERROR);
@@ -218,8 +219,8 @@ final class SharePartitionHolder {
     boolean completed = writer.onWritten(error, now());
     if (writer.isFenced()) {
       log.info(
-          "Share partition was fenced by the share coordinator and will be reloaded key={}"
-              + " error={}",
+          "Share partition was fenced by the share coordinator and will be reloaded"
+              + " sharePartition={} error={}",
           key,
           error);
       unload(ErrorCode.NOT_LEADER_OR_FOLLOWER);

@@ -92,7 +92,8 @@ public final class ShareStateLogPruner {
         TIMEOUT_MS,
         (error, logStartOffset) -> {
           log.info(
-              "Finished pruning the share group state log partition={} logStartOffset={} error={}",
+              "Deletion of obsolete records from __share_group_state finished partition={}"
+                  + " logStartOffset={} result={}",
               partitionIndex,
               logStartOffset,
               error);

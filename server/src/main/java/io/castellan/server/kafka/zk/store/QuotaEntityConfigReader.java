@@ -35,7 +35,7 @@ public final class QuotaEntityConfigReader {
     reader.configIfReadable(
         ConfigZnode.ROOT + "/" + entityPath,
         config -> {
-          log.info("Entity config changed entity={} keys={}", entityPath, config.keySet());
+          log.info("Quota config changed entity={} keys={}", entityPath, config.keySet());
           ClusterDelta delta = new ClusterDelta();
           put(delta, entityPath, config);
           publish.accept(delta);

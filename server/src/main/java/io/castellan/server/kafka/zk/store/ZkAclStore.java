@@ -178,9 +178,9 @@ public final class ZkAclStore {
     // Deleting the last ACL leaves a change notification behind; losing the data does not.
     if (loaded.isEmpty() && !acls.isEmpty() && lastSequences.isEmpty()) {
       log.error(
-          "All ACLs are missing from ZooKeeper, which may have lost its data. The ACLs loaded"
-              + " before stay in force, but not after a restart. Restore ZooKeeper or create them"
-              + " again resources={}",
+          "All ACLs are missing from ZooKeeper, which may have lost its data. The cached ACLs stay"
+              + " in force until the broker restarts. Restore ZooKeeper's data or create the ACLs"
+              + " again resourceCount={}",
           acls.size());
     } else {
       acls = loaded;
@@ -242,7 +242,12 @@ public final class ZkAclStore {
             + error
             + ". Check that the broker's ZooKeeper identity may create and read this znode";
     if (!initialLoad.completeExceptionally(new ClusterJoinException(problem))) {
-      log.error("{}, then restart the broker. The ACLs loaded before stay in force", problem);
+      log.error(
+          "Failed to reload ACLs from ZooKeeper; the cached ACLs stay in force. Check that the"
+              + " broker's ZooKeeper identity may create and read this znode, then restart the"
+              + " broker path={} error={}",
+          path,
+          error);
     }
   }
 
@@ -261,9 +266,9 @@ public final class ZkAclStore {
       onFailure(read.error());
       if (read.error() == KeeperError.NO_AUTH) {
         log.error(
-            "ZooKeeper denied reading the ACLs of a resource. Its previous ACLs stay in force;"
-                + " without any, only super users have access. Check the znode's permissions"
-                + " path={}",
+            "ZooKeeper denied this broker read access to a Kafka ACL znode. The resource keeps its"
+                + " cached ACLs; if it has none, only super users can access it. Check the znode's"
+                + " permissions path={}",
             ResourceAclZnode.path(pattern));
       }
       return acls.getOrDefault(pattern, DENY_ALL);

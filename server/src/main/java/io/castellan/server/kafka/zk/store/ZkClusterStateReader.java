@@ -402,7 +402,10 @@ public final class ZkClusterStateReader {
       ZkResult<GetData.Response> result, Function<GetData.Response, T> read) {
     if (!result.isOk()) {
       if (result.error() != KeeperError.NO_NODE && result.error() != KeeperError.SESSION_EXPIRED) {
-        log.error("Failed to read a znode error={}", result.error());
+        log.error(
+            "Failed to read a cluster metadata znode from ZooKeeper; treating it as missing. Check"
+                + " ZooKeeper and the znodes' ACLs error={}",
+            result.error());
       }
       return null;
     }

@@ -208,7 +208,8 @@ class LogDirectoryTest {
       Files.writeString(file, text);
       try (BrokerLogCapture lines = new BrokerLogCapture();
           LogDirectory directory = LogDirectory.open(root)) {
-        assertEquals(1, lines.containing("WARN Checkpoint is damaged", file.toString()).size());
+        assertEquals(
+            1, lines.containing("WARN Rebuilding the damaged checkpoint", file.toString()).size());
         assertFalse(directory.checkpoints().hasEntry(new TopicPartition("t", 0)));
         assertFalse(Files.exists(file));
       }
