@@ -6,14 +6,14 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.kafka.broker.KafkaBroker;
-import io.castellan.server.kafka.common.ClusterJoinException;
-import io.castellan.server.kafka.membership.ChrootProbe;
+import io.castellan.server.kafka.common.BrokerClusterJoinException;
+import io.castellan.server.kafka.membership.MisparsedZkChrootDetector;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lifecycle.CloseStack;
-import io.castellan.server.net.ChannelSecurity;
-import io.castellan.server.net.NetworkTransport;
-import io.castellan.server.storage.NativeLibraries;
+import io.castellan.server.lifecycle.ResourceStack;
+import io.castellan.server.net.ChannelSecurityInitializer;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.storage.BundledNativeLibraryLoader;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zk.ZooKeeperServer;
@@ -56,7 +56,7 @@ public final class Node implements AutoCloseable {
    */
   private static final Set<String> LOOPBACK_NAMES = Set.of("localhost", "127.0.0.1", "::1");
 
-  private final CloseStack resources = new CloseStack();
+  private final ResourceStack resources = new ResourceStack();
   private final StartupSummary summary = new StartupSummary();
   private @Nullable ZooKeeperServer zooKeeperServer;
   private @Nullable BrokerSupervisor brokerSupervisor;
@@ -84,7 +84,7 @@ public final class Node implements AutoCloseable {
         node.startBroker(broker, zooKeeper != null && zooKeeper.ensemble() != null);
       }
       return node;
-    } catch (IOException | StorageException | ClusterJoinException e) {
+    } catch (IOException | StorageException | BrokerClusterJoinException e) {
       node.close();
       throw new StartException(e);
     } catch (Exception e) {
@@ -107,18 +107,18 @@ public final class Node implements AutoCloseable {
       fallbacks.addAll(broker.logs().dirs());
     }
     Stream.of("/tmp", "/var/tmp", "/dev/shm").map(Path::of).forEach(fallbacks::add);
-    NativeLibraries.setFallbackDirectories(fallbacks);
+    BundledNativeLibraryLoader.setFallbackDirectories(fallbacks);
     if (!"nio".equals(System.getProperty("castellan.transport"))
         && System.getProperty("os.name", "").equals("Linux")) {
-      NativeLibraries.loadNetty(Epoll::isAvailable);
+      BundledNativeLibraryLoader.loadNetty(Epoll::isAvailable);
     }
   }
 
   private static void loadLibrary(Compression codec) {
     if (codec == Compression.SNAPPY) {
-      NativeLibraries.requireSnappy();
+      BundledNativeLibraryLoader.requireSnappy();
     } else {
-      NativeLibraries.requireZstd();
+      BundledNativeLibraryLoader.requireZstd();
     }
   }
 
@@ -128,8 +128,7 @@ public final class Node implements AutoCloseable {
         "Starting ZooKeeper dataDir={} clientPort={}",
         config.disk().dataDir(),
         config.listener().port());
-    NetworkTransport transport =
-        resources.add(NetworkTransport.open("zk-io", ZOOKEEPER_EVENT_LOOPS));
+    NettyTransport transport = resources.add(NettyTransport.open("zk-io", ZOOKEEPER_EVENT_LOOPS));
     zooKeeperServer =
         resources.add(ZooKeeperServer.start(config, transport, Clock.SYSTEM, Node::onLaneFailure));
     summary.addZooKeeper(config, zooKeeperServer.address(), zooKeeperServer.secureAddress());
@@ -167,7 +166,8 @@ public final class Node implements AutoCloseable {
   private KafkaBroker newBroker(BrokerConfig config, Runnable onAllLogDirsOffline)
       throws Exception {
     return KafkaBroker.start(
-        ChrootProbe.resolveChroot(config, transport -> zkServers(transport, config.zooKeeper())),
+        MisparsedZkChrootDetector.resolveChroot(
+            config, transport -> zkServers(transport, config.zooKeeper())),
         transport -> zkServers(transport, config.zooKeeper()),
         Clock.SYSTEM,
         Node::onLaneFailure,
@@ -178,7 +178,7 @@ public final class Node implements AutoCloseable {
    * Returns how the broker connects to ZooKeeper: in process if zookeeper.connect names only the
    * server in this process, otherwise over TCP. The same client is used for both.
    */
-  private ZkEndpoints zkServers(NetworkTransport transport, ZooKeeperConnect connect) {
+  private ZkEndpoints zkServers(NettyTransport transport, ZooKeeperConnect connect) {
     List<HostPort> servers = connect.servers();
     ZooKeeperServer localServer = zooKeeperServer;
     if (localServer != null
@@ -189,7 +189,7 @@ public final class Node implements AutoCloseable {
     return ZkEndpoints.tcp(
         transport.withSecurity(
             connect.tls() == null
-                ? ChannelSecurity.NONE
+                ? ChannelSecurityInitializer.NONE
                 : TlsContext.open(connect.tls()).clientSecurity()),
         servers.stream()
             .map(server -> InetSocketAddress.createUnresolved(server.host(), server.port()))

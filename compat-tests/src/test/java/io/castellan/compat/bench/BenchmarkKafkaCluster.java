@@ -1,8 +1,8 @@
 package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.ApacheServerLauncher;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
@@ -37,7 +37,8 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
     this.apache = apache;
     this.brokerConfig = brokerConfig;
     this.workspace = new TempWorkspace("bench-" + name);
-    this.zooKeeper = CastellanProcess.zooKeeper(workspace.directory("zookeeper"), zooKeeperPort);
+    this.zooKeeper =
+        CastellanProcessLauncher.zooKeeper(workspace.directory("zookeeper"), zooKeeperPort);
     for (int id = 0; id < BROKERS; id++) {
       ports.add(PortAllocator.free());
       directories.add(workspace.directory("broker-" + id));
@@ -50,14 +51,14 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
     all.add("broker.id=" + id);
     String connect = "127.0.0.1:" + zooKeeperPort;
     return apache
-        ? ApacheServers.kafka(
+        ? ApacheServerLauncher.kafka(
             ApacheRelease.KAFKA_3_4_1,
             directories.get(id),
             ports.get(id),
             connect,
             all,
             BenchmarkMain.KAFKA_JVM)
-        : CastellanProcess.kafka(
+        : CastellanProcessLauncher.kafka(
             directories.get(id), ports.get(id), connect, all.toArray(new String[0]));
   }
 

@@ -1,10 +1,10 @@
 package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -54,11 +54,11 @@ public final class BenchmarkMain {
           "-XX:MaxInlineLevel=15",
           "-Djava.awt.headless=true");
 
-  private final LoadGenerator loadGenerator;
+  private final BenchmarkLoadGenerator loadGenerator;
   private final List<BenchmarkResult> rows = new ArrayList<>();
   private int rootCounter;
 
-  private BenchmarkMain(LoadGenerator loadGenerator) {
+  private BenchmarkMain(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 
@@ -79,7 +79,7 @@ public final class BenchmarkMain {
     buildAndUseScript();
     // some servers need a long time to load or shut down
     System.setProperty("castellan.patience", "10");
-    try (LoadGenerator loadGenerator = new LoadGenerator()) {
+    try (BenchmarkLoadGenerator loadGenerator = new BenchmarkLoadGenerator()) {
       new BenchmarkMain(loadGenerator).run(phases);
     }
   }
@@ -92,7 +92,7 @@ public final class BenchmarkMain {
     if (System.getProperty("castellan.command") != null) {
       return;
     }
-    String script = CastellanProcess.home().resolve("bin").resolve("castellan").toString();
+    String script = CastellanProcessLauncher.home().resolve("bin").resolve("castellan").toString();
     try {
       int status = new ProcessBuilder(script, "build").inheritIO().start().waitFor();
       if (status != 0) {
@@ -129,7 +129,8 @@ public final class BenchmarkMain {
       new EndToEndLatencyBenchmark(loadGenerator).run(this::add);
     }
     if (phases.stream().anyMatch(BenchmarkPhase::isCoordinatorPhase)) {
-      try (CoordinatorBenchmark coordinators = new CoordinatorBenchmark(loadGenerator)) {
+      try (GroupAndTxnCoordinatorBenchmark coordinators =
+          new GroupAndTxnCoordinatorBenchmark(loadGenerator)) {
         coordinators.run(phases, this::add);
       }
     }
@@ -143,7 +144,7 @@ public final class BenchmarkMain {
       add(new IdleClusterBenchmark(loadGenerator).run());
     }
     if (phases.contains(BenchmarkPhase.GAP)) {
-      new LeaderFailoverBenchmark(loadGenerator).run(this::add);
+      new PartitionLeaderFailoverBenchmark(loadGenerator).run(this::add);
     }
     if (phases.contains(BenchmarkPhase.FAILOVER)) {
       new LargeClusterBenchmark(loadGenerator).run(this::add);
@@ -183,8 +184,8 @@ public final class BenchmarkMain {
 
   private void runSharedServerPhases(Set<BenchmarkPhase> phases) {
     try (TempWorkspace workspace = new TempWorkspace("bench");
-        ZkAndBroker apacheServers = startApache(workspace);
-        ZkAndBroker castellanServers = startCastellan(workspace)) {
+        ZkAndBrokerProcesses apacheServers = startApache(workspace);
+        ZkAndBrokerProcesses castellanServers = startCastellan(workspace)) {
       BenchmarkTarget apache = new BenchmarkTarget("apache", apacheServers);
       BenchmarkTarget castellan = new BenchmarkTarget("castellan", castellanServers);
       for (BenchmarkPhase phase : phases) {
@@ -220,25 +221,25 @@ public final class BenchmarkMain {
     }
   }
 
-  static ZkAndBroker startApache(TempWorkspace workspace) {
+  static ZkAndBrokerProcesses startApache(TempWorkspace workspace) {
     return startApache(workspace.directory("apache"));
   }
 
-  static ZkAndBroker startApache(Path directory) {
-    return ZkAndBroker.apache(
+  static ZkAndBrokerProcesses startApache(Path directory) {
+    return ZkAndBrokerProcesses.apache(
         ApacheRelease.KAFKA_3_4_1, directory, List.of(), ZOOKEEPER_JVM, KAFKA_JVM);
   }
 
-  static ZkAndBroker startApacheKraft(Path directory) {
-    return ZkAndBroker.kraft(ApacheRelease.KAFKA_4_4_0, directory, KAFKA_JVM);
+  static ZkAndBrokerProcesses startApacheKraft(Path directory) {
+    return ZkAndBrokerProcesses.kraft(ApacheRelease.KAFKA_4_4_0, directory, KAFKA_JVM);
   }
 
-  static ZkAndBroker startCastellan(TempWorkspace workspace) {
+  static ZkAndBrokerProcesses startCastellan(TempWorkspace workspace) {
     return startCastellan(workspace.directory("castellan"));
   }
 
-  static ZkAndBroker startCastellan(Path directory) {
-    return ZkAndBroker.castellan(directory, List.of(), List.of());
+  static ZkAndBrokerProcesses startCastellan(Path directory) {
+    return ZkAndBrokerProcesses.castellan(directory, List.of(), List.of());
   }
 
   /**
@@ -250,10 +251,10 @@ public final class BenchmarkMain {
     double castellan = Double.MAX_VALUE;
     for (int i = 0; i < STARTS; i++) {
       try (TempWorkspace workspace = new TempWorkspace("bench-start")) {
-        try (ZkAndBroker servers = startApache(workspace)) {
+        try (ZkAndBrokerProcesses servers = startApache(workspace)) {
           apache = Math.min(apache, BenchmarkTarget.seconds(servers.startTime()));
         }
-        try (ZkAndBroker servers = startCastellan(workspace)) {
+        try (ZkAndBrokerProcesses servers = startCastellan(workspace)) {
           castellan = Math.min(castellan, BenchmarkTarget.seconds(servers.startTime()));
         }
       }
@@ -374,7 +375,7 @@ public final class BenchmarkMain {
     logProgress(row.toString());
   }
 
-  static ToolRun requireSuccess(ToolRun run) {
+  static CliToolResult requireSuccess(CliToolResult run) {
     if (run.exitCode() != 0) {
       throw new IllegalStateException("Load generator failed: " + run);
     }

@@ -1,8 +1,8 @@
 package io.castellan.compat.bench;
 
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.time.Duration;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -13,13 +13,13 @@ import java.util.stream.Stream;
  * @param name the name used in progress output
  * @param servers the ZooKeeper and Kafka processes, which may be the same process
  */
-record BenchmarkTarget(String name, ZkAndBroker servers) {
+record BenchmarkTarget(String name, ZkAndBrokerProcesses servers) {
 
   /** Returns the CPU seconds that the server processes used while {@code load} ran. */
-  double cpuSeconds(Supplier<ToolRun> load) {
+  double cpuSeconds(Supplier<CliToolResult> load) {
     return cpuSecondsOf(
         () -> {
-          ToolRun run = load.get();
+          CliToolResult run = load.get();
           if (run.exitCode() != 0) {
             throw new IllegalStateException("Load against " + name + " failed: " + run);
           }

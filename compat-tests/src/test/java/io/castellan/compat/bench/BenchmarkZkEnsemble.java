@@ -1,14 +1,14 @@
 package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -65,9 +65,9 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
     int port = clientPorts.get(index);
     servers[index] =
         apache
-            ? ApacheServers.zooKeeper(
+            ? ApacheServerLauncher.zooKeeper(
                 ApacheRelease.ZOOKEEPER_3_9_6, directory, port, all, BenchmarkMain.ZOOKEEPER_JVM)
-            : CastellanProcess.zooKeeper(directory, port, all, List.of());
+            : CastellanProcessLauncher.zooKeeper(directory, port, all, List.of());
   }
 
   /** Kills all servers and restarts them on their existing data, with additional zoo.cfg lines. */
@@ -142,7 +142,8 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
     int killed = awaitLeader();
     try (RawZkSession session = RawZkSession.open(clientPorts.get(killed))) {
       session.exchange(
-          RawZkRequests.create("/before-" + System.nanoTime(), "x"), RawZkRequests.closeSession());
+          RawZkRequestFactory.create("/before-" + System.nanoTime(), "x"),
+          RawZkRequestFactory.closeSession());
     }
     servers[killed].kill();
     long startNanos = System.nanoTime();

@@ -1,11 +1,11 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.client.MeasureCatchUpReads;
+import io.castellan.compat.client.MeasureConsumerCatchUpReads;
 import io.castellan.compat.client.MeasureEndToEndLatency;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -52,9 +52,9 @@ final class ColdReadBenchmark {
   private static final int MEASURED_SECONDS = 5;
   private static final int ROUND_SECONDS = EVICTION_SECONDS + 2 * MEASURED_SECONDS;
 
-  private final LoadGenerator loadGenerator;
+  private final BenchmarkLoadGenerator loadGenerator;
 
-  ColdReadBenchmark(LoadGenerator loadGenerator) {
+  ColdReadBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 
@@ -122,18 +122,18 @@ final class ColdReadBenchmark {
     rows.accept(BenchmarkResult.withoutGoal("  in the worst round", apache.worst, castellan.worst));
   }
 
-  private List<RoundLatency> rounds(String name, Function<Path, ZkAndBroker> start) {
+  private List<RoundLatency> rounds(String name, Function<Path, ZkAndBrokerProcesses> start) {
     try (TempWorkspace workspace = new TempWorkspace("bench-cold")) {
       Path directory = workspace.directory(name);
-      try (ZkAndBroker servers = start.apply(directory);
-          ToolRunner tail = ToolRunner.forLoad(ApacheRelease.KAFKA_3_9_2);
-          ToolRunner reader = ToolRunner.forLoad(ApacheRelease.KAFKA_3_9_2)) {
+      try (ZkAndBrokerProcesses servers = start.apply(directory);
+          ApacheCliToolRunner tail = ApacheCliToolRunner.forLoad(ApacheRelease.KAFKA_3_9_2);
+          ApacheCliToolRunner reader = ApacheCliToolRunner.forLoad(ApacheRelease.KAFKA_3_9_2)) {
         BenchmarkTarget target = new BenchmarkTarget(name, servers);
         BenchmarkMain.requireSuccess(loadGenerator.createTopic(target, TOPIC));
         BenchmarkMain.requireSuccess(
-            loadGenerator.produce(target, TOPIC, RECORDS, LoadGenerator.RECORD_SIZE, "1"));
+            loadGenerator.produce(target, TOPIC, RECORDS, BenchmarkLoadGenerator.RECORD_SIZE, "1"));
         // the first eviction is slow, because all data must be flushed
-        LinuxHost.evictFromPageCache(files(directory));
+        LinuxBenchmarkUtils.evictFromPageCache(files(directory));
         List<RoundLatency> rounds = measure(servers, tail, reader, directory);
         rounds.forEach(round -> System.err.println(name + " " + round));
         return rounds;
@@ -143,7 +143,10 @@ final class ColdReadBenchmark {
 
   /** Runs all rounds and returns the results of those after the warm-up. */
   private static List<RoundLatency> measure(
-      ZkAndBroker servers, ToolRunner tail, ToolRunner reader, Path directory) {
+      ZkAndBrokerProcesses servers,
+      ApacheCliToolRunner tail,
+      ApacheCliToolRunner reader,
+      Path directory) {
     long readerPid = reader.pid();
     List<Long> others = List.of(servers.kafka().pid(), servers.zooKeeper().pid(), tail.pid());
     Path trace = directory.resolve("latencies");
@@ -154,24 +157,24 @@ final class ColdReadBenchmark {
     CompletableFuture<String> traced =
         runAsync(tail, MeasureEndToEndLatency.class, latencyClientArguments(servers, trace));
     CompletableFuture<String> read =
-        runAsync(reader, MeasureCatchUpReads.class, readerArguments(servers, readsAt));
+        runAsync(reader, MeasureConsumerCatchUpReads.class, readerArguments(servers, readsAt));
     long[] stolenMs = new long[ROUNDS];
     long[] diskBytes = new long[ROUNDS];
     for (int round = 0; round < ROUNDS; round++) {
       if (round == FIRST_PINNED_ROUND) {
-        LinuxHost.pinToDedicatedCpu(readerPid, others);
+        LinuxBenchmarkUtils.pinToDedicatedCpu(readerPid, others);
       }
-      LinuxHost.evictFromPageCache(files(directory));
+      LinuxBenchmarkUtils.evictFromPageCache(files(directory));
       if (round >= WARM_UP_ROUNDS && System.nanoTime() > readsAt[round] - nanos(MEASURED_SECONDS)) {
         throw new IllegalStateException(
             "Round " + round + ": the log was not evicted from the page cache in time");
       }
       BenchmarkMain.sleepUntil(readsAt[round]);
-      stolenMs[round] = -LinuxHost.cpuStealMs();
-      diskBytes[round] = -LinuxHost.diskReadBytes(servers.kafka().pid());
+      stolenMs[round] = -LinuxBenchmarkUtils.cpuStealMs();
+      diskBytes[round] = -LinuxBenchmarkUtils.diskReadBytes(servers.kafka().pid());
       BenchmarkMain.sleepUntil(readsAt[round] + nanos(MEASURED_SECONDS));
-      stolenMs[round] += LinuxHost.cpuStealMs();
-      diskBytes[round] += LinuxHost.diskReadBytes(servers.kafka().pid());
+      stolenMs[round] += LinuxBenchmarkUtils.cpuStealMs();
+      diskBytes[round] += LinuxBenchmarkUtils.diskReadBytes(servers.kafka().pid());
     }
     List<String> reads = read.join().lines().toList();
     traced.join();
@@ -182,11 +185,11 @@ final class ColdReadBenchmark {
         .toList();
   }
 
-  private static List<Object> latencyClientArguments(ZkAndBroker servers, Path trace) {
+  private static List<Object> latencyClientArguments(ZkAndBrokerProcesses servers, Path trace) {
     return List.of(servers.bootstrap(), TOPIC, RATE, ROUNDS * ROUND_SECONDS, 0, "1", trace);
   }
 
-  private static List<Object> readerArguments(ZkAndBroker servers, long[] readsAt) {
+  private static List<Object> readerArguments(ZkAndBrokerProcesses servers, long[] readsAt) {
     List<Object> arguments =
         new ArrayList<>(List.of(servers.bootstrap(), TOPIC, RECORDS, MEASURED_SECONDS));
     Arrays.stream(readsAt).forEach(arguments::add);
@@ -194,23 +197,23 @@ final class ColdReadBenchmark {
   }
 
   private static CompletableFuture<String> runAsync(
-      ToolRunner runner, Class<?> client, List<Object> arguments) {
+      ApacheCliToolRunner runner, Class<?> client, List<Object> arguments) {
     String[] words = arguments.stream().map(String::valueOf).toArray(String[]::new);
     return CompletableFuture.supplyAsync(
-        () -> LoadGenerator.run(runner, client, words), task -> new Thread(task).start());
+        () -> BenchmarkLoadGenerator.run(runner, client, words), task -> new Thread(task).start());
   }
 
   /**
    * Computes the results of one round.
    *
-   * @param read a line of output from {@link MeasureCatchUpReads}
+   * @param read a line of output from {@link MeasureConsumerCatchUpReads}
    */
   private static RoundLatency roundLatency(
       LongBuffer latencies, String read, long diskBytes, long stolenMs) {
     long[] words = Arrays.stream(read.split(" ", -1)).mapToLong(Long::parseLong).toArray();
     long from = words[0];
     long until = words[1];
-    double bytes = (double) words[2] * LoadGenerator.RECORD_SIZE;
+    double bytes = (double) words[2] * BenchmarkLoadGenerator.RECORD_SIZE;
     if ((double) diskBytes < 0.9 * bytes) {
       throw new IllegalStateException(
           "The read was not cold; bytes read from disk: "

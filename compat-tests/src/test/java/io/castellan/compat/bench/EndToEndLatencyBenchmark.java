@@ -1,7 +1,7 @@
 package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.function.Consumer;
@@ -22,7 +22,7 @@ final class EndToEndLatencyBenchmark {
    */
   private static final int WARM_UP_SECONDS = 28;
 
-  private final LoadGenerator loadGenerator;
+  private final BenchmarkLoadGenerator loadGenerator;
 
   /**
    * The median tail latencies over several rounds. The best round is not used, because a server's
@@ -32,7 +32,7 @@ final class EndToEndLatencyBenchmark {
    */
   record TailLatency(double p99Micros, double p999Micros, double machineP99Micros) {}
 
-  EndToEndLatencyBenchmark(LoadGenerator loadGenerator) {
+  EndToEndLatencyBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 
@@ -64,9 +64,9 @@ final class EndToEndLatencyBenchmark {
         "loopback baseline, p99 µs", apache.machineP99Micros, castellan.machineP99Micros);
   }
 
-  private TailLatency measureInIsolation(Function<Path, ZkAndBroker> start) {
+  private TailLatency measureInIsolation(Function<Path, ZkAndBrokerProcesses> start) {
     try (TempWorkspace workspace = new TempWorkspace("bench-latency");
-        ZkAndBroker servers = start.apply(workspace.directory("servers"))) {
+        ZkAndBrokerProcesses servers = start.apply(workspace.directory("servers"))) {
       return measure(servers.bootstrap(), "1");
     }
   }

@@ -18,9 +18,9 @@ final class IdleClusterBenchmark {
   private static final Duration MEASUREMENT_TIME = Duration.ofSeconds(30);
   private static final List<String> BROKER_CONFIG = List.of("default.replication.factor=3");
 
-  private final LoadGenerator loadGenerator;
+  private final BenchmarkLoadGenerator loadGenerator;
 
-  IdleClusterBenchmark(LoadGenerator loadGenerator) {
+  IdleClusterBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 

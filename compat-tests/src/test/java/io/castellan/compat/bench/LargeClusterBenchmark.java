@@ -1,6 +1,6 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.client.MeasureFailovers;
+import io.castellan.compat.client.MeasureControllerAndBrokerFailover;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
@@ -21,9 +21,9 @@ final class LargeClusterBenchmark {
   /** The durations measured on one cluster, in seconds. */
   private record Measurements(double creation, double controller, double kill) {}
 
-  private final LoadGenerator loadGenerator;
+  private final BenchmarkLoadGenerator loadGenerator;
 
-  LargeClusterBenchmark(LoadGenerator loadGenerator) {
+  LargeClusterBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 
@@ -47,7 +47,7 @@ final class LargeClusterBenchmark {
       List<Double> seconds =
           loadGenerator
               .runKafkaClient(
-                  MeasureFailovers.class,
+                  MeasureControllerAndBrokerFailover.class,
                   cluster.bootstrap(),
                   Integer.toString(cluster.zooKeeperPort()),
                   Integer.toString(PARTITIONS),

@@ -1,14 +1,14 @@
 package io.castellan.compat.bench;
 
 import io.castellan.compat.client.RegisterExistsWatches;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRunner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -39,9 +39,9 @@ final class LargeDataTreeBenchmark {
   /** Makes both servers take a snapshot every 3,000 to 6,000 transactions. */
   private static final String SNAP_COUNT = "snapCount=6000";
 
-  private final LoadGenerator loadGenerator;
+  private final BenchmarkLoadGenerator loadGenerator;
 
-  LargeDataTreeBenchmark(LoadGenerator loadGenerator) {
+  LargeDataTreeBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 
@@ -138,9 +138,9 @@ final class LargeDataTreeBenchmark {
       int port = PortAllocator.free();
       // Use a dedicated runner, because the session lasts as long as the runner's JVM.
       try (ServerProcess server = start(castellan, workspace.directory("server"), port);
-          ToolRunner client = ToolRunner.forLoad(ApacheRelease.ZOOKEEPER_3_9_6)) {
+          ApacheCliToolRunner client = ApacheCliToolRunner.forLoad(ApacheRelease.ZOOKEEPER_3_9_6)) {
         long before = LiveHeapMeter.bytes(server);
-        LoadGenerator.run(
+        BenchmarkLoadGenerator.run(
             client, RegisterExistsWatches.class, address(port), Integer.toString(WATCHES));
         return (double) (LiveHeapMeter.bytes(server) - before) / WATCHES;
       }
@@ -149,8 +149,8 @@ final class LargeDataTreeBenchmark {
 
   private static ServerProcess start(boolean castellan, Path directory, int port, String... lines) {
     return castellan
-        ? CastellanProcess.zooKeeper(directory, port, List.of(lines), HEAP)
-        : ApacheServers.zooKeeper(
+        ? CastellanProcessLauncher.zooKeeper(directory, port, List.of(lines), HEAP)
+        : ApacheServerLauncher.zooKeeper(
             ApacheRelease.ZOOKEEPER_3_9_6, directory, port, List.of(lines), HEAP);
   }
 

@@ -68,7 +68,7 @@ final class LoopbackLatencyBaseline {
     for (int i = 0; i < count; i++) {
       long due = startNanos + i * 1_000_000_000L / rate;
       BenchmarkMain.sleepUntil(due);
-      unsent.add(ByteBuffer.allocate(LoadGenerator.RECORD_SIZE).putLong(due).array());
+      unsent.add(ByteBuffer.allocate(BenchmarkLoadGenerator.RECORD_SIZE).putLong(due).array());
     }
   }
 
@@ -83,7 +83,7 @@ final class LoopbackLatencyBaseline {
 
   private static long[] receive(Socket socket, int count) throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
-    byte[] record = new byte[LoadGenerator.RECORD_SIZE];
+    byte[] record = new byte[BenchmarkLoadGenerator.RECORD_SIZE];
     long[] nanos = new long[count];
     for (int i = 0; i < count; i++) {
       in.readFully(record);

@@ -2,7 +2,7 @@ package io.castellan.compat.bench;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,9 +37,9 @@ final class ManyPartitionsBenchmark {
   /** Slightly longer than {@code zookeeper.session.timeout.ms}. */
   private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(22);
 
-  private final LoadGenerator loadGenerator;
+  private final BenchmarkLoadGenerator loadGenerator;
 
-  ManyPartitionsBenchmark(LoadGenerator loadGenerator) {
+  ManyPartitionsBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 
@@ -52,9 +52,9 @@ final class ManyPartitionsBenchmark {
         0.2);
   }
 
-  private double creationSeconds(String name, Function<Path, ZkAndBroker> start) {
+  private double creationSeconds(String name, Function<Path, ZkAndBrokerProcesses> start) {
     try (TempWorkspace workspace = new TempWorkspace("bench-partitions");
-        ZkAndBroker servers = start.apply(workspace.directory(name))) {
+        ZkAndBrokerProcesses servers = start.apply(workspace.directory(name))) {
       BenchmarkTarget target = new BenchmarkTarget(name, servers);
       loadGenerator.timeCreation(target, "warm-up", 1);
       return loadGenerator.timeCreation(target, "many", NEW_PARTITIONS);
@@ -75,20 +75,21 @@ final class ManyPartitionsBenchmark {
         0.4);
   }
 
-  private double restartSeconds(String name, Function<Path, ZkAndBroker> start) {
+  private double restartSeconds(String name, Function<Path, ZkAndBrokerProcesses> start) {
     try (TempWorkspace workspace = new TempWorkspace("bench-restart")) {
       Path directory = workspace.directory(name);
-      try (ZkAndBroker servers = start.apply(directory)) {
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
         BenchmarkTarget target = new BenchmarkTarget(name, servers);
         loadGenerator.timeCreation(target, "large", PARTITIONS);
         int records = (int) (GIB * RECORDS_PER_GIB);
         BenchmarkMain.requireSuccess(
-            loadGenerator.produce(target, "large", records, LoadGenerator.RECORD_SIZE, "1"));
+            loadGenerator.produce(
+                target, "large", records, BenchmarkLoadGenerator.RECORD_SIZE, "1"));
         kill(servers);
       }
       double seconds = Double.MAX_VALUE;
       for (int i = 1; i <= RESTARTS; i++) {
-        try (ZkAndBroker servers = start.apply(directory)) {
+        try (ZkAndBrokerProcesses servers = start.apply(directory)) {
           seconds = Math.min(seconds, BenchmarkTarget.seconds(servers.startTime()));
           if (i < RESTARTS) {
             kill(servers);
@@ -105,7 +106,7 @@ final class ManyPartitionsBenchmark {
    * Kills the broker. If ZooKeeper is a separate process, also waits for the broker's session to
    * expire, because Apache Kafka does not start while its old registration exists.
    */
-  static void kill(ZkAndBroker servers) {
+  static void kill(ZkAndBrokerProcesses servers) {
     servers.kafka().kill();
     if (servers.zooKeeper() != servers.kafka()) {
       BenchmarkMain.sleep(SESSION_TIMEOUT);
@@ -147,11 +148,11 @@ final class ManyPartitionsBenchmark {
   }
 
   private Footprint measureFootprint(
-      String name, Function<Path, ZkAndBroker> start, int partitions) {
+      String name, Function<Path, ZkAndBrokerProcesses> start, int partitions) {
     try (TempWorkspace workspace = new TempWorkspace("bench-many")) {
       Path directory = workspace.directory(name);
       long before;
-      try (ZkAndBroker servers = start.apply(directory)) {
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
         BenchmarkTarget target = new BenchmarkTarget(name, servers);
         before = LiveHeapMeter.bytes(servers.kafka());
         for (int created = 0; created < partitions; created += NEW_PARTITIONS) {
@@ -159,7 +160,7 @@ final class ManyPartitionsBenchmark {
               target, "many-" + created, Math.min(NEW_PARTITIONS, partitions - created));
         }
       }
-      try (ZkAndBroker servers = start.apply(directory)) {
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
         double seconds =
             BenchmarkTarget.seconds(servers.startTime())
                 + loadGenerator.awaitLeaders(servers.bootstrap(), partitions);

@@ -1,10 +1,10 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.client.AwaitGroupOffsets;
-import io.castellan.compat.client.FillGroupOffsets;
+import io.castellan.compat.client.AwaitGroupCoordinatorLoad;
+import io.castellan.compat.client.GroupOffsetTestDataWriter;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -34,9 +34,9 @@ final class OffsetLoadBenchmark {
    */
   private static final Duration IDLE_PERIOD = Duration.ofSeconds(90);
 
-  private final LoadGenerator loadGenerator;
+  private final BenchmarkLoadGenerator loadGenerator;
 
-  OffsetLoadBenchmark(LoadGenerator loadGenerator) {
+  OffsetLoadBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 
@@ -57,12 +57,13 @@ final class OffsetLoadBenchmark {
             loadSecondsAfterKill("apache", OffsetLoadBenchmark::startApache),
             loadSecondsAfterKill(
                 "castellan",
-                directory -> ZkAndBroker.castellan(directory, CLEANER_DISABLED, List.of())),
+                directory ->
+                    ZkAndBrokerProcesses.castellan(directory, CLEANER_DISABLED, List.of())),
             0.2));
   }
 
-  private static ZkAndBroker startApache(Path directory) {
-    return ZkAndBroker.apache(
+  private static ZkAndBrokerProcesses startApache(Path directory) {
+    return ZkAndBrokerProcesses.apache(
         ApacheRelease.KAFKA_3_4_1,
         directory,
         CLEANER_DISABLED,
@@ -70,31 +71,31 @@ final class OffsetLoadBenchmark {
         BenchmarkMain.KAFKA_JVM);
   }
 
-  private double loadSeconds(String name, Function<Path, ZkAndBroker> start) {
+  private double loadSeconds(String name, Function<Path, ZkAndBrokerProcesses> start) {
     try (TempWorkspace workspace = new TempWorkspace("bench-offsets")) {
       Path directory = workspace.directory(name);
-      try (ZkAndBroker servers = start.apply(directory)) {
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
         loadGenerator.timeCreation(new BenchmarkTarget(name, servers), "t", PARTITIONS);
         fill(servers, 1, GROUPS, 1);
       }
       double baselineSeconds = restartSeconds(directory, start, GROUPS, servers -> {});
-      try (ZkAndBroker servers = start.apply(directory)) {
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
         fill(servers, PARTITIONS, GROUPS, 1);
       }
       return restartSeconds(directory, start, GROUPS, servers -> {}) - baselineSeconds;
     }
   }
 
-  private double loadSecondsAfterKill(String name, Function<Path, ZkAndBroker> start) {
+  private double loadSecondsAfterKill(String name, Function<Path, ZkAndBrokerProcesses> start) {
     try (TempWorkspace workspace = new TempWorkspace("bench-commits")) {
       Path directory = workspace.directory(name);
-      try (ZkAndBroker servers = start.apply(directory)) {
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
         loadGenerator.timeCreation(new BenchmarkTarget(name, servers), "t", PARTITIONS);
         fill(servers, PARTITIONS, 1, 1);
         ManyPartitionsBenchmark.kill(servers);
       }
       double baselineSeconds = restartSeconds(directory, start, 1, ManyPartitionsBenchmark::kill);
-      try (ZkAndBroker servers = start.apply(directory)) {
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
         fill(servers, PARTITIONS, 1, COMMITS / PARTITIONS);
         BenchmarkMain.sleep(IDLE_PERIOD);
         ManyPartitionsBenchmark.kill(servers);
@@ -103,9 +104,9 @@ final class OffsetLoadBenchmark {
     }
   }
 
-  private void fill(ZkAndBroker servers, int partitions, int groups, int times) {
+  private void fill(ZkAndBrokerProcesses servers, int partitions, int groups, int times) {
     loadGenerator.runKafkaClient(
-        FillGroupOffsets.class,
+        GroupOffsetTestDataWriter.class,
         servers.bootstrap(),
         "t",
         Integer.toString(partitions),
@@ -120,17 +121,17 @@ final class OffsetLoadBenchmark {
    */
   private double restartSeconds(
       Path directory,
-      Function<Path, ZkAndBroker> start,
+      Function<Path, ZkAndBrokerProcesses> start,
       int groups,
-      Consumer<ZkAndBroker> stopServers) {
+      Consumer<ZkAndBrokerProcesses> stopServers) {
     double minSeconds = Double.MAX_VALUE;
     for (int i = 0; i < RESTARTS; i++) {
-      try (ZkAndBroker servers = start.apply(directory)) {
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
         double seconds =
             BenchmarkTarget.seconds(servers.startTime())
                 + Double.parseDouble(
                     loadGenerator.runKafkaClient(
-                        AwaitGroupOffsets.class,
+                        AwaitGroupCoordinatorLoad.class,
                         servers.bootstrap(),
                         "t",
                         Integer.toString(groups)));

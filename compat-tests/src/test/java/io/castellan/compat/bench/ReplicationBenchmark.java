@@ -1,6 +1,6 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.ToolRun;
+import io.castellan.compat.harness.CliToolResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -29,9 +29,9 @@ final class ReplicationBenchmark {
       double megabytesPerSecond,
       EndToEndLatencyBenchmark.TailLatency latency) {}
 
-  private final LoadGenerator loadGenerator;
+  private final BenchmarkLoadGenerator loadGenerator;
 
-  ReplicationBenchmark(LoadGenerator loadGenerator) {
+  ReplicationBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 
@@ -74,8 +74,8 @@ final class ReplicationBenchmark {
       double maxMegabytes = 0;
       for (int round = 0; round < ROUNDS; round++) {
         Duration before = cluster.cpu();
-        ToolRun run = produce(bootstrap, RECORDS);
-        double gigabytes = RECORDS * (double) LoadGenerator.RECORD_SIZE / 1e9;
+        CliToolResult run = produce(bootstrap, RECORDS);
+        double gigabytes = RECORDS * (double) BenchmarkLoadGenerator.RECORD_SIZE / 1e9;
         minCpu = Math.min(minCpu, BenchmarkTarget.seconds(cluster.cpu().minus(before)) / gigabytes);
         maxMegabytes = Math.max(maxMegabytes, SingleBrokerBenchmark.megabytesPerSecond(run));
       }
@@ -87,8 +87,9 @@ final class ReplicationBenchmark {
     }
   }
 
-  private ToolRun produce(String bootstrap, int records) {
+  private CliToolResult produce(String bootstrap, int records) {
     return BenchmarkMain.requireSuccess(
-        loadGenerator.produce(bootstrap, "replicated", records, LoadGenerator.RECORD_SIZE, "all"));
+        loadGenerator.produce(
+            bootstrap, "replicated", records, BenchmarkLoadGenerator.RECORD_SIZE, "all"));
   }
 }

@@ -1,8 +1,8 @@
 package io.castellan.compat.bench;
 
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -30,17 +30,17 @@ final class SingleBrokerBenchmark implements AutoCloseable {
   private static final int RECORDS = 600_000;
   private static final int MORE_CONNECTIONS = 4_000;
 
-  private final LoadGenerator loadGenerator;
+  private final BenchmarkLoadGenerator loadGenerator;
   private final Consumer<BenchmarkResult> rows;
   private final TempWorkspace workspace = new TempWorkspace("bench-brokers");
   private final BenchmarkTarget castellan;
   private final List<BenchmarkTarget> targets;
 
-  SingleBrokerBenchmark(LoadGenerator loadGenerator, Consumer<BenchmarkResult> rows) {
+  SingleBrokerBenchmark(BenchmarkLoadGenerator loadGenerator, Consumer<BenchmarkResult> rows) {
     this.loadGenerator = loadGenerator;
     this.rows = rows;
-    ZkAndBroker older = BenchmarkMain.startApache(workspace);
-    ZkAndBroker newer = BenchmarkMain.startApacheKraft(workspace.directory("4.4.0"));
+    ZkAndBrokerProcesses older = BenchmarkMain.startApache(workspace);
+    ZkAndBrokerProcesses newer = BenchmarkMain.startApacheKraft(workspace.directory("4.4.0"));
     this.castellan = new BenchmarkTarget("castellan", BenchmarkMain.startCastellan(workspace));
     this.targets =
         List.of(
@@ -53,10 +53,14 @@ final class SingleBrokerBenchmark implements AutoCloseable {
       idle();
     }
     if (phases.contains(BenchmarkPhase.PRODUCE) || phases.contains(BenchmarkPhase.CONSUME)) {
-      produce("bench", LoadGenerator.RECORD_SIZE, "produce, server CPU s/GB", 0.45);
+      produce("bench", BenchmarkLoadGenerator.RECORD_SIZE, "produce, server CPU s/GB", 0.45);
     }
     if (phases.contains(BenchmarkPhase.SMALL)) {
-      produce("small", LoadGenerator.SMALL_RECORD_SIZE, "produce 100 bytes, server CPU s/GB", 0.5);
+      produce(
+          "small",
+          BenchmarkLoadGenerator.SMALL_RECORD_SIZE,
+          "produce 100 bytes, server CPU s/GB",
+          0.5);
     }
     if (phases.contains(BenchmarkPhase.ACKSALL)) {
       produceAcksAll();
@@ -81,7 +85,7 @@ final class SingleBrokerBenchmark implements AutoCloseable {
         "resident memory with 1,000 idle connections, MiB",
         0.3,
         target -> {
-          try (IdleConnections idle = new IdleConnections(target)) {
+          try (IdleKafkaConnectionHolder idle = new IdleKafkaConnectionHolder(target)) {
             idle.open(1_000);
             double withThousand = target.residentMib();
             idle.open(MORE_CONNECTIONS);
@@ -98,8 +102,8 @@ final class SingleBrokerBenchmark implements AutoCloseable {
   }
 
   private void produce(String topic, int recordSize, String description, double goal) {
-    int warmUp = WARM_UP_RECORDS / 1000 * LoadGenerator.RECORD_SIZE / recordSize * 1000;
-    int records = RECORDS / 1000 * LoadGenerator.RECORD_SIZE / recordSize * 1000;
+    int warmUp = WARM_UP_RECORDS / 1000 * BenchmarkLoadGenerator.RECORD_SIZE / recordSize * 1000;
+    int records = RECORDS / 1000 * BenchmarkLoadGenerator.RECORD_SIZE / recordSize * 1000;
     for (BenchmarkTarget target : targets) {
       BenchmarkMain.requireSuccess(loadGenerator.createTopic(target, topic));
       BenchmarkMain.requireSuccess(loadGenerator.produce(target, topic, warmUp, recordSize, "1"));
@@ -117,7 +121,7 @@ final class SingleBrokerBenchmark implements AutoCloseable {
   private void produceAcksAll() {
     Path payload = workspace.directory("payload").resolve("record");
     try {
-      Files.writeString(payload, "x".repeat(LoadGenerator.RECORD_SIZE));
+      Files.writeString(payload, "x".repeat(BenchmarkLoadGenerator.RECORD_SIZE));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -141,7 +145,7 @@ final class SingleBrokerBenchmark implements AutoCloseable {
    * Parses the throughput from producer-perf-test output, which ends with {@code … records/sec
    * (12.34 MB/sec), …}.
    */
-  static double megabytesPerSecond(ToolRun run) {
+  static double megabytesPerSecond(CliToolResult run) {
     String out = run.out();
     int end = out.lastIndexOf(" MB/sec");
     return Double.parseDouble(out.substring(out.lastIndexOf('(', end) + 1, end));
@@ -158,7 +162,7 @@ final class SingleBrokerBenchmark implements AutoCloseable {
         0.6,
         target ->
             target.cpuSeconds(() -> loadGenerator.consume(target, "bench", RECORDS))
-                / gigabytes(RECORDS, LoadGenerator.RECORD_SIZE));
+                / gigabytes(RECORDS, BenchmarkLoadGenerator.RECORD_SIZE));
   }
 
   /**

@@ -33,10 +33,10 @@ final class ZkEnsembleBenchmark {
   /** Makes each server take about seven snapshots of the existing data during the timed writes. */
   private static final String FREQUENT_SNAPSHOTS = "snapCount=3000";
 
-  private final LoadGenerator loadGenerator;
+  private final BenchmarkLoadGenerator loadGenerator;
   private int rootCounter;
 
-  ZkEnsembleBenchmark(LoadGenerator loadGenerator) {
+  ZkEnsembleBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 

@@ -41,7 +41,8 @@ public final class SchemaRegistryLikeClient {
 
   /** Runs until the process is stopped or an error occurs. */
   public static void main(String[] args) throws Exception {
-    WriterElectionCoordinator election = WriterElectionCoordinator.of(args[0], args[2], args[3]);
+    SchemaRegistryLeaderElector election =
+        SchemaRegistryLeaderElector.of(args[0], args[2], args[3]);
     SchemaRegistryLikeClient client = new SchemaRegistryLikeClient(args[0], args[1]);
     try (PrintWriter journal = new PrintWriter(Files.newBufferedWriter(Path.of(args[4])), true)) {
       boolean writing = false;

@@ -170,18 +170,20 @@ public enum ApacheRelease {
   public List<String> jvmFlags(String logLevel) {
     List<String> flags = new ArrayList<>();
     flags.add("-Dcastellan.stock.log=" + logLevel);
-    flags.add("-Dlog4j.configuration=" + HarnessResources.file("logging/log4j.properties").toUri());
     flags.add(
-        "-Dlog4j2.configurationFile=" + HarnessResources.file("logging/log4j2.properties").toUri());
+        "-Dlog4j.configuration=" + TestResourceLocator.file("logging/log4j.properties").toUri());
     flags.add(
-        "-Dlogback.configurationFile=" + HarnessResources.file("logging/logback.xml").toUri());
+        "-Dlog4j2.configurationFile="
+            + TestResourceLocator.file("logging/log4j2.properties").toUri());
+    flags.add(
+        "-Dlogback.configurationFile=" + TestResourceLocator.file("logging/logback.xml").toUri());
     flags.add("-Dlog4j2.disableJmx=true");
     flags.add("-Dzookeeper.jmx.log4j.disable=true");
     if (this == ZOOKEEPER_3_4_14) {
       // ZOOKEEPER-3779: the 3.4.14 client parses the host name from InetSocketAddress.toString(),
       // which ends in "/<unresolved>" since JDK 14. A hosts file with such names lets the
       // unmodified jar work.
-      flags.add("-Djdk.net.hosts.file=" + HarnessResources.file("hosts-zookeeper-3.4.14"));
+      flags.add("-Djdk.net.hosts.file=" + TestResourceLocator.file("hosts-zookeeper-3.4.14"));
     }
     return flags;
   }

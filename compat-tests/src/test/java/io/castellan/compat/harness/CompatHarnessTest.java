@@ -24,18 +24,18 @@ class CompatHarnessTest {
   void isolatesToolsThatShareOneJvm(@TempDir Path directory) {
     int port = PortAllocator.free();
     try (ServerProcess server =
-            ApacheServers.zooKeeper(ApacheRelease.ZOOKEEPER_3_6_3, directory, port);
-        ToolRunner tools = new ToolRunner(ApacheRelease.ZOOKEEPER_3_4_14)) {
+            ApacheServerLauncher.zooKeeper(ApacheRelease.ZOOKEEPER_3_6_3, directory, port);
+        ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_4_14)) {
       String connect = "127.0.0.1:" + port;
 
-      ToolRun first =
+      CliToolResult first =
           tools.runInteractive(
-              ApacheTool.ZK_CLI,
+              ApacheCliTool.ZK_CLI,
               List.of("create /a x", "get /a true", "set /a y"),
               "-server",
               connect);
-      ToolRun second =
-          tools.runInteractive(ApacheTool.ZK_CLI, List.of("get /a", "quit"), "-server", connect);
+      CliToolResult second =
+          tools.runInteractive(ApacheCliTool.ZK_CLI, List.of("get /a", "quit"), "-server", connect);
 
       assertTrue(first.out().contains("> create /a x\nCreated /a\n> get /a true\nx\n"), first::out);
       assertTrue(first.events().contains("type:NodeDataChanged path:/a"), first::events);
@@ -48,8 +48,8 @@ class CompatHarnessTest {
 
   @Test
   void reportsToolExitCodeAndOutputStreams() {
-    try (ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_3_4_1)) {
-      ToolRun wrong = tools.run(ApacheTool.TOPICS, "--create");
+    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_4_1)) {
+      CliToolResult wrong = tools.run(ApacheCliTool.TOPICS, "--create");
       assertEquals(1, wrong.exitCode());
       assertTrue(wrong.err().contains("--bootstrap-server"), wrong::err);
       assertEquals("", wrong.out());
@@ -61,14 +61,15 @@ class CompatHarnessTest {
     int port = PortAllocator.free();
     int zooKeeperPort = PortAllocator.free();
     try (ServerProcess zooKeeper =
-            ApacheServers.zooKeeper(ApacheRelease.ZOOKEEPER_3_6_3, directory, zooKeeperPort);
+            ApacheServerLauncher.zooKeeper(
+                ApacheRelease.ZOOKEEPER_3_6_3, directory, zooKeeperPort);
         ServerProcess broker =
-            ApacheServers.kafka(
+            ApacheServerLauncher.kafka(
                 ApacheRelease.KAFKA_2_7_2, directory, port, "127.0.0.1:" + zooKeeperPort);
-        ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_4_4_0)) {
+        ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_4_4_0)) {
       String bootstrap = "127.0.0.1:" + port;
       tools.runWithInput(
-          ApacheTool.CONSOLE_PRODUCER,
+          ApacheCliTool.CONSOLE_PRODUCER,
           List.of("one", "two"),
           "--bootstrap-server",
           bootstrap,
@@ -77,9 +78,9 @@ class CompatHarnessTest {
 
       // The console consumer prints its message count from a shutdown hook, or just before the exit
       // that runs the hook.
-      ToolRun run =
+      CliToolResult run =
           tools.run(
-              ApacheTool.CONSOLE_CONSUMER,
+              ApacheCliTool.CONSOLE_CONSUMER,
               "--bootstrap-server",
               bootstrap,
               "--topic",
@@ -101,7 +102,7 @@ class CompatHarnessTest {
         assertThrows(
             IllegalStateException.class,
             () ->
-                ApacheServers.zooKeeper(
+                ApacheServerLauncher.zooKeeper(
                         ApacheRelease.ZOOKEEPER_3_6_3, directory, port, "tickTime=soon")
                     .close());
     assertTrue(e.toString().contains("soon"), e::toString);
@@ -117,7 +118,7 @@ class CompatHarnessTest {
                 Map.of(),
                 () -> true,
                 Duration.ofSeconds(10))
-            .withLogErrorCheck(LogErrorCheck.of());
+            .withLogErrorCheck(ServerOutputErrorCheck.of());
     Await.until("the process to exit", Duration.ofSeconds(10), () -> !server.isAlive());
 
     IllegalStateException e = assertThrows(IllegalStateException.class, server::close);
@@ -137,11 +138,11 @@ class CompatHarnessTest {
     IllegalStateException e =
         assertThrows(
             IllegalStateException.class,
-            () -> LogErrorCheck.of("disk full").check("castellan", output));
+            () -> ServerOutputErrorCheck.of("disk full").check("castellan", output));
 
     assertTrue(e.toString().contains("LEAK: a buffer"), e::toString);
     assertFalse(e.toString().contains("disk full"), e::toString);
-    LogErrorCheck.of("disk full", "a buffer").check("castellan", output);
+    ServerOutputErrorCheck.of("disk full", "a buffer").check("castellan", output);
   }
 
   @Test
@@ -158,9 +159,9 @@ class CompatHarnessTest {
 
   @Test
   void measuresProcessCpuAndMemory() {
-    ProcessUsage usage = ProcessUsage.of(ProcessHandle.current());
+    ProcessResourceUsage usage = ProcessResourceUsage.of(ProcessHandle.current());
     assertTrue(usage.cpu().compareTo(Duration.ofMillis(100)) > 0, usage::toString);
     assertTrue(usage.residentBytes() > 10 << 20, usage::toString);
-    assertTrue(ProcessUsage.proportionalBytes(ProcessHandle.current()) > 10 << 20);
+    assertTrue(ProcessResourceUsage.proportionalBytes(ProcessHandle.current()) > 10 << 20);
   }
 }

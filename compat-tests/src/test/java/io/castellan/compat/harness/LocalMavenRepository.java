@@ -39,7 +39,7 @@ final class LocalMavenRepository {
    * group:artifact:version[:classifier]} per line.
    */
   synchronized List<Path> jars(String resource) {
-    List<MavenCoordinates> required = read(HarnessResources.file(resource));
+    List<MavenCoordinates> required = read(TestResourceLocator.file(resource));
     List<MavenCoordinates> missing =
         required.stream().filter(c -> !Files.isRegularFile(c.pathIn(root))).toList();
     if (!missing.isEmpty()) {
@@ -106,7 +106,7 @@ final class LocalMavenRepository {
             "Failed to download Apache release jars with "
                 + command
                 + "\n"
-                + LogFileTail.of(log, 40));
+                + ServerOutputTailReader.of(log, 40));
       }
       TempWorkspace.delete(work);
     } catch (IOException e) {

@@ -32,7 +32,7 @@ public final class ServerProcess implements AutoCloseable {
   private final Duration startTime;
   private final Thread shutdownHook;
   private boolean exitExpected;
-  private @Nullable LogErrorCheck logErrorCheck;
+  private @Nullable ServerOutputErrorCheck logErrorCheck;
 
   private ServerProcess(
       String name,
@@ -86,7 +86,7 @@ public final class ServerProcess implements AutoCloseable {
       process.onExit().join();
       Runtime.getRuntime().removeShutdownHook(shutdownHook);
       throw new IllegalStateException(
-          e.getMessage() + ", in " + directory + "\n" + LogFileTail.of(log, 60), e);
+          e.getMessage() + ", in " + directory + "\n" + ServerOutputTailReader.of(log, 60), e);
     }
     return new ServerProcess(
         name,
@@ -118,7 +118,7 @@ public final class ServerProcess implements AutoCloseable {
    *
    * @return this process
    */
-  ServerProcess withLogErrorCheck(LogErrorCheck check) {
+  ServerProcess withLogErrorCheck(ServerOutputErrorCheck check) {
     logErrorCheck = check;
     return this;
   }
@@ -129,7 +129,7 @@ public final class ServerProcess implements AutoCloseable {
    * @param regex matches the output lines to allow
    */
   public void expectLogError(String regex) {
-    LogErrorCheck check = logErrorCheck;
+    ServerOutputErrorCheck check = logErrorCheck;
     if (check != null) {
       logErrorCheck = check.allow(regex);
     }
@@ -162,8 +162,8 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /** Returns the process's current CPU and memory usage. */
-  public ProcessUsage usage() {
-    return ProcessUsage.of(process.toHandle());
+  public ProcessResourceUsage usage() {
+    return ProcessResourceUsage.of(process.toHandle());
   }
 
   /**
@@ -171,7 +171,7 @@ public final class ServerProcess implements AutoCloseable {
    * among their users.
    */
   public long proportionalBytes() {
-    return ProcessUsage.proportionalBytes(process.toHandle());
+    return ProcessResourceUsage.proportionalBytes(process.toHandle());
   }
 
   /**
@@ -191,7 +191,7 @@ public final class ServerProcess implements AutoCloseable {
               + " did not exit within "
               + STOP_TIMEOUT.toSeconds()
               + " s of SIGTERM\n"
-              + LogFileTail.of(log, 60));
+              + ServerOutputTailReader.of(log, 60));
     }
     removeShutdownHook();
     if (logErrorCheck != null) {
@@ -210,7 +210,7 @@ public final class ServerProcess implements AutoCloseable {
     exitExpected = true;
     if (!waitForExit(STOP_TIMEOUT)) {
       throw new IllegalStateException(
-          name + " did not exit and is still running\n" + LogFileTail.of(log, 60));
+          name + " did not exit and is still running\n" + ServerOutputTailReader.of(log, 60));
     }
     removeShutdownHook();
     return process.exitValue();
@@ -242,7 +242,7 @@ public final class ServerProcess implements AutoCloseable {
                 + ", "
                 + state
                 + "\n"
-                + LogFileTail.of(log, 60));
+                + ServerOutputTailReader.of(log, 60));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -295,7 +295,7 @@ public final class ServerProcess implements AutoCloseable {
               + " before it was "
               + action
               + "\n"
-              + LogFileTail.of(log, 60));
+              + ServerOutputTailReader.of(log, 60));
     }
     exitExpected = true;
   }

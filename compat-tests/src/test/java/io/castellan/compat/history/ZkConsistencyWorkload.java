@@ -2,7 +2,7 @@ package io.castellan.compat.history;
 
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.raw.RawZkRequest;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
 import io.castellan.compat.raw.ReconnectingZkSession;
 import java.io.IOException;
@@ -28,7 +28,7 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
   private final List<Integer> ports;
   private final long pauseNanos;
   private final AtomicLong acknowledged = new AtomicLong();
-  private final List<HistoryRecordingClient> clients = new ArrayList<>();
+  private final List<HistoryRecordingZkClient> clients = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
   private volatile boolean stopped;
 
@@ -43,12 +43,12 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
     this.ports = List.copyOf(ports);
     this.pauseNanos = TimeUnit.MICROSECONDS.toNanos(pauseMicros);
     long seed = System.nanoTime();
-    call(RawZkRequests.create(ROOT, ""));
+    call(RawZkRequestFactory.create(ROOT, ""));
     for (int i = 0; i < REGISTERS; i++) {
-      call(RawZkRequests.create(register(i), "new"));
+      call(RawZkRequestFactory.create(register(i), "new"));
     }
     for (int i = 0; i < count; i++) {
-      HistoryRecordingClient client = new HistoryRecordingClient(i, this, seed, acknowledged);
+      HistoryRecordingZkClient client = new HistoryRecordingZkClient(i, this, seed, acknowledged);
       clients.add(client);
       Thread thread = new Thread(client, "client-" + i);
       thread.start();
@@ -101,7 +101,7 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
 
   /** Returns the number of session expirations. Call it after {@link #stop}. */
   public int expirations() {
-    return clients.stream().mapToInt(HistoryRecordingClient::expirations).sum();
+    return clients.stream().mapToInt(HistoryRecordingZkClient::expirations).sum();
   }
 
   /**
@@ -111,15 +111,16 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
    * @throws AssertionError describing the first violation
    */
   public void check() {
-    HistoryChecker checker =
-        new HistoryChecker(clients.stream().map(HistoryRecordingClient::events).toList());
+    ZkLinearizabilityChecker checker =
+        new ZkLinearizabilityChecker(
+            clients.stream().map(HistoryRecordingZkClient::events).toList());
     checker.check();
     for (int i = 0; i < REGISTERS; i++) {
-      String text = call(RawZkRequests.read(4, register(i), false)).text();
+      String text = call(RawZkRequestFactory.read(4, register(i), false)).text();
       checker.checkFinal(
-          register(i), HistoryRecordingClient.mzxid(text), HistoryRecordingClient.data(text));
+          register(i), HistoryRecordingZkClient.mzxid(text), HistoryRecordingZkClient.data(text));
     }
-    checker.checkCreated(call(RawZkRequests.read(8, ROOT, false)).text());
+    checker.checkCreated(call(RawZkRequestFactory.read(8, ROOT, false)).text());
   }
 
   /** Runs an operation after a sync, in a new session on any available server. */
@@ -132,7 +133,7 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
           for (int port : ports) {
             try (ReconnectingZkSession session = new ReconnectingZkSession(5_000)) {
               session.connect(port);
-              session.call(RawZkRequests.sync("/"));
+              session.call(RawZkRequestFactory.sync("/"));
               responses.add(session.call(op));
               return true;
             } catch (IOException unreachable) {

@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,18 +23,19 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
 class AdminToolsParityTest {
   private static final TempWorkspace WORKSPACE = new TempWorkspace("admin");
-  private static final List<ZkAndBroker> PAIRS = new ArrayList<>();
+  private static final List<ZkAndBrokerProcesses> PAIRS = new ArrayList<>();
 
   @BeforeAll
   static void startBoth() {
     PAIRS.add(
-        ZkAndBroker.apache(ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("apache"), List.of()));
-    PAIRS.add(ZkAndBroker.castellan(WORKSPACE.directory("castellan"), List.of()));
+        ZkAndBrokerProcesses.apache(
+            ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("apache"), List.of()));
+    PAIRS.add(ZkAndBrokerProcesses.castellan(WORKSPACE.directory("castellan"), List.of()));
   }
 
   @AfterAll
   static void stopBoth() {
-    PAIRS.forEach(ZkAndBroker::close);
+    PAIRS.forEach(ZkAndBrokerProcesses::close);
     WORKSPACE.close();
   }
 
@@ -42,7 +43,7 @@ class AdminToolsParityTest {
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2", "KAFKA_4_4_0"})
   void configsToolOutputMatchesApacheKafka(ApacheRelease release) {
     Path files = WORKSPACE.directory("files");
-    compare(release, session -> ConfigsToolScript.run(session, files));
+    compare(release, session -> ConfigsCliScenario.run(session, files));
   }
 
   /** The group output of the 4.x tools is compared in {@link Kafka4ToolsParityTest}. */
@@ -50,7 +51,7 @@ class AdminToolsParityTest {
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2"})
   void consumerGroupsToolOutputMatchesApacheKafka(ApacheRelease release) {
     compare(
-        release, session -> ConsumerGroupsToolScript.run(session, WORKSPACE.directory("files")));
+        release, session -> ConsumerGroupsCliScenario.run(session, WORKSPACE.directory("files")));
   }
 
   @ParameterizedTest
@@ -65,16 +66,17 @@ class AdminToolsParityTest {
   void oldConsumerGroupToolOutputMatchesApacheKafka(ApacheRelease release) {
     compare(
         release,
-        session -> LegacyConsumerGroupsToolScript.run(session, WORKSPACE.directory("files")));
+        session -> LegacyConsumerGroupsCliScenario.run(session, WORKSPACE.directory("files")));
   }
 
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2"})
   void deleteRecordsToolOutputMatchesApacheKafka(ApacheRelease release) {
-    compare(release, session -> LogAdminToolsScript.run(session, WORKSPACE.directory("files"), 0));
+    compare(
+        release, session -> LogDirAdminCliScenario.run(session, WORKSPACE.directory("files"), 0));
   }
 
-  private static void compare(ApacheRelease release, Consumer<ToolTranscriptSession> script) {
-    ToolTranscriptSession.compare(release, PAIRS, script);
+  private static void compare(ApacheRelease release, Consumer<KafkaCliTranscriptRecorder> script) {
+    KafkaCliTranscriptRecorder.compare(release, PAIRS, script);
   }
 }

@@ -3,14 +3,14 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.client.PrintZnodes;
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -37,21 +37,21 @@ final class ApacheBrokerPair implements AutoCloseable {
   private final String connect;
   private final int[] ports = {PortAllocator.free(), PortAllocator.free()};
   private final Map<Integer, ServerProcess> brokers = new HashMap<>();
-  private final ToolRunner tools;
-  private final ToolRunner client;
+  private final ApacheCliToolRunner tools;
+  private final ApacheCliToolRunner client;
 
   ApacheBrokerPair(ApacheRelease release, Path directory, String connect) {
     this.release = release;
     this.directory = directory;
     this.connect = connect;
-    this.tools = new ToolRunner(release);
-    this.client = ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3);
+    this.tools = new ApacheCliToolRunner(release);
+    this.client = ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3);
   }
 
   void start(int id) {
     brokers.put(
         id,
-        ApacheServers.kafka(
+        ApacheServerLauncher.kafka(
             release,
             subdirectory("broker-" + id),
             ports[id],
@@ -71,18 +71,18 @@ final class ApacheBrokerPair implements AutoCloseable {
   }
 
   /** Runs a tool against a broker and asserts that it succeeds. */
-  String run(int id, ApacheTool tool, String options) {
+  String run(int id, ApacheCliTool tool, String options) {
     return runWithInput(id, tool, List.of(), options);
   }
 
-  String runWithInput(int id, ApacheTool tool, List<String> input, String options) {
+  String runWithInput(int id, ApacheCliTool tool, List<String> input, String options) {
     List<String> arguments =
         new ArrayList<>(
             List.of(
-                tool == ApacheTool.CONSOLE_PRODUCER ? "--broker-list" : "--bootstrap-server",
+                tool == ApacheCliTool.CONSOLE_PRODUCER ? "--broker-list" : "--bootstrap-server",
                 "127.0.0.1:" + ports[id]));
     arguments.addAll(List.of(options.split(" ")));
-    ToolRun run = tools.runWithInput(tool, input, arguments.toArray(new String[0]));
+    CliToolResult run = tools.runWithInput(tool, input, arguments.toArray(new String[0]));
     assertEquals(0, run.exitCode(), run::toString);
     return run.out();
   }
@@ -108,7 +108,9 @@ final class ApacheBrokerPair implements AutoCloseable {
         topic + " to be in sync on both brokers",
         TIMEOUT,
         () ->
-            both.matcher(run(0, ApacheTool.TOPICS, "--describe --topic " + topic)).results().count()
+            both.matcher(run(0, ApacheCliTool.TOPICS, "--describe --topic " + topic))
+                    .results()
+                    .count()
                 == partitions);
   }
 
@@ -129,7 +131,8 @@ final class ApacheBrokerPair implements AutoCloseable {
 
   /** Returns the line that {@link PrintZnodes} prints for a path. */
   String znode(String path) {
-    ToolRun run = client.run(PrintZnodes.class.getName(), List.of(connect, path), List.of(), false);
+    CliToolResult run =
+        client.run(PrintZnodes.class.getName(), List.of(connect, path), List.of(), false);
     assertEquals(0, run.exitCode(), run::toString);
     return run.out().strip();
   }

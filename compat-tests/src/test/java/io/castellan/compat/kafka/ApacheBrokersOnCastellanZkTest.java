@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Tests Apache Kafka brokers on Castellan's ZooKeeper through restarts, a controller crash, a
  * controller pause longer than its session timeout, topic deletion and config changes. Each run
- * takes a minute or two, so the default build runs only {@link MixedBrokerAndZooKeeperTest}.
+ * takes a minute or two, so the default build runs only {@link BrokerZooKeeperInteropTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
@@ -41,7 +41,7 @@ class ApacheBrokersOnCastellanZkTest {
   void apacheBrokersSurviveControllerFailuresAndRestarts(
       ApacheRelease release, @TempDir Path directory) {
     int port = PortAllocator.free();
-    try (ServerProcess zooKeeper = CastellanProcess.zooKeeper(directory, port);
+    try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port);
         ApacheBrokerPair pair = new ApacheBrokerPair(release, directory, "127.0.0.1:" + port)) {
       pair.start(0);
       pair.start(1);
@@ -59,24 +59,24 @@ class ApacheBrokersOnCastellanZkTest {
   private static void createAlterAndDeleteTopics(ApacheBrokerPair pair) {
     create(pair, "kept");
     create(pair, "gone");
-    pair.runWithInput(0, ApacheTool.CONSOLE_PRODUCER, MESSAGES, "--topic kept");
+    pair.runWithInput(0, ApacheCliTool.CONSOLE_PRODUCER, MESSAGES, "--topic kept");
     pair.run(
         0,
-        ApacheTool.CONFIGS,
+        ApacheCliTool.CONFIGS,
         "--alter --entity-type topics --entity-name kept --add-config retention.ms=86400000");
     pair.run(
         1,
-        ApacheTool.CONFIGS,
+        ApacheCliTool.CONFIGS,
         "--alter --entity-type brokers --entity-name 1 --add-config log.cleaner.threads=2");
     assertTrue(
         pair.znode("/config/topics/kept").contains("\"retention.ms\":\"86400000\""),
         () -> pair.znode("/config/topics/kept"));
     String described =
-        pair.run(0, ApacheTool.CONFIGS, "--describe --entity-type brokers --entity-name 1");
+        pair.run(0, ApacheCliTool.CONFIGS, "--describe --entity-type brokers --entity-name 1");
     assertTrue(described.contains("log.cleaner.threads=2"), described);
-    pair.run(0, ApacheTool.TOPICS, "--alter --topic kept --partitions 5");
+    pair.run(0, ApacheCliTool.TOPICS, "--alter --topic kept --partitions 5");
     pair.awaitInSync("kept", 5);
-    pair.run(0, ApacheTool.TOPICS, "--delete --topic gone");
+    pair.run(0, ApacheCliTool.TOPICS, "--delete --topic gone");
     pair.awaitDeleted("/brokers/topics/gone");
     pair.awaitDeleted("/admin/delete_topics/gone");
     pair.awaitDeleted("/config/topics/gone");
@@ -88,7 +88,7 @@ class ApacheBrokersOnCastellanZkTest {
     pair.broker(killed).kill();
     pair.awaitController(other);
     pair.awaitRegistered(other);
-    pair.runWithInput(other, ApacheTool.CONSOLE_PRODUCER, MESSAGES, "--topic kept");
+    pair.runWithInput(other, ApacheCliTool.CONSOLE_PRODUCER, MESSAGES, "--topic kept");
     pair.start(killed);
     pair.awaitRegistered(0, 1);
     pair.awaitInSync("kept", 5);
@@ -135,18 +135,18 @@ class ApacheBrokersOnCastellanZkTest {
     String consumed =
         pair.run(
             1,
-            ApacheTool.CONSOLE_CONSUMER,
+            ApacheCliTool.CONSOLE_CONSUMER,
             "--topic kept --from-beginning --max-messages 6 --timeout-ms 20000");
     assertEquals(
         List.of("one", "one", "three", "three", "two", "two"), consumed.lines().sorted().toList());
-    String topics = pair.run(0, ApacheTool.TOPICS, "--list");
+    String topics = pair.run(0, ApacheCliTool.TOPICS, "--list");
     assertEquals(List.of("kept"), topics.lines().filter(topic -> !topic.startsWith("__")).toList());
   }
 
   private static void create(ApacheBrokerPair pair, String topic) {
     pair.run(
         0,
-        ApacheTool.TOPICS,
+        ApacheCliTool.TOPICS,
         "--create --topic " + topic + " --partitions 4 --replication-factor 2");
     pair.awaitInSync(topic, 4);
   }

@@ -3,16 +3,16 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.ListRecordValues;
+import io.castellan.compat.client.PrintRecordValuesByPrefix;
 import io.castellan.compat.client.ProduceUntilKilled;
 import io.castellan.compat.client.RecreateTopicUntilKilled;
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,11 +33,12 @@ class BrokerCrashDurabilityTest {
   @Test
   void keepsEveryAcknowledgedRecord(@TempDir Path directory) {
     List<Set<String>> acknowledged = new ArrayList<>();
-    try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
+    try (ApacheCliToolRunner client =
+        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
       for (int round = 0; round < ROUNDS; round++) {
         // Use small segments so that some kills happen near a segment roll.
-        try (ZkAndBroker servers =
-            ZkAndBroker.castellan(directory, List.of("log.segment.bytes=300000"))) {
+        try (ZkAndBrokerProcesses servers =
+            ZkAndBrokerProcesses.castellan(directory, List.of("log.segment.bytes=300000"))) {
           assertTrue(
               servers.startTime().compareTo(MAX_RESTART_TIME) < 0,
               () -> "restart took " + servers.startTime());
@@ -61,11 +62,12 @@ class BrokerCrashDurabilityTest {
     // Checkpoint log start offsets often enough that most incarnations of the topic appear in the
     // checkpoint.
     List<String> lines = List.of("log.flush.start.offset.checkpoint.interval.ms=1000");
-    try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
+    try (ApacheCliToolRunner client =
+        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
       for (int round = 0; round < ROUNDS; round++) {
         int killAt = 52 + 7 * round; // hits each of the five steps in turn
         List<String> acknowledged;
-        try (ZkAndBroker servers = ZkAndBroker.castellan(directory, lines)) {
+        try (ZkAndBrokerProcesses servers = ZkAndBrokerProcesses.castellan(directory, lines)) {
           acknowledged =
               untilKilled(client, RecreateTopicUntilKilled.class, servers, killAt, round);
         }
@@ -84,17 +86,18 @@ class BrokerCrashDurabilityTest {
   }
 
   private static void assertNoRecordLost(
-      ToolRunner client, Path directory, List<Set<String>> acknowledged, int round) {
+      ApacheCliToolRunner client, Path directory, List<Set<String>> acknowledged, int round) {
     Set<String> lost = new HashSet<>(acknowledged.get(round));
     lost.removeAll(stored(client, directory, round));
     assertEquals(Set.of(), lost, "records lost in round " + round);
   }
 
-  private static List<String> loadUntilKilled(ToolRunner client, ZkAndBroker servers, int round) {
+  private static List<String> loadUntilKilled(
+      ApacheCliToolRunner client, ZkAndBrokerProcesses servers, int round) {
     if (round == 0) {
-      ToolRun created =
+      CliToolResult created =
           client.run(
-              ApacheTool.TOPICS,
+              ApacheCliTool.TOPICS,
               "--bootstrap-server",
               servers.bootstrap(),
               "--create",
@@ -112,8 +115,12 @@ class BrokerCrashDurabilityTest {
   }
 
   private static List<String> untilKilled(
-      ToolRunner client, Class<?> program, ZkAndBroker servers, int killAfter, int round) {
-    ToolRun run =
+      ApacheCliToolRunner client,
+      Class<?> program,
+      ZkAndBrokerProcesses servers,
+      int killAfter,
+      int round) {
+    CliToolResult run =
         client.run(
             program.getName(),
             List.of(
@@ -130,11 +137,11 @@ class BrokerCrashDurabilityTest {
   }
 
   /** Restarts the server and returns the round's records as {@code partition offset value}. */
-  private static Set<String> stored(ToolRunner client, Path directory, int round) {
-    try (ZkAndBroker servers = ZkAndBroker.castellan(directory, List.of())) {
-      ToolRun run =
+  private static Set<String> stored(ApacheCliToolRunner client, Path directory, int round) {
+    try (ZkAndBrokerProcesses servers = ZkAndBrokerProcesses.castellan(directory, List.of())) {
+      CliToolResult run =
           client.run(
-              ListRecordValues.class.getName(),
+              PrintRecordValuesByPrefix.class.getName(),
               List.of(servers.bootstrap(), TOPIC, valuePrefix(round)),
               List.of(),
               false);

@@ -1,7 +1,7 @@
 package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -66,9 +66,10 @@ class BrokerFailoverTest {
     Random random = new Random(seed);
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedCluster cluster =
-            new MixedCluster(directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
+            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
+                directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
       TreeMap<Integer, ServerProcess> alive = new TreeMap<>();
       for (int id = 0; id < 3; id++) {
         alive.put(id, start(cluster, layout, id));
@@ -106,7 +107,8 @@ class BrokerFailoverTest {
     }
   }
 
-  private static ServerProcess start(MixedCluster cluster, ClusterLayout layout, int id) {
+  private static ServerProcess start(
+      MixedApacheCastellanKafkaCluster cluster, ClusterLayout layout, int id) {
     return layout.brokers.charAt(id) == 'S'
         ? cluster.startApache(id, APACHE_RELEASE)
         : cluster.startCastellan(id);

@@ -35,7 +35,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
 
   private final List<RawKafkaConnection> sessions = new ArrayList<>();
   private final Map<String, Uuid> topics = new HashMap<>();
-  private final ResponsesByVersion table = new ResponsesByVersion();
+  private final ResponsesByApiVersion table = new ResponsesByApiVersion();
 
   /** Stable aliases for the generated member ids, in order of first appearance in a round. */
   private final Map<String, String> memberAliases = new HashMap<>();
@@ -98,12 +98,12 @@ final class ClassicGroupScenarios implements AutoCloseable {
   }
 
   /** Returns a client for the group once its coordinator has finished loading. */
-  private ClassicGroupClient newClient(int session, String group) {
+  private RawClassicGroupClient newClient(int session, String group) {
     String name = group.isEmpty() ? "" : group + "-r" + round;
-    ClassicGroupClient client =
-        new ClassicGroupClient(sessions.get(session), versions, topics, name);
-    ClassicGroupClient probe =
-        new ClassicGroupClient(sessions.get(session), api -> 7, topics, name);
+    RawClassicGroupClient client =
+        new RawClassicGroupClient(sessions.get(session), versions, topics, name);
+    RawClassicGroupClient probe =
+        new RawClassicGroupClient(sessions.get(session), api -> 7, topics, name);
     Await.until("the coordinator of " + name, TIMEOUT, () -> probe.fetch("t", 0).errorCode() == 0);
     return client;
   }
@@ -124,8 +124,8 @@ final class ClassicGroupScenarios implements AutoCloseable {
 
   // ---- groups without members ----
 
-  private void unknownGroup(ClassicGroupClient nonMember) throws IOException {
-    ClassicGroupClient unknownMember = nonMember.withMemberId("m").withGeneration(1);
+  private void unknownGroup(RawClassicGroupClient nonMember) throws IOException {
+    RawClassicGroupClient unknownMember = nonMember.withMemberId("m").withGeneration(1);
     record("unknown group, join with an id", unknownMember.join());
     record("unknown group, sync", unknownMember.sync());
     record("unknown group, heartbeat", unknownMember.heartbeat());
@@ -136,7 +136,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
     record("unknown group, delete", unknownMember.delete());
   }
 
-  private void offsetsWithoutMembers(ClassicGroupClient nonMember) throws IOException {
+  private void offsetsWithoutMembers(RawClassicGroupClient nonMember) throws IOException {
     record("simple, commit", nonMember.commit());
     record("simple, commit without metadata", nonMember.commit("t", 1, null));
     record("simple, commit with oversized metadata", nonMember.commit("t", 1, "x".repeat(5000)));
@@ -181,7 +181,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
     return response.errorCode() + " " + found;
   }
 
-  private void emptyGroupId(ClassicGroupClient nonMember) throws IOException {
+  private void emptyGroupId(RawClassicGroupClient nonMember) throws IOException {
     record("no group, join", nonMember.join());
     record("no group, sync", nonMember.withMemberId("m").withGeneration(1).sync());
     record("no group, heartbeat", nonMember.withMemberId("m").withGeneration(1).heartbeat());
@@ -198,9 +198,9 @@ final class ClassicGroupScenarios implements AutoCloseable {
     record("no group, fetch when deleted", nonMember.fetch("t", 0));
   }
 
-  private void invalidJoins(ClassicGroupClient nonMember) throws IOException {
-    String type = ClassicGroupClient.TYPE;
-    String protocol = ClassicGroupClient.PROTOCOL;
+  private void invalidJoins(RawClassicGroupClient nonMember) throws IOException {
+    String type = RawClassicGroupClient.TYPE;
+    String protocol = RawClassicGroupClient.PROTOCOL;
     record("join, with too short a session", nonMember.join(1, type, protocol));
     record("join, with too long a session", nonMember.join(100_000_000, type, protocol));
     record("join, without a protocol", nonMember.join(10_000, type));
@@ -211,7 +211,8 @@ final class ClassicGroupScenarios implements AutoCloseable {
   // ---- groups with members ----
 
   /** Joins as a real client does, retrying with the assigned id after MEMBER_ID_REQUIRED. */
-  private ClassicGroupClient joinGroup(String label, ClassicGroupClient member) throws IOException {
+  private RawClassicGroupClient joinGroup(String label, RawClassicGroupClient member)
+      throws IOException {
     JoinGroup.Response response = member.join();
     record(label + " joins", response);
     if (response.errorCode() == ErrorCode.MEMBER_ID_REQUIRED.code()) {
@@ -222,7 +223,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
   }
 
   private void oneMember() throws IOException {
-    ClassicGroupClient one = joinGroup("single member,", newClient(0, "one"));
+    RawClassicGroupClient one = joinGroup("single member,", newClient(0, "one"));
     record("single member, before SyncGroup, heartbeat", one.heartbeat());
     record("single member, before SyncGroup, commit", one.commit());
     record(
@@ -267,7 +268,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
     record("single member, describe when deleted", describeSorted(one));
   }
 
-  private void invalidSyncs(String phase, ClassicGroupClient one) throws IOException {
+  private void invalidSyncs(String phase, RawClassicGroupClient one) throws IOException {
     record(phase + ", sync of an unknown member", one.withMemberId("z").sync());
     record(phase + ", sync without a member id", one.withMemberId("").sync());
     record(phase + ", sync of a later generation", one.withGeneration(one.generation() + 1).sync());
@@ -280,10 +281,11 @@ final class ClassicGroupScenarios implements AutoCloseable {
   }
 
   /** Sends heartbeats and commits with every combination of member id and generation. */
-  private void everyMemberIdAndGeneration(String phase, ClassicGroupClient one) throws IOException {
+  private void everyMemberIdAndGeneration(String phase, RawClassicGroupClient one)
+      throws IOException {
     for (String id : List.of(one.id(), "z", "")) {
       for (int generation = -1; generation <= one.generation() + 1; generation++) {
-        ClassicGroupClient variant = one.withMemberId(id).withGeneration(generation);
+        RawClassicGroupClient variant = one.withMemberId(id).withGeneration(generation);
         String label =
             phase + ", '" + (id.equals(one.id()) ? "its own id" : id) + "' at " + generation;
         record(label + ", heartbeat", variant.heartbeat());
@@ -294,8 +296,8 @@ final class ClassicGroupScenarios implements AutoCloseable {
     record(phase + ", commit of an unknown instance", one.withInstanceId("j").commit());
   }
 
-  private void incompatibleJoins(ClassicGroupClient one) throws IOException {
-    ClassicGroupClient other = newClient(1, "one");
+  private void incompatibleJoins(RawClassicGroupClient one) throws IOException {
+    RawClassicGroupClient other = newClient(1, "one");
     recordRejectedJoin("of another type", other, other.join(10_000, "connect", "range"));
     recordRejectedJoin("of another protocol", other, other.join(10_000, "consumer", "best"));
     record("single member, heartbeat after newcomers", one.heartbeat());
@@ -306,7 +308,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
    * wait for it.
    */
   private void recordRejectedJoin(
-      String label, ClassicGroupClient other, JoinGroup.Response response) throws IOException {
+      String label, RawClassicGroupClient other, JoinGroup.Response response) throws IOException {
     record("single member, a newcomer " + label, response);
     if (response.errorCode() == ErrorCode.MEMBER_ID_REQUIRED.code()) {
       record(
@@ -315,7 +317,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
     }
   }
 
-  private void invalidLeaves(ClassicGroupClient one) throws IOException {
+  private void invalidLeaves(RawClassicGroupClient one) throws IOException {
     record("single member, an unknown member leaves", one.withMemberId("z").leave());
     record("single member, leave without a member id", one.withMemberId("").leave());
     if (versions.applyAsInt(ApiKey.LEAVE_GROUP) >= 3) {
@@ -331,10 +333,10 @@ final class ClassicGroupScenarios implements AutoCloseable {
   }
 
   private void twoMembers() throws IOException {
-    ClassicGroupClient first = joinGroup("two members, the first", newClient(0, "two"));
+    RawClassicGroupClient first = joinGroup("two members, the first", newClient(0, "two"));
     record(
         "two members, the first has all", first.sync("consumer", "range", Map.of(first.id(), 1)));
-    ClassicGroupClient second = newClient(1, "two").withMetadataBytes(2);
+    RawClassicGroupClient second = newClient(1, "two").withMetadataBytes(2);
     if (versions.applyAsInt(ApiKey.JOIN_GROUP) >= 4) {
       second = second.withMemberId(second.join().memberId());
     }
@@ -375,7 +377,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
   }
 
   /** Waits until the group is preparing a rebalance. */
-  private static void awaitRebalance(ClassicGroupClient member) {
+  private static void awaitRebalance(RawClassicGroupClient member) {
     Await.until(
         "a rebalance",
         TIMEOUT,
@@ -384,11 +386,11 @@ final class ClassicGroupScenarios implements AutoCloseable {
 
   /** Joins one member more than {@code group.max.size} allows. */
   private void groupAtMaxSize() throws IOException {
-    ClassicGroupClient first = joinGroup("full group, the first", newClient(0, "crowd"));
+    RawClassicGroupClient first = joinGroup("full group, the first", newClient(0, "crowd"));
     record("full group, the first has all", first.sync("consumer", "range", Map.of(first.id(), 1)));
-    ClassicGroupClient second = newClient(1, "crowd").withMetadataBytes(2);
-    ClassicGroupClient third = newClient(2, "crowd").withMetadataBytes(3);
-    ClassicGroupClient fourth = newClient(3, "crowd").withMetadataBytes(4);
+    RawClassicGroupClient second = newClient(1, "crowd").withMetadataBytes(2);
+    RawClassicGroupClient third = newClient(2, "crowd").withMetadataBytes(3);
+    RawClassicGroupClient fourth = newClient(3, "crowd").withMetadataBytes(4);
     second.beginJoin();
     awaitRebalance(first);
     third.beginJoin();
@@ -400,7 +402,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
     Await.until(
         "four members", TIMEOUT, () -> first.describe().groups().get(0).members().size() == 4);
     record("full group, the first is too late", first.join());
-    for (ClassicGroupClient other : List.of(second, third, fourth)) {
+    for (RawClassicGroupClient other : List.of(second, third, fourth)) {
       JoinGroup.Response joined = other.endJoin(); // any of them may be the leader
       record("full group, another", joined.errorCode() + " generation " + joined.generationId());
     }
@@ -409,12 +411,12 @@ final class ClassicGroupScenarios implements AutoCloseable {
   }
 
   private void staticMembers() throws IOException {
-    ClassicGroupClient one = joinGroup("static, it", newClient(0, "static").withInstanceId("i"));
+    RawClassicGroupClient one = joinGroup("static, it", newClient(0, "static").withInstanceId("i"));
     record("static, it has all", one.sync("consumer", "range", Map.of(one.id(), 1)));
     everyMemberIdAndGeneration("static", one);
     JoinGroup.Response joined = one.withMemberId("").join();
     record("static, it comes back", joined);
-    ClassicGroupClient next =
+    RawClassicGroupClient next =
         one.withMemberId(joined.memberId()).withGeneration(joined.generationId());
     record("static, it has its part", next.sync());
     record("static, fenced member, heartbeat", one.heartbeat());
@@ -459,7 +461,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
             .toList());
   }
 
-  private String describeSorted(ClassicGroupClient client) throws IOException {
+  private String describeSorted(RawClassicGroupClient client) throws IOException {
     DescribeGroups.Response response = client.describe();
     DescribeGroups.Response.DescribedGroup group = response.groups().get(0);
     // Members without an alias yet sort last.

@@ -3,16 +3,16 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.FillCompactedTopic;
-import io.castellan.compat.client.ReadRecords;
-import io.castellan.compat.client.WriteRecords;
+import io.castellan.compat.client.CompactedTopicTestDataWriter;
+import io.castellan.compat.client.ConsumeAndPrintRecords;
+import io.castellan.compat.client.ProduceSampleRecords;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -42,7 +42,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CompactionParityTest {
   private static final String TOPIC = "compacted";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
-  private static final ToolRunner CLIENT = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
+  private static final ApacheCliToolRunner CLIENT =
+      ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
 
   /** Broker config that gives every topic small segments and compacts them immediately. */
   private static final List<String> COMPACTION_CONFIG =
@@ -61,14 +62,15 @@ class CompactionParityTest {
   void compactionResultMatchesApacheKafka(@TempDir Path root) throws Exception {
     String seed = Long.toString(System.nanoTime());
     Path original = Files.createDirectory(root.resolve("original"));
-    try (ZkAndBroker apache = ZkAndBroker.apache(original, List.of("log.cleaner.enable=false"))) {
+    try (ZkAndBrokerProcesses apache =
+        ZkAndBrokerProcesses.apache(original, List.of("log.cleaner.enable=false"))) {
       run(apache, seed);
     }
     List<String> before = dump(partition(original));
     Path apacheDir = copy(original, root.resolve("apache"));
     Path castellanDir = copy(original, root.resolve("castellan"));
-    List<List<String>> expected = compactTwice(ZkAndBroker::apache, apacheDir);
-    List<List<String>> found = compactTwice(ZkAndBroker::castellan, castellanDir);
+    List<List<String>> expected = compactTwice(ZkAndBrokerProcesses::apache, apacheDir);
+    List<List<String>> found = compactTwice(ZkAndBrokerProcesses::castellan, castellanDir);
     assertEquals(expected.get(0), found.get(0), "first pass, seed " + seed);
     assertEquals(expected.get(1), found.get(1), "second pass, seed " + seed);
     assertTrue(found.get(0).size() < before.size() / 2, "most records were removed, seed " + seed);
@@ -84,17 +86,18 @@ class CompactionParityTest {
   void compactionOfOldMessageFormatMatchesApacheKafka(String format, @TempDir Path root)
       throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
-    BiFunction<Path, List<String>, ZkAndBroker> oldFormatBroker =
+    BiFunction<Path, List<String>, ZkAndBrokerProcesses> oldFormatBroker =
         (path, lines) -> {
           List<String> all = new ArrayList<>(lines);
           all.add("log.message.format.version=" + format);
-          return ZkAndBroker.apache(ApacheRelease.KAFKA_2_7_2, path, all);
+          return ZkAndBrokerProcesses.apache(ApacheRelease.KAFKA_2_7_2, path, all);
         };
     List<String> uncleaned = new ArrayList<>(COMPACTION_CONFIG);
     uncleaned.add("log.cleaner.enable=false");
     Path original = Files.createDirectory(root.resolve("original"));
-    try (ZkAndBroker apache = oldFormatBroker.apply(original, uncleaned);
-        ToolRunner old = ToolRunner.withTestClients(ApacheRelease.KAFKA_0_10_2_2)) {
+    try (ZkAndBrokerProcesses apache = oldFormatBroker.apply(original, uncleaned);
+        ApacheCliToolRunner old =
+            ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_0_10_2_2)) {
       for (int i = 0; i < 8; i++) {
         String codec = List.of("none", "gzip", "snappy", "lz4").get(i % 4);
         write(old, apache, codec);
@@ -104,7 +107,7 @@ class CompactionParityTest {
     Path apacheDir = copy(original, root.resolve("apache"));
     Path castellanDir = copy(original, root.resolve("castellan"));
     List<String> expected = compactAndRead(oldFormatBroker, apacheDir);
-    assertEquals(expected, compactAndRead(ZkAndBroker::castellan, castellanDir));
+    assertEquals(expected, compactAndRead(ZkAndBrokerProcesses::castellan, castellanDir));
     assertTrue(recordCount(expected) < recordCount(before), "overwritten records were removed");
     assertEquals(
         expected,
@@ -112,10 +115,11 @@ class CompactionParityTest {
         "after Apache Kafka reopened the directory");
   }
 
-  private static void write(ToolRunner client, ZkAndBroker servers, String codec) {
-    ToolRun run =
+  private static void write(
+      ApacheCliToolRunner client, ZkAndBrokerProcesses servers, String codec) {
+    CliToolResult run =
         client.run(
-            WriteRecords.class.getName(),
+            ProduceSampleRecords.class.getName(),
             List.of(servers.bootstrap(), "old", "30", "1700000000000", TOPIC + "=" + codec),
             List.of(),
             false);
@@ -128,15 +132,16 @@ class CompactionParityTest {
 
   /** Compacts the log, then returns its contents on disk followed by what a consumer reads. */
   private static List<String> compactAndRead(
-      BiFunction<Path, List<String>, ZkAndBroker> start, Path directory) throws IOException {
+      BiFunction<Path, List<String>, ZkAndBrokerProcesses> start, Path directory)
+      throws IOException {
     Path partition = partition(directory);
-    try (ZkAndBroker servers = start.apply(directory, COMPACTION_CONFIG)) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, COMPACTION_CONFIG)) {
       awaitCompaction(partition);
       List<String> remaining = dump(partition);
       long count = recordCount(remaining);
-      ToolRun read =
+      CliToolResult read =
           CLIENT.run(
-              ReadRecords.class.getName(),
+              ConsumeAndPrintRecords.class.getName(),
               List.of(servers.bootstrap(), String.valueOf(count), TOPIC),
               List.of(),
               false);
@@ -151,10 +156,11 @@ class CompactionParityTest {
    * delete horizon has passed.
    */
   private static List<List<String>> compactTwice(
-      BiFunction<Path, List<String>, ZkAndBroker> start, Path directory) throws Exception {
+      BiFunction<Path, List<String>, ZkAndBrokerProcesses> start, Path directory) throws Exception {
     List<List<String>> remaining = new ArrayList<>();
     Path partition = partition(directory);
-    try (ZkAndBroker servers = start.apply(directory, List.of("log.cleaner.backoff.ms=100"))) {
+    try (ZkAndBrokerProcesses servers =
+        start.apply(directory, List.of("log.cleaner.backoff.ms=100"))) {
       awaitCompaction(partition);
       remaining.add(dump(partition));
       run(servers, "roll");
@@ -164,10 +170,10 @@ class CompactionParityTest {
     return remaining;
   }
 
-  private static void run(ZkAndBroker servers, String command) {
-    ToolRun run =
+  private static void run(ZkAndBrokerProcesses servers, String command) {
+    CliToolResult run =
         CLIENT.run(
-            FillCompactedTopic.class.getName(),
+            CompactedTopicTestDataWriter.class.getName(),
             List.of(servers.bootstrap(), TOPIC, command),
             List.of(),
             false);

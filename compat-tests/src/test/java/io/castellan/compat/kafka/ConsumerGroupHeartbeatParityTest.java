@@ -2,12 +2,12 @@ package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.TranscriptAssertions;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import io.castellan.compat.kafka.ConsumerHeartbeatRecorder.Member;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
@@ -39,18 +39,18 @@ class ConsumerGroupHeartbeatParityTest {
   void responsesMatchKafka440() throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (TempWorkspace workspace = new TempWorkspace("heartbeats");
-        ZkAndBroker apache =
-            ZkAndBroker.kraft(
+        ZkAndBrokerProcesses apache =
+            ZkAndBrokerProcesses.kraft(
                 ApacheRelease.KAFKA_4_4_0,
                 workspace.directory("apache"),
-                JavaCommand.LIGHTWEIGHT_OPTIONS);
-        ZkAndBroker castellan =
-            ZkAndBroker.castellan(workspace.directory("castellan"), List.of())) {
-      TranscriptAssertions.assertEqual("? ", runScenarios(apache), runScenarios(castellan));
+                JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+        ZkAndBrokerProcesses castellan =
+            ZkAndBrokerProcesses.castellan(workspace.directory("castellan"), List.of())) {
+      CliTranscriptAssertions.assertEqual("? ", runScenarios(apache), runScenarios(castellan));
     }
   }
 
-  private static String runScenarios(ZkAndBroker servers) throws IOException {
+  private static String runScenarios(ZkAndBrokerProcesses servers) throws IOException {
     try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
       Uuid topic = createTopic(session, "t", 4);
       Await.until("a coordinator", TIMEOUT, () -> hasCoordinator(session));

@@ -8,10 +8,10 @@ import static io.castellan.kafka.protocol.ApiKey.UPDATE_METADATA;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KafkaRequestRecorder;
 import io.castellan.compat.harness.PortAllocator;
@@ -159,9 +159,10 @@ class ControlPlaneListenerCompatTest {
     List<ReceivedRequests> received =
         List.of(new ReceivedRequests(), new ReceivedRequests(), new ReceivedRequests());
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedCluster cluster =
-            new MixedCluster(directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
+            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
+                directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
       List<String[]> listeners = new ArrayList<>();
       for (int id = 0; id < received.size(); id++) {
         listeners.add(listeners(layout.listenerSetups.get(id), cluster.port(id), received.get(id)));
@@ -188,8 +189,9 @@ class ControlPlaneListenerCompatTest {
    * Creates a topic, restarts a follower and deletes the topic, so that both the controller and the
    * leader send requests.
    */
-  private static void runTopicLifecycle(MixedCluster cluster, Runnable startFollower) {
-    cluster.run(1, ApacheTool.TOPICS, "--create --topic t --replica-assignment 1:2:0,1:0:2");
+  private static void runTopicLifecycle(
+      MixedApacheCastellanKafkaCluster cluster, Runnable startFollower) {
+    cluster.run(1, ApacheCliTool.TOPICS, "--create --topic t --replica-assignment 1:2:0,1:0:2");
     cluster.awaitInSync("t", 3, PARTITIONS);
     try (VerifyingProducers records =
         new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
@@ -201,7 +203,7 @@ class ControlPlaneListenerCompatTest {
       cluster.awaitInSync("t", 3, PARTITIONS); // the leader sends AlterPartition
       records.stopAndVerify();
     }
-    cluster.run(2, ApacheTool.TOPICS, "--delete --topic t");
+    cluster.run(2, ApacheCliTool.TOPICS, "--delete --topic t");
     Await.until(
         "the replicas to be deleted",
         TIMEOUT,
@@ -233,7 +235,8 @@ class ControlPlaneListenerCompatTest {
     return lines.toArray(new String[0]);
   }
 
-  private static void start(MixedCluster cluster, ClusterLayout layout, int id, String... lines) {
+  private static void start(
+      MixedApacheCastellanKafkaCluster cluster, ClusterLayout layout, int id, String... lines) {
     if (layout.isApache(id)) {
       cluster.startApache(id, layout.apacheRelease, lines);
     } else {

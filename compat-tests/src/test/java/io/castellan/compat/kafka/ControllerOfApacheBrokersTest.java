@@ -4,10 +4,10 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -65,19 +65,20 @@ class ControllerOfApacheBrokersTest {
     }
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedCluster cluster =
-            new MixedCluster(directory, "127.0.0.1:" + port, lines, ApacheRelease.KAFKA_3_4_1)) {
+            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
+                directory, "127.0.0.1:" + port, lines, ApacheRelease.KAFKA_3_4_1)) {
       ServerProcess castellan = cluster.startCastellan(0);
       ServerProcess broker1 = cluster.startApache(1, ApacheRelease.KAFKA_3_4_1);
       ServerProcess broker2 = cluster.startApache(2, ApacheRelease.KAFKA_3_4_1);
-      cluster.run(0, ApacheTool.TOPICS, "--create --topic t --replica-assignment 1:2,2:1");
+      cluster.run(0, ApacheCliTool.TOPICS, "--create --topic t --replica-assignment 1:2,2:1");
       cluster.awaitDescribed(
           1, "t", "Leader: 1 Replicas: 1,2 Isr: 1,2", "Leader: 2 Replicas: 2,1 Isr: 2,1");
       produceAndConsume(cluster, 2, 1);
-      cluster.run(0, ApacheTool.TOPICS, "--create --topic gone --replica-assignment 1:2");
+      cluster.run(0, ApacheCliTool.TOPICS, "--create --topic gone --replica-assignment 1:2");
       cluster.awaitDescribed(1, "gone", "Leader: 1 Replicas: 1,2 Isr: 1,2");
-      cluster.run(0, ApacheTool.TOPICS, "--create --topic alone --replica-assignment 1");
+      cluster.run(0, ApacheCliTool.TOPICS, "--create --topic alone --replica-assignment 1");
       cluster.awaitDescribed(1, "alone", "Leader: 1 Replicas: 1 Isr: 1");
 
       broker1.kill();
@@ -87,7 +88,7 @@ class ControllerOfApacheBrokersTest {
           0, "t", "Leader: 2 Replicas: 1,2 Isr: 2", "Leader: 2 Replicas: 2,1 Isr: 2");
       produceAndConsume(cluster, 2, 2);
       // Broker 1 deletes its replica when it comes back.
-      cluster.run(0, ApacheTool.TOPICS, "--delete --topic gone");
+      cluster.run(0, ApacheCliTool.TOPICS, "--delete --topic gone");
       assertTrue(containsFile(cluster.directory(1), "gone-0"));
       broker1 = cluster.startApache(1, ApacheRelease.KAFKA_3_4_1);
       cluster.awaitDescribed(
@@ -102,10 +103,10 @@ class ControllerOfApacheBrokersTest {
         broker2 = reassignAndRestartBroker(cluster, broker2);
       }
 
-      cluster.run(0, ApacheTool.TOPICS, "--delete --topic t|alone");
+      cluster.run(0, ApacheCliTool.TOPICS, "--delete --topic t|alone");
       assertEquals(
           "",
-          cluster.run(1, ApacheTool.TOPICS, "--list").replace("__consumer_offsets", "").strip());
+          cluster.run(1, ApacheCliTool.TOPICS, "--list").replace("__consumer_offsets", "").strip());
       assertStoppingBrokerRejectsWritesAfterHandoff(cluster, broker1, broker2);
       castellan.stop();
       zooKeeper.stop();
@@ -118,9 +119,10 @@ class ControllerOfApacheBrokersTest {
    * because they would be lost.
    */
   private static void assertStoppingBrokerRejectsWritesAfterHandoff(
-      MixedCluster cluster, ServerProcess broker1, ServerProcess broker2) throws IOException {
-    cluster.run(0, ApacheTool.TOPICS, "--create --topic goes --replica-assignment 1:0");
-    cluster.run(0, ApacheTool.TOPICS, "--create --topic stays --replica-assignment 1:2");
+      MixedApacheCastellanKafkaCluster cluster, ServerProcess broker1, ServerProcess broker2)
+      throws IOException {
+    cluster.run(0, ApacheCliTool.TOPICS, "--create --topic goes --replica-assignment 1:0");
+    cluster.run(0, ApacheCliTool.TOPICS, "--create --topic stays --replica-assignment 1:2");
     cluster.awaitDescribed(1, "goes", "Leader: 1 Replicas: 1,0 Isr: 1,0");
     broker2.stop();
     cluster.awaitDescribed(0, "stays", "Leader: 1 Replicas: 1,2 Isr: 1");
@@ -142,9 +144,9 @@ class ControllerOfApacheBrokersTest {
           session.sendAndReceive(
               ApiKey.PRODUCE,
               7,
-              SinglePartitionProduce.of(1, topic, 0, records).request(),
+              SinglePartitionProduceRequestBuilder.of(1, topic, 0, records).request(),
               Produce.Response.class);
-      return SinglePartitionProduce.error(requireNonNull(response));
+      return SinglePartitionProduceRequestBuilder.error(requireNonNull(response));
     }
   }
 
@@ -172,7 +174,7 @@ class ControllerOfApacheBrokersTest {
    * replica's broker stops.
    */
   private static ServerProcess reassignAndRestartBroker(
-      MixedCluster cluster, ServerProcess broker2) {
+      MixedApacheCastellanKafkaCluster cluster, ServerProcess broker2) {
     reassign(
         cluster,
         "{\"version\":1,\"partitions\":[{\"topic\":\"t\",\"partition\":0,\"replicas\":[0,2]}]}");
@@ -188,14 +190,14 @@ class ControllerOfApacheBrokersTest {
     return restarted;
   }
 
-  private static void reassign(MixedCluster cluster, String plan) {
+  private static void reassign(MixedApacheCastellanKafkaCluster cluster, String plan) {
     Path file = cluster.directory(0).resolve("plan.json");
     try {
       Files.writeString(file, plan);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    cluster.run(0, ApacheTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
+    cluster.run(0, ApacheCliTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
   }
 
   private static boolean containsFile(Path directory, String name) {
@@ -206,10 +208,11 @@ class ControllerOfApacheBrokersTest {
     }
   }
 
-  private static void produceAndConsume(MixedCluster cluster, int broker, int times) {
+  private static void produceAndConsume(
+      MixedApacheCastellanKafkaCluster cluster, int broker, int times) {
     cluster.run(
         broker,
-        ApacheTool.CONSOLE_PRODUCER,
+        ApacheCliTool.CONSOLE_PRODUCER,
         List.of("one", "two", "three"),
         "--topic t --request-required-acks all");
     assertEquals(
@@ -217,7 +220,7 @@ class ControllerOfApacheBrokersTest {
         cluster
             .run(
                 broker,
-                ApacheTool.CONSOLE_CONSUMER,
+                ApacheCliTool.CONSOLE_CONSUMER,
                 "--topic t --from-beginning --timeout-ms 20000 --max-messages " + 3 * times)
             .lines()
             .count());

@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -53,16 +53,17 @@ class CoordinatorFailoverCompatTest {
   void offsetsAndTransactionsSurviveCoordinatorFailover(String layout, @TempDir Path directory) {
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedCluster cluster =
-            new MixedCluster(directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
+            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
+                directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
       Map<Integer, ServerProcess> brokers = new TreeMap<>();
       for (int id = 0; id < layout.length(); id++) {
         brokers.put(id, start(cluster, layout, id));
       }
       try (ExactlyOnceCopyFixture copy =
           new ExactlyOnceCopyFixture(
-              TransactionalCopyLauncher.of(ApacheRelease.KAFKA_3_9_2),
+              TransactionalTopicCopierLauncher.of(ApacheRelease.KAFKA_3_9_2),
               cluster.bootstrap(),
               3,
               RECORDS,
@@ -88,7 +89,8 @@ class CoordinatorFailoverCompatTest {
     }
   }
 
-  private static ServerProcess start(MixedCluster cluster, String layout, int id) {
+  private static ServerProcess start(
+      MixedApacheCastellanKafkaCluster cluster, String layout, int id) {
     return layout.charAt(id) == 'S'
         ? cluster.startApache(id, APACHE_RELEASE)
         : cluster.startCastellan(id);

@@ -3,9 +3,9 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -41,8 +41,12 @@ class CrashDuringLogMaintenanceTest {
   @TempDir Path directory;
 
   private ServerProcess start(String... lines) {
-    return CastellanProcess.combined(
-        directory, zooKeeperPort, kafkaPort, List.of(lines), JavaCommand.LIGHTWEIGHT_OPTIONS);
+    return CastellanProcessLauncher.combined(
+        directory,
+        zooKeeperPort,
+        kafkaPort,
+        List.of(lines),
+        JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   }
 
   /** Kills the broker both while cleaned segments are written and while they are swapped in. */

@@ -17,11 +17,12 @@ final class DescribeConfigsScenarios {
 
   private final RawKafkaConnection session;
   private final String brokerId;
-  private final ResponsesByVersion table = new ResponsesByVersion();
+  private final ResponsesByApiVersion table = new ResponsesByApiVersion();
 
   DescribeConfigsScenarios(RawKafkaConnection session) throws IOException {
     this.session = session;
-    WireTopicCreator.create(session, Map.of(TOPIC_NAME, Map.of("cleanup.policy", "compact")), 1);
+    RawProtocolTopicCreator.create(
+        session, Map.of(TOPIC_NAME, Map.of("cleanup.policy", "compact")), 1);
     this.brokerId =
         String.valueOf(
             session

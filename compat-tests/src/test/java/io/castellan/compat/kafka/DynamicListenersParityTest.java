@@ -1,18 +1,18 @@
 package io.castellan.compat.kafka;
 
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.TranscriptAssertions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -59,57 +59,62 @@ class DynamicListenersParityTest {
   @SuppressWarnings("try") // the ZooKeeper resource only needs to stay open
   void dynamicListenerChangesMatchApacheKafka() {
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(WORKSPACE.directory("zookeeper"), zooKeeperPort);
-        ToolRunner tools = new ToolRunner(RELEASE)) {
+            CastellanProcessLauncher.zooKeeper(WORKSPACE.directory("zookeeper"), zooKeeperPort);
+        ApacheCliToolRunner tools = new ApacheCliToolRunner(RELEASE)) {
       String apache =
           runScenario(
               tools,
               "apache",
               (directory, port, connect) ->
-                  ApacheServers.kafka(
+                  ApacheServerLauncher.kafka(
                       RELEASE,
                       directory,
                       port,
                       connect,
                       BROKER_CONFIG,
-                      JavaCommand.LIGHTWEIGHT_OPTIONS));
+                      JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
       String castellan =
           runScenario(
               tools,
               "castellan",
               (directory, port, connect) ->
-                  CastellanProcess.kafka(
-                      directory, port, connect, BROKER_CONFIG, JavaCommand.LIGHTWEIGHT_OPTIONS));
-      TranscriptAssertions.assertEqual("$ ", apache, castellan);
+                  CastellanProcessLauncher.kafka(
+                      directory,
+                      port,
+                      connect,
+                      BROKER_CONFIG,
+                      JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
+      CliTranscriptAssertions.assertEqual("$ ", apache, castellan);
     }
   }
 
   @SuppressWarnings("try") // the restarted broker is used only through its ports
-  private String runScenario(ToolRunner tools, String name, BrokerStarter starter) {
+  private String runScenario(ApacheCliToolRunner tools, String name, BrokerStarter starter) {
     Path directory = WORKSPACE.directory(name);
     int port = PortAllocator.free();
     int addedPort = PortAllocator.free();
     String connect = "127.0.0.1:" + zooKeeperPort + "/" + name;
     String originalListener = "PLAINTEXT://127.0.0.1:" + port;
     String both = originalListener + ",OUT://127.0.0.1:" + addedPort;
-    ToolTranscriptSession session = new ToolTranscriptSession(tools, "127.0.0.1:" + port, connect);
-    ToolTranscriptSession external =
-        new ToolTranscriptSession(tools, "127.0.0.1:" + addedPort, connect);
+    KafkaCliTranscriptRecorder session =
+        new KafkaCliTranscriptRecorder(tools, "127.0.0.1:" + port, connect);
+    KafkaCliTranscriptRecorder external =
+        new KafkaCliTranscriptRecorder(tools, "127.0.0.1:" + addedPort, connect);
     try (ServerProcess broker = starter.start(directory, port, connect)) {
-      session.run(ApacheTool.TOPICS, "--create --topic t --partitions 1");
+      session.run(ApacheCliTool.TOPICS, "--create --topic t --partitions 1");
       try (VerifyingProducers records = new VerifyingProducers("127.0.0.1:" + port, "t", 1)) {
         records.awaitMore(100);
         addConfig(session, "listeners=[" + both + "],advertised.listeners=[" + both + "]");
-        external.await(ApacheTool.TOPICS, "--describe --topic t", "Leader: 0");
+        external.await(ApacheCliTool.TOPICS, "--describe --topic t", "Leader: 0");
         tryInvalidChanges(session, both);
         describe(session);
         records.awaitMore(100);
         broker.stop();
         try (ServerProcess restarted = starter.start(directory, port, connect)) {
-          external.await(ApacheTool.TOPICS, "--describe --topic t", "Leader: 0");
+          external.await(ApacheCliTool.TOPICS, "--describe --topic t", "Leader: 0");
           describe(external);
           session.run(
-              ApacheTool.CONFIGS,
+              ApacheCliTool.CONFIGS,
               BROKER + " --alter --delete-config listeners,advertised.listeners");
           Await.until("the listener to close", TIMEOUT, () -> !isOpen(addedPort));
           records.awaitMore(100);
@@ -122,7 +127,7 @@ class DynamicListenersParityTest {
         .replaceAll("(InvalidRequestException: ).*", "$1...");
   }
 
-  private static void tryInvalidChanges(ToolTranscriptSession session, String both) {
+  private static void tryInvalidChanges(KafkaCliTranscriptRecorder session, String both) {
     String external = both.substring(both.indexOf(',') + 1);
     addConfig(session, "listeners=" + external);
     addConfig(session, "listeners=[" + both + ",NEW://127.0.0.1:1]");
@@ -132,12 +137,12 @@ class DynamicListenersParityTest {
     addConfig(session, "listener.name.out.sasl.enabled.mechanisms=PLAIN");
   }
 
-  private static void addConfig(ToolTranscriptSession session, String added) {
-    session.run(ApacheTool.CONFIGS, BROKER + " --alter --add-config " + added);
+  private static void addConfig(KafkaCliTranscriptRecorder session, String added) {
+    session.run(ApacheCliTool.CONFIGS, BROKER + " --alter --add-config " + added);
   }
 
-  private static void describe(ToolTranscriptSession session) {
-    session.run(ApacheTool.CONFIGS, BROKER + " --describe");
+  private static void describe(KafkaCliTranscriptRecorder session) {
+    session.run(ApacheCliTool.CONFIGS, BROKER + " --describe");
   }
 
   private static boolean isOpen(int port) {

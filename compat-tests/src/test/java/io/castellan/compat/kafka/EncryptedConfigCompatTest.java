@@ -2,19 +2,19 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -59,15 +59,15 @@ class EncryptedConfigCompatTest {
             "ssl.keystore.type=PKCS12",
             "ssl.allow.dn.changes=true",
             KEYSTORE_PREFIX + "location=" + first.keys());
-    try (ToolRunner tools = new ToolRunner(RELEASE);
+    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(RELEASE);
         ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(WORKSPACE.directory("zookeeper"), zooKeeperPort)) {
+            CastellanProcessLauncher.zooKeeper(WORKSPACE.directory("zookeeper"), zooKeeperPort)) {
       String password = KEYSTORE_PREFIX + "password=" + SelfSignedKeyStore.PASSWORD;
       alter(tools, "--zookeeper " + connect, password + ",password.encoder.secret=of-the-cluster");
 
       try (ServerProcess castellan =
-          CastellanProcess.kafka(
-              broker, plainPort, connect, lines, JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+          CastellanProcessLauncher.kafka(
+              broker, plainPort, connect, lines, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
         awaitCertificate(first, "Castellan to use the password written by Apache's tool");
         alter(
             tools,
@@ -76,17 +76,17 @@ class EncryptedConfigCompatTest {
         awaitCertificate(second, "the running broker to use the new key store");
       }
       try (ServerProcess apache =
-          ApacheServers.kafka(
-              RELEASE, broker, plainPort, connect, lines, JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+          ApacheServerLauncher.kafka(
+              RELEASE, broker, plainPort, connect, lines, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
         awaitCertificate(second, "Apache Kafka to use the password written by Castellan");
       }
     }
   }
 
-  private static void alter(ToolRunner tools, String connectionOptions, String configs) {
-    ToolRun run =
+  private static void alter(ApacheCliToolRunner tools, String connectionOptions, String configs) {
+    CliToolResult run =
         tools.run(
-            ApacheTool.CONFIGS,
+            ApacheCliTool.CONFIGS,
             (connectionOptions
                     + " --entity-type brokers --entity-name 0 --alter --add-config "
                     + configs)

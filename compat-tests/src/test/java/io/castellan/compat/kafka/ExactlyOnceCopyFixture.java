@@ -32,12 +32,12 @@ final class ExactlyOnceCopyFixture implements AutoCloseable {
   /** Enough records for several transactions. */
   private static final int RECORDS_AFTER_TAKEOVER = 200;
 
-  private final TransactionalCopyLauncher launcher;
+  private final TransactionalTopicCopierLauncher launcher;
   private final String bootstrap;
   private final int records;
   private final Path directory;
   private final List<String> consumerConfig;
-  private final KafkaSetupClient testClient = new KafkaSetupClient();
+  private final KafkaTestSetupClient testClient = new KafkaTestSetupClient();
   private final List<Client> clients = new ArrayList<>();
 
   /** One client process and its journal. Normally only one runs at a time. */
@@ -73,7 +73,7 @@ final class ExactlyOnceCopyFixture implements AutoCloseable {
    * @param consumerConfig the config of the clients' consumers
    */
   ExactlyOnceCopyFixture(
-      TransactionalCopyLauncher launcher,
+      TransactionalTopicCopierLauncher launcher,
       String bootstrap,
       int replicas,
       int records,

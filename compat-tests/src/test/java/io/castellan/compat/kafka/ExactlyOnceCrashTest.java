@@ -3,9 +3,9 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -79,10 +79,10 @@ class ExactlyOnceCrashTest {
    * @param transactionV2 whether the cluster has finalized transaction.version=2 (KIP-890)
    */
   record Client(@Nullable ApacheRelease release, boolean transactionV2) {
-    TransactionalCopyLauncher launcher() throws Exception {
+    TransactionalTopicCopierLauncher launcher() throws Exception {
       return release == null
-          ? TransactionalCopyLauncher.librdkafka()
-          : TransactionalCopyLauncher.of(release);
+          ? TransactionalTopicCopierLauncher.librdkafka()
+          : TransactionalTopicCopierLauncher.of(release);
     }
 
     /** Returns whether every commit or abort bumps the producer epoch. */
@@ -120,16 +120,17 @@ class ExactlyOnceCrashTest {
   @ParameterizedTest
   @MethodSource("clients")
   void copiesExactlyOnceAcrossCrashes(Client client) throws Exception {
-    TransactionalCopyLauncher launcher = client.launcher();
+    TransactionalTopicCopierLauncher launcher = client.launcher();
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(
+            CastellanProcessLauncher.zooKeeper(
                 Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);
-        KafkaSetupClient testClient = new KafkaSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+        KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
       Files.createDirectory(directory.resolve("kafka"));
       ServerProcess broker = startBroker();
       try {
         if (client.transactionV2()) {
-          testClient.run(ApacheTool.FEATURES, bootstrap, "upgrade --feature transaction.version=2");
+          testClient.run(
+              ApacheCliTool.FEATURES, bootstrap, "upgrade --feature transaction.version=2");
         }
         try (ExactlyOnceCopyFixture copy =
             new ExactlyOnceCopyFixture(
@@ -167,10 +168,10 @@ class ExactlyOnceCrashTest {
   }
 
   /** Returns the producer epoch, which is high only if every transaction bumped it. */
-  private int epochOf(KafkaSetupClient testClient) {
+  private int epochOf(KafkaTestSetupClient testClient) {
     String text =
         testClient.run(
-            ApacheTool.TRANSACTIONS,
+            ApacheCliTool.TRANSACTIONS,
             bootstrap,
             "describe --transactional-id " + ExactlyOnceCopyFixture.ID);
     List<List<String>> table =
@@ -184,7 +185,7 @@ class ExactlyOnceCrashTest {
   }
 
   private ServerProcess startBroker() {
-    return CastellanProcess.kafka(
+    return CastellanProcessLauncher.kafka(
         directory.resolve("kafka"), kafkaPort, "127.0.0.1:" + zooKeeperPort, BROKER_CONFIG);
   }
 }

@@ -3,16 +3,16 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -46,19 +46,19 @@ class FinalizedFeatureCompatTest {
       ApacheRelease release, @TempDir Path directory) {
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedCluster cluster =
-            new MixedCluster(
+            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
                 directory,
                 "127.0.0.1:" + port,
                 List.of( // a mixed cluster uses the oldest broker's protocol
                     "zookeeper.session.timeout.ms=6000", "inter.broker.protocol.version=2.7"),
                 release);
-        ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_4_4_0)) {
+        ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_4_4_0)) {
       ServerProcess castellan = cluster.startCastellan(0);
       ServerProcess apache = cluster.startApache(1, release);
       String bootstrap = "127.0.0.1:" + cluster.port(0);
-      ToolRun rejected = features(tools, bootstrap, "upgrade " + FEATURE + "=2");
+      CliToolResult rejected = features(tools, bootstrap, "upgrade " + FEATURE + "=2");
       assertEquals(1, rejected.exitCode(), rejected::toString);
       assertTrue(
           (rejected.out() + rejected.err()).contains("incompatible versions for the feature"),
@@ -71,7 +71,7 @@ class FinalizedFeatureCompatTest {
           () -> features(tools, bootstrap, "upgrade " + FEATURE + "=2").exitCode() == 0);
       assertCannotStart(cluster, release);
 
-      ToolRun disabled = features(tools, bootstrap, "disable " + FEATURE);
+      CliToolResult disabled = features(tools, bootstrap, "disable " + FEATURE);
       assertEquals(0, disabled.exitCode(), disabled::toString);
       cluster.startApache(1, release).stop();
       castellan.stop();
@@ -83,7 +83,8 @@ class FinalizedFeatureCompatTest {
    * Asserts that an Apache broker exits with code 1. A 2.7 broker briefly listens before it checks
    * the finalized features.
    */
-  private static void assertCannotStart(MixedCluster cluster, ApacheRelease release) {
+  private static void assertCannotStart(
+      MixedApacheCastellanKafkaCluster cluster, ApacheRelease release) {
     try {
       assertEquals(1, cluster.startApache(1, release).awaitExit());
     } catch (IllegalStateException exited) {
@@ -93,8 +94,10 @@ class FinalizedFeatureCompatTest {
     }
   }
 
-  private static ToolRun features(ToolRunner tools, String bootstrap, String arguments) {
+  private static CliToolResult features(
+      ApacheCliToolRunner tools, String bootstrap, String arguments) {
     return tools.run(
-        ApacheTool.FEATURES, ("--bootstrap-server " + bootstrap + " " + arguments).split(" ", -1));
+        ApacheCliTool.FEATURES,
+        ("--bootstrap-server " + bootstrap + " " + arguments).split(" ", -1));
   }
 }

@@ -2,13 +2,13 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -45,17 +45,17 @@ class HangingTransactionToolTest {
   @Test
   void hangingTransactionIsLoggedFoundAndAborted() throws IOException {
     try (TempWorkspace workspace = new TempWorkspace("hanging");
-        KafkaSetupClient testClient = new KafkaSetupClient()) {
+        KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
       if (CompatibilityMatrix.isFull()) {
-        try (ZkAndBroker apache =
-            ZkAndBroker.apache(
+        try (ZkAndBrokerProcesses apache =
+            ZkAndBrokerProcesses.apache(
                 ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), VERIFICATION_DISABLED)) {
           createHangingTransaction(apache, testClient);
           assertEquals(EXPECTED_TRANSCRIPT, findAndAbort(apache, testClient), "on Apache Kafka");
         }
       }
-      try (ZkAndBroker castellan =
-          ZkAndBroker.castellan(workspace.directory("castellan"), VERIFICATION_DISABLED)) {
+      try (ZkAndBrokerProcesses castellan =
+          ZkAndBrokerProcesses.castellan(workspace.directory("castellan"), VERIFICATION_DISABLED)) {
         createHangingTransaction(castellan, testClient);
         Await.until(
             "the broker to log the hanging transaction",
@@ -76,8 +76,8 @@ class HangingTransactionToolTest {
    * Produces two plain records, then two transactional records with three-hour-old timestamps and
    * no transaction.
    */
-  private static void createHangingTransaction(ZkAndBroker servers, KafkaSetupClient testClient)
-      throws IOException {
+  private static void createHangingTransaction(
+      ZkAndBrokerProcesses servers, KafkaTestSetupClient testClient) throws IOException {
     testClient.createTopic(servers.bootstrap(), TOPIC, 1);
     testClient.write(servers.bootstrap(), TOPIC, 2);
     long threeHoursAgoMs = System.currentTimeMillis() - Duration.ofHours(3).toMillis();
@@ -90,11 +90,12 @@ class HangingTransactionToolTest {
     }
   }
 
-  private static List<String> findAndAbort(ZkAndBroker servers, KafkaSetupClient testClient) {
+  private static List<String> findAndAbort(
+      ZkAndBrokerProcesses servers, KafkaTestSetupClient testClient) {
     List<String> transcript = new ArrayList<>(findHanging(servers, testClient));
     String aborted =
         testClient.run(
-            ApacheTool.TRANSACTIONS,
+            ApacheCliTool.TRANSACTIONS,
             servers.bootstrap(),
             "abort --topic t --partition 0 --start-offset 2");
     transcript.add("aborted: " + aborted.strip());
@@ -104,9 +105,10 @@ class HangingTransactionToolTest {
     return transcript;
   }
 
-  private static List<String> findHanging(ZkAndBroker servers, KafkaSetupClient testClient) {
+  private static List<String> findHanging(
+      ZkAndBrokerProcesses servers, KafkaTestSetupClient testClient) {
     return testClient
-        .run(ApacheTool.TRANSACTIONS, servers.bootstrap(), "find-hanging --broker-id 0")
+        .run(ApacheCliTool.TRANSACTIONS, servers.bootstrap(), "find-hanging --broker-id 0")
         .lines()
         .map(line -> line.strip().replaceAll("\\s+", " ").replaceAll(" \\d{13} ", " TIME "))
         .toList();

@@ -2,14 +2,14 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -91,24 +91,25 @@ class IdempotentProducerParityTest {
   @Test
   void sequenceAndEpochErrorsMatchApacheKafka() throws Exception {
     try (TempWorkspace workspace = new TempWorkspace("odd-producers");
-        ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_3_4_1)) {
+        ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_4_1)) {
       if (CompatibilityMatrix.isFull()) {
-        try (ZkAndBroker apache = ZkAndBroker.apache(workspace.directory("apache"), List.of())) {
+        try (ZkAndBrokerProcesses apache =
+            ZkAndBrokerProcesses.apache(workspace.directory("apache"), List.of())) {
           assertEquals(EXPECTED_RESPONSES, sendBatches(apache, tools), "on Apache Kafka");
         }
       }
-      try (ZkAndBroker castellan =
-          ZkAndBroker.castellan(workspace.directory("castellan"), List.of())) {
+      try (ZkAndBrokerProcesses castellan =
+          ZkAndBrokerProcesses.castellan(workspace.directory("castellan"), List.of())) {
         assertEquals(EXPECTED_RESPONSES, sendBatches(castellan, tools));
       }
     }
   }
 
-  private static List<String> sendBatches(ZkAndBroker servers, ToolRunner tools)
+  private static List<String> sendBatches(ZkAndBrokerProcesses servers, ApacheCliToolRunner tools)
       throws IOException {
-    ToolRun created =
+    CliToolResult created =
         tools.run(
-            ApacheTool.TOPICS,
+            ApacheCliTool.TOPICS,
             "--bootstrap-server",
             servers.bootstrap(),
             "--create",

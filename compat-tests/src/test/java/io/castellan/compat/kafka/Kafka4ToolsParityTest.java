@@ -1,10 +1,10 @@
 package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
 class Kafka4ToolsParityTest {
   private static final TempWorkspace WORKSPACE = new TempWorkspace("new-tools");
-  private static final List<ZkAndBroker> PAIRS = new ArrayList<>();
+  private static final List<ZkAndBrokerProcesses> PAIRS = new ArrayList<>();
 
   /** The same id as the Apache Kafka broker. */
   private static final int BROKER_ID = 1;
@@ -30,12 +30,12 @@ class Kafka4ToolsParityTest {
   @BeforeAll
   static void startBoth() {
     PAIRS.add(
-        ZkAndBroker.kraft(
+        ZkAndBrokerProcesses.kraft(
             ApacheRelease.KAFKA_4_4_0,
             WORKSPACE.directory("apache"),
-            JavaCommand.LIGHTWEIGHT_OPTIONS));
+            JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
     PAIRS.add(
-        ZkAndBroker.castellan(
+        ZkAndBrokerProcesses.castellan(
             WORKSPACE.directory("castellan"),
             List.of(
                 "broker.id=" + BROKER_ID,
@@ -46,35 +46,36 @@ class Kafka4ToolsParityTest {
 
   @AfterAll
   static void stopBoth() {
-    PAIRS.forEach(ZkAndBroker::close);
+    PAIRS.forEach(ZkAndBrokerProcesses::close);
     WORKSPACE.close();
   }
 
   @Test
   void shareAndStreamsGroupToolsMatchApacheKafka() {
-    compare(session -> Kafka4ToolsScript.run(session, WORKSPACE.directory("files")));
+    compare(session -> Kafka4CliScenario.run(session, WORKSPACE.directory("files")));
   }
 
   @Test
   void consumerGroupsToolMatchesApacheKafkaForKip848Groups() {
     compare(
         session ->
-            ConsumerGroupsToolScript.run(
+            ConsumerGroupsCliScenario.run(
                 session, WORKSPACE.directory("files"), "group.protocol=consumer"));
   }
 
   @Test
   void clientMetricsToolOf39MatchesApacheKafka() {
-    ToolTranscriptSession.compare(
-        ApacheRelease.KAFKA_3_9_2, PAIRS, Kafka4ToolsScript::manageClientMetrics);
+    KafkaCliTranscriptRecorder.compare(
+        ApacheRelease.KAFKA_3_9_2, PAIRS, Kafka4CliScenario::manageClientMetrics);
   }
 
   @Test
   void deleteRecordsToolMatchesApacheKafka() {
-    compare(session -> LogAdminToolsScript.run(session, WORKSPACE.directory("files"), BROKER_ID));
+    compare(
+        session -> LogDirAdminCliScenario.run(session, WORKSPACE.directory("files"), BROKER_ID));
   }
 
-  private static void compare(Consumer<ToolTranscriptSession> script) {
-    ToolTranscriptSession.compare(ApacheRelease.KAFKA_4_4_0, PAIRS, script);
+  private static void compare(Consumer<KafkaCliTranscriptRecorder> script) {
+    KafkaCliTranscriptRecorder.compare(ApacheRelease.KAFKA_4_4_0, PAIRS, script);
   }
 }

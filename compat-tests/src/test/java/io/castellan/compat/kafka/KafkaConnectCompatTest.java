@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -62,15 +62,16 @@ class KafkaConnectCompatTest {
   @MethodSource("io.castellan.compat.harness.ApacheRelease#connect")
   void distributedWorkersSurviveWorkerAndBrokerFailures(ApacheRelease release) throws IOException {
     try (ServerProcess zooKeeper =
-        CastellanProcess.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort)) {
+        CastellanProcessLauncher.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort)) {
       ServerProcess broker = startBroker();
-      try (ConnectWorkers workers = new ConnectWorkers(release, bootstrap, directory);
-          KafkaSetupClient testClient = new KafkaSetupClient()) {
+      try (KafkaConnectTestCluster workers =
+              new KafkaConnectTestCluster(release, bootstrap, directory);
+          KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
         workers.start();
         workers.start();
         appendLines();
-        workers.create(ConnectWorkers.source(sourceFile, TOPIC));
-        workers.create(ConnectWorkers.sink(sinkFile, TOPIC));
+        workers.create(KafkaConnectTestCluster.source(sourceFile, TOPIC));
+        workers.create(KafkaConnectTestCluster.sink(sinkFile, TOPIC));
         awaitSinkOutput(workers);
 
         int first = workers.workerOf("source");
@@ -102,14 +103,17 @@ class KafkaConnectCompatTest {
   void standaloneWorkerResumesAfterRestart(ApacheRelease release) throws IOException {
     Path workerDirectory = directory.resolve("worker");
     List<Map<String, String>> connectors =
-        List.of(ConnectWorkers.source(sourceFile, TOPIC), ConnectWorkers.sink(sinkFile, TOPIC));
+        List.of(
+            KafkaConnectTestCluster.source(sourceFile, TOPIC),
+            KafkaConnectTestCluster.sink(sinkFile, TOPIC));
     appendLines();
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort);
+            CastellanProcessLauncher.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort);
         ServerProcess broker = startBroker()) {
       for (int attempt = 0; attempt < 2; attempt++) {
         try (ServerProcess worker =
-            ConnectWorkers.startStandalone(release, bootstrap, workerDirectory, connectors)) {
+            KafkaConnectTestCluster.startStandalone(
+                release, bootstrap, workerDirectory, connectors)) {
           appendLines();
           awaitSinkOutput(worker);
           worker.stop();
@@ -122,7 +126,7 @@ class KafkaConnectCompatTest {
   }
 
   private ServerProcess startBroker() {
-    return CastellanProcess.kafka(
+    return CastellanProcessLauncher.kafka(
         directory.resolve("kafka"),
         port,
         "127.0.0.1:" + zooKeeperPort,
@@ -143,7 +147,7 @@ class KafkaConnectCompatTest {
     return IntStream.range(0, written).mapToObj(i -> "line " + i).toList();
   }
 
-  private void awaitSinkOutput(ConnectWorkers workers) {
+  private void awaitSinkOutput(KafkaConnectTestCluster workers) {
     try {
       awaitSinkOutput();
     } catch (IllegalStateException e) {

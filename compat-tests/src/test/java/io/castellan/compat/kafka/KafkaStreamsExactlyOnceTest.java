@@ -2,11 +2,11 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.client.ListWordCounts;
+import io.castellan.compat.client.PrintStreamsWordCounts;
 import io.castellan.compat.client.WordCountStreamsApp;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.ApacheServerLauncher;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -90,9 +90,9 @@ class KafkaStreamsExactlyOnceTest {
       throws Exception {
     Files.createDirectories(directory.resolve("kafka"));
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(
+            CastellanProcessLauncher.zooKeeper(
                 Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);
-        KafkaSetupClient testClient = new KafkaSetupClient()) {
+        KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
       ServerProcess broker = startBroker(directory);
       ServerProcess counter = null;
       try {
@@ -124,7 +124,7 @@ class KafkaStreamsExactlyOnceTest {
   }
 
   private ServerProcess startBroker(Path directory) {
-    return CastellanProcess.kafka(
+    return CastellanProcessLauncher.kafka(
         directory.resolve("kafka"), port, "127.0.0.1:" + zooKeeperPort, BROKER_CONFIG);
   }
 
@@ -146,8 +146,8 @@ class KafkaStreamsExactlyOnceTest {
       // with the streams protocol, the broker sets it
       config.add("session.timeout.ms=6000");
     }
-    Path file = ApacheServers.write(directory.resolve("application.properties"), config);
-    return ApacheServers.startProgram(
+    Path file = ApacheServerLauncher.write(directory.resolve("application.properties"), config);
+    return ApacheServerLauncher.startProgram(
         application.release,
         WordCountStreamsApp.class,
         List.of(INPUT, OUTPUT, file.toString()),
@@ -157,12 +157,12 @@ class KafkaStreamsExactlyOnceTest {
   /**
    * Writes records that each contain the word "value" and one of {@link #RECORDS} distinct numbers.
    */
-  private void write(KafkaSetupClient testClient) {
+  private void write(KafkaTestSetupClient testClient) {
     testClient.write(bootstrap, INPUT, RECORDS);
   }
 
-  private String awaitCounts(KafkaSetupClient testClient, int count) {
-    return testClient.run(ListWordCounts.class, bootstrap, OUTPUT, String.valueOf(count));
+  private String awaitCounts(KafkaTestSetupClient testClient, int count) {
+    return testClient.run(PrintStreamsWordCounts.class, bootstrap, OUTPUT, String.valueOf(count));
   }
 
   private static void assertCountedOnce(String lines) {

@@ -4,7 +4,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ProcessLeakCheck.class)
 class KafkaToolsParityTest {
   private static final TempWorkspace WORKSPACE = new TempWorkspace("tools");
-  private static final List<ZkAndBroker> PAIRS = new ArrayList<>();
+  private static final List<ZkAndBrokerProcesses> PAIRS = new ArrayList<>();
 
   @BeforeAll
   static void startBoth() {
@@ -28,19 +28,19 @@ class KafkaToolsParityTest {
     // covered.
     ApacheRelease apacheRelease =
         CompatibilityMatrix.isFull() ? ApacheRelease.KAFKA_3_9_2 : ApacheRelease.KAFKA_3_4_1;
-    PAIRS.add(ZkAndBroker.apache(apacheRelease, WORKSPACE.directory("apache"), List.of()));
-    PAIRS.add(ZkAndBroker.castellan(WORKSPACE.directory("castellan"), List.of()));
+    PAIRS.add(ZkAndBrokerProcesses.apache(apacheRelease, WORKSPACE.directory("apache"), List.of()));
+    PAIRS.add(ZkAndBrokerProcesses.castellan(WORKSPACE.directory("castellan"), List.of()));
   }
 
   @AfterAll
   static void stopBoth() {
-    PAIRS.forEach(ZkAndBroker::close);
+    PAIRS.forEach(ZkAndBrokerProcesses::close);
     WORKSPACE.close();
   }
 
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.ApacheRelease#kafka")
   void toolOutputMatchesApacheKafka(ApacheRelease release) {
-    ToolTranscriptSession.compare(release, PAIRS, BasicToolsScript::run);
+    KafkaCliTranscriptRecorder.compare(release, PAIRS, BasicKafkaCliScenario::run);
   }
 }

@@ -5,15 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.DumpZnodes;
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -109,13 +109,16 @@ class KafkaZnodeLayoutParityTest {
     int port = PortAllocator.free();
     String connect = "127.0.0.1:" + port;
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedCluster cluster = new MixedCluster(directory, connect, BROKER_CONFIG, APACHE_RELEASE);
-        ToolRunner reader = ToolRunner.withTestClients(APACHE_RELEASE)) {
+            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
+                directory, connect, BROKER_CONFIG, APACHE_RELEASE);
+        ApacheCliToolRunner reader = ApacheCliToolRunner.withTestClients(APACHE_RELEASE)) {
       start(cluster, 0, apache);
       start(cluster, 1, apache);
       runWorkload(cluster, apache);
-      ToolRun dump = reader.run(DumpZnodes.class.getName(), List.of(connect), List.of(), false);
+      CliToolResult dump =
+          reader.run(DumpZnodes.class.getName(), List.of(connect), List.of(), false);
       assertEquals(0, dump.exitCode(), dump::toString);
       cluster.broker(1).stop();
       cluster.broker(0).stop();
@@ -124,7 +127,7 @@ class KafkaZnodeLayoutParityTest {
     }
   }
 
-  private static void start(MixedCluster cluster, int id, boolean apache) {
+  private static void start(MixedApacheCastellanKafkaCluster cluster, int id, boolean apache) {
     if (apache) {
       cluster.startApache(id, APACHE_RELEASE);
     } else {
@@ -133,21 +136,22 @@ class KafkaZnodeLayoutParityTest {
   }
 
   /** Performs every operation that writes to ZooKeeper and needs no authorizer. */
-  private static void runWorkload(MixedCluster cluster, boolean apache) throws IOException {
+  private static void runWorkload(MixedApacheCastellanKafkaCluster cluster, boolean apache)
+      throws IOException {
     for (String topic : List.of("kept", "moved", "gone")) {
       cluster.run(
           0,
-          ApacheTool.TOPICS,
+          ApacheCliTool.TOPICS,
           "--create --config retention.ms=3600000 --replica-assignment 0:1,1:0 --topic " + topic);
     }
     cluster.run(
         0,
-        ApacheTool.TOPICS,
+        ApacheCliTool.TOPICS,
         "--alter --partitions 3 --replica-assignment 0:1,1:0,1:0 --topic kept");
-    cluster.run(1, ApacheTool.CONSOLE_PRODUCER, List.of("one", "two"), "--topic kept");
+    cluster.run(1, ApacheCliTool.CONSOLE_PRODUCER, List.of("one", "two"), "--topic kept");
     cluster.run(
         1,
-        ApacheTool.CONSOLE_CONSUMER,
+        ApacheCliTool.CONSOLE_CONSUMER,
         "--topic kept --group g --from-beginning --timeout-ms 20000 --max-messages 2");
     for (String entity :
         List.of(
@@ -160,18 +164,19 @@ class KafkaZnodeLayoutParityTest {
             "--entity-type users --entity-name u --entity-type clients --entity-name c"
                 + " --add-config producer_byte_rate=1000000",
             "--entity-type ips --entity-name 10.1.1.1 --add-config connection_creation_rate=100")) {
-      cluster.run(0, ApacheTool.CONFIGS, "--alter " + entity);
+      cluster.run(0, ApacheCliTool.CONFIGS, "--alter " + entity);
     }
     cluster.run(
         0,
-        ApacheTool.CONFIGS,
+        ApacheCliTool.CONFIGS,
         "--alter --entity-type clients --entity-name c* --delete-config request_percentage");
     reassign(cluster);
     cluster.broker(1).stop();
     start(cluster, 1, apache);
     cluster.awaitInSync("kept", 2, 3);
-    cluster.run(0, ApacheTool.LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
-    cluster.run(0, ApacheTool.TOPICS, "--delete --topic gone");
+    cluster.run(
+        0, ApacheCliTool.LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
+    cluster.run(0, ApacheCliTool.TOPICS, "--delete --topic gone");
     Await.until(
         "the topic to be deleted",
         TIMEOUT,
@@ -189,20 +194,23 @@ class KafkaZnodeLayoutParityTest {
   }
 
   /** Reassigns one partition away from a broker and reorders the replicas of another. */
-  private static void reassign(MixedCluster cluster) throws IOException {
+  private static void reassign(MixedApacheCastellanKafkaCluster cluster) throws IOException {
     Path file = cluster.directory(0).resolve("plan.json");
     Files.writeString(
         file,
         "{\"version\":1,\"partitions\":["
             + "{\"topic\":\"moved\",\"partition\":0,\"replicas\":[1]},"
             + "{\"topic\":\"moved\",\"partition\":1,\"replicas\":[0,1]}]}");
-    cluster.run(0, ApacheTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
+    cluster.run(0, ApacheCliTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
     Await.until(
         "the reassignment to complete",
         TIMEOUT,
         () ->
             !cluster
-                .run(0, ApacheTool.REASSIGN_PARTITIONS, "--verify --reassignment-json-file " + file)
+                .run(
+                    0,
+                    ApacheCliTool.REASSIGN_PARTITIONS,
+                    "--verify --reassignment-json-file " + file)
                 .contains("still in progress"));
   }
 }

@@ -3,18 +3,18 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.EmbeddedKdc;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -72,14 +72,14 @@ class KerberizedClusterTest {
                       broker,
                       kdc.createJaasLogin("alice")));
       List<String> options = List.of(kdc.jvmOption(), "-Djava.security.auth.login.config=" + jaas);
-      List<String> jvm = new ArrayList<>(JavaCommand.LIGHTWEIGHT_OPTIONS);
+      List<String> jvm = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
       jvm.addAll(options);
       int client = PortAllocator.free();
       String connect = "localhost:" + client;
       int first = PortAllocator.free();
       int second = PortAllocator.free();
       try (ServerProcess zooKeeper =
-              ApacheServers.zooKeeper(
+              ApacheServerLauncher.zooKeeper(
                   ApacheRelease.ZOOKEEPER_3_9_6,
                   Files.createDirectory(directory.resolve("zk")),
                   client,
@@ -90,14 +90,14 @@ class KerberizedClusterTest {
                       "kerberos.removeRealmFromPrincipal=true"),
                   jvm);
           ServerProcess castellan =
-              CastellanProcess.kafka(
+              CastellanProcessLauncher.kafka(
                   Files.createDirectory(directory.resolve("castellan")),
                   first,
                   connect,
                   brokerConfig(0, first),
                   jvm);
           ServerProcess apache =
-              ApacheServers.kafka(
+              ApacheServerLauncher.kafka(
                   ApacheRelease.KAFKA_3_4_1,
                   Files.createDirectory(directory.resolve("apache")),
                   second,
@@ -109,8 +109,9 @@ class KerberizedClusterTest {
                 ApacheRelease.KAFKA_3_9_2,
                 ApacheRelease.KAFKA_0_10_2_2,
                 ApacheRelease.KAFKA_0_9_0_1)) {
-          try (ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_3_9_2);
-              ToolRunner clients = new ToolRunner(release).withJvmOptions(options)) {
+          try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2);
+              ApacheCliToolRunner clients =
+                  new ApacheCliToolRunner(release).withJvmOptions(options)) {
             produceAndConsume(directory, tools, clients, "127.0.0.1:" + first);
           }
         }
@@ -120,7 +121,10 @@ class KerberizedClusterTest {
   }
 
   private static void produceAndConsume(
-      Path directory, ToolRunner tools, ToolRunner clients, String plaintextBootstrap)
+      Path directory,
+      ApacheCliToolRunner tools,
+      ApacheCliToolRunner clients,
+      String plaintextBootstrap)
       throws Exception {
     String topic = clients.release().id();
     Path config =
@@ -133,7 +137,7 @@ class KerberizedClusterTest {
             """);
     run(
         tools,
-        ApacheTool.TOPICS,
+        ApacheCliTool.TOPICS,
         "--bootstrap-server",
         plaintextBootstrap,
         "--create",
@@ -147,7 +151,7 @@ class KerberizedClusterTest {
         () ->
             run(
                     tools,
-                    ApacheTool.TOPICS,
+                    ApacheCliTool.TOPICS,
                     "--bootstrap-server",
                     plaintextBootstrap,
                     "--describe",
@@ -155,9 +159,9 @@ class KerberizedClusterTest {
                     topic)
                 .out()
                 .matches("(?s).*Isr: 0,1.*Isr: 1,0.*"));
-    ToolRun produced =
+    CliToolResult produced =
         clients.runWithInput(
-            ApacheTool.CONSOLE_PRODUCER,
+            ApacheCliTool.CONSOLE_PRODUCER,
             MESSAGES,
             "--broker-list",
             "localhost:" + port(0),
@@ -184,12 +188,14 @@ class KerberizedClusterTest {
       consumerArguments.add("--new-consumer");
     }
     String consumed =
-        run(clients, ApacheTool.CONSOLE_CONSUMER, consumerArguments.toArray(String[]::new)).out();
+        run(clients, ApacheCliTool.CONSOLE_CONSUMER, consumerArguments.toArray(String[]::new))
+            .out();
     assertEquals(MESSAGES.stream().sorted().toList(), consumed.lines().sorted().toList(), consumed);
   }
 
-  private static ToolRun run(ToolRunner tools, ApacheTool tool, String... arguments) {
-    ToolRun run = tools.run(tool, arguments);
+  private static CliToolResult run(
+      ApacheCliToolRunner tools, ApacheCliTool tool, String... arguments) {
+    CliToolResult run = tools.run(tool, arguments);
     assertEquals(0, run.exitCode(), run::toString);
     return run;
   }

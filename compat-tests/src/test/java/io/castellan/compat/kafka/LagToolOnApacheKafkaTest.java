@@ -2,13 +2,13 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -28,15 +28,16 @@ class LagToolOnApacheKafkaTest {
   @ParameterizedTest
   @MethodSource("releases")
   void reportsConsumerGroupLag(ApacheRelease release, @TempDir Path directory) {
-    try (ZkAndBroker apache = ZkAndBroker.apache(release, directory, List.of());
-        KafkaSetupClient testClient = new KafkaSetupClient()) {
+    try (ZkAndBrokerProcesses apache = ZkAndBrokerProcesses.apache(release, directory, List.of());
+        KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
       testClient.createTopic(apache.bootstrap(), "t", 1);
       testClient.write(apache.bootstrap(), "t", 10);
       testClient.run(
-          ApacheTool.CONSUMER_GROUPS,
+          ApacheCliTool.CONSUMER_GROUPS,
           apache.bootstrap(),
           "--reset-offsets --topic t --execute --group slow --to-offset 2");
-      ToolRun lag = CastellanProcess.tool("lag", "--bootstrap-server", apache.bootstrap());
+      CliToolResult lag =
+          CastellanProcessLauncher.tool("lag", "--bootstrap-server", apache.bootstrap());
       assertEquals(0, lag.exitCode(), lag::toString);
       assertEquals(
           List.of("GROUP TOPIC LAG", "slow t 8"),

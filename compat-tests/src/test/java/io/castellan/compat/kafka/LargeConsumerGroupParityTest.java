@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
@@ -38,15 +38,15 @@ class LargeConsumerGroupParityTest {
     try (TempWorkspace workspace = new TempWorkspace("crowd")) {
       Durations castellan;
       Durations apache;
-      try (ZkAndBroker servers =
-          ZkAndBroker.castellan(workspace.directory("castellan"), List.of())) {
+      try (ZkAndBrokerProcesses servers =
+          ZkAndBrokerProcesses.castellan(workspace.directory("castellan"), List.of())) {
         castellan = measure(servers);
       }
-      try (ZkAndBroker servers =
-          ZkAndBroker.kraft(
+      try (ZkAndBrokerProcesses servers =
+          ZkAndBrokerProcesses.kraft(
               ApacheRelease.KAFKA_4_4_0,
               workspace.directory("apache"),
-              JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+              JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
         apache = measure(servers);
       }
       log.info(
@@ -64,7 +64,7 @@ class LargeConsumerGroupParityTest {
     }
   }
 
-  private static Durations measure(ZkAndBroker servers) throws Exception {
+  private static Durations measure(ZkAndBrokerProcesses servers) throws Exception {
     try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
       ConsumerGroupHeartbeatParityTest.createTopic(session, "t", PARTITIONS);
       Await.until(

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ScriptInstallation;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -49,7 +49,7 @@ class LocalClusterScriptTest {
   @Test
   void clusterKeepsRecordsAcrossRestart(@TempDir Path directory) throws Exception {
     int offset = PortAllocator.offset(PORTS);
-    ScriptInstallation installation = ScriptInstallation.create(directory);
+    BinScriptsFixture installation = BinScriptsFixture.create(directory);
     String bootstrap =
         IntStream.range(BROKER + offset, BROKER + offset + 3)
             .mapToObj(port -> "127.0.0.1:" + port)
@@ -80,7 +80,7 @@ class LocalClusterScriptTest {
   @Test
   void ensembleKeepsZnodesAcrossRestart(@TempDir Path directory) throws Exception {
     int offset = PortAllocator.offset(PORTS);
-    ScriptInstallation installation = ScriptInstallation.create(directory);
+    BinScriptsFixture installation = BinScriptsFixture.create(directory);
     try (ScriptProcess servers = new ScriptProcess(installation, directory, "ensemble", offset)) {
       servers.await(ReadinessProbe.zooKeeper(ZOOKEEPER + offset)::isReady);
       assertEquals(0, createOrReadZnode(ZOOKEEPER + offset, true));
@@ -100,12 +100,12 @@ class LocalClusterScriptTest {
           session
               .exchange(
                   create
-                      ? RawZkRequests.create("/kept", "x")
-                      : RawZkRequests.read(3, "/kept", false))
+                      ? RawZkRequestFactory.create("/kept", "x")
+                      : RawZkRequestFactory.read(3, "/kept", false))
               .responses()
               .get(0)
               .error();
-      session.exchange(RawZkRequests.closeSession());
+      session.exchange(RawZkRequestFactory.closeSession());
       return error;
     }
   }
@@ -130,7 +130,7 @@ class LocalClusterScriptTest {
     private final Path output;
     private final Thread shutdownHook = new Thread(this::close, "end-servers");
 
-    ScriptProcess(ScriptInstallation installation, Path directory, String kind, int offset)
+    ScriptProcess(BinScriptsFixture installation, Path directory, String kind, int offset)
         throws IOException {
       output = directory.resolve("script.out");
       ProcessBuilder builder =

@@ -3,16 +3,16 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.client.LogDirFailureScenario;
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,13 +41,17 @@ class LogDirFailureParityTest {
   @Test
   void servesSameTopicsAsApacheKafka(@TempDir Path root) throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
-    try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
+    try (ApacheCliToolRunner client =
+        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
       List<String> expected =
-          runScenario(client, ZkAndBroker::apache, Files.createDirectory(root.resolve("apache")));
+          runScenario(
+              client, ZkAndBrokerProcesses::apache, Files.createDirectory(root.resolve("apache")));
       assertEquals(
           expected,
           runScenario(
-              client, ZkAndBroker::castellan, Files.createDirectory(root.resolve("castellan"))));
+              client,
+              ZkAndBrokerProcesses::castellan,
+              Files.createDirectory(root.resolve("castellan"))));
       List<String> both = List.of("written [one, two]", "one: 0 one", "two: 0 two");
       List<String> one = List.of("written [one]", "one: 0 one");
       assertEquals(Stream.of(both, one, one, both).flatMap(List::stream).toList(), expected);
@@ -68,9 +72,9 @@ class LogDirFailureParityTest {
     String dirs = "log.dirs=" + a + "," + b;
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(root, port, "minSessionTimeout=1000");
-        MixedCluster cluster =
-            new MixedCluster(
+            CastellanProcessLauncher.zooKeeper(root, port, "minSessionTimeout=1000");
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
                 root,
                 "127.0.0.1:" + port,
                 List.of("auto.leader.rebalance.enable=false"),
@@ -83,7 +87,7 @@ class LogDirFailureParityTest {
           castellanIsController
               ? cluster.startApache(1, ApacheRelease.KAFKA_3_4_1, dirs)
               : cluster.startCastellan(1, dirs);
-      cluster.run(0, ApacheTool.TOPICS, "--create --topic t --replica-assignment 1:0,1:0");
+      cluster.run(0, ApacheCliTool.TOPICS, "--create --topic t --replica-assignment 1:0,1:0");
       produce(cluster);
       controller.expectLogError(EXPECTED_LOG_ERRORS);
       other.expectLogError(EXPECTED_LOG_ERRORS);
@@ -107,16 +111,18 @@ class LogDirFailureParityTest {
     }
   }
 
-  private static void produce(MixedCluster cluster) {
+  private static void produce(MixedApacheCastellanKafkaCluster cluster) {
     cluster.run(
         0,
-        ApacheTool.CONSOLE_PRODUCER,
+        ApacheCliTool.CONSOLE_PRODUCER,
         IntStream.range(0, 200).mapToObj(i -> "record " + i).toList(),
         "--topic t --request-required-acks all --batch-size 100");
   }
 
   private static List<String> runScenario(
-      ToolRunner client, BiFunction<Path, List<String>, ZkAndBroker> start, Path directory)
+      ApacheCliToolRunner client,
+      BiFunction<Path, List<String>, ZkAndBrokerProcesses> start,
+      Path directory)
       throws IOException {
     Path a = Files.createDirectory(directory.resolve("a"));
     Path b = Files.createDirectory(directory.resolve("b"));
@@ -124,7 +130,7 @@ class LogDirFailureParityTest {
     Path movedAside = directory.resolve("gone");
     List<String> transcript = new ArrayList<>();
     Path failing;
-    try (ZkAndBroker servers = start.apply(directory, broker)) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, broker)) {
       transcript.addAll(produceAndConsume(client, servers, 0));
       failing = Files.exists(a.resolve("two-0")) ? a : b;
       servers.kafka().expectLogError(EXPECTED_LOG_ERRORS);
@@ -132,21 +138,21 @@ class LogDirFailureParityTest {
       transcript.addAll(produceAndConsume(client, servers, 1));
     }
     Files.writeString(failing, "no directory");
-    try (ZkAndBroker servers = start.apply(directory, broker)) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, broker)) {
       servers.kafka().expectLogError(EXPECTED_LOG_ERRORS);
       transcript.addAll(produceAndConsume(client, servers, 1));
     }
     Files.delete(failing);
     Files.move(movedAside, failing);
-    try (ZkAndBroker servers = start.apply(directory, broker)) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, broker)) {
       transcript.addAll(produceAndConsume(client, servers, 0));
     }
     return transcript;
   }
 
   private static List<String> produceAndConsume(
-      ToolRunner client, ZkAndBroker servers, int failed) {
-    ToolRun run =
+      ApacheCliToolRunner client, ZkAndBrokerProcesses servers, int failed) {
+    CliToolResult run =
         client.run(
             LogDirFailureScenario.class.getName(),
             List.of(servers.bootstrap(), String.valueOf(failed)),

@@ -2,14 +2,14 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,20 +50,21 @@ class MirrorMakerTest {
   void mirrorMaker2ReplicatesInBothDirections(ApacheRelease release, @TempDir Path directory)
       throws IOException {
     Path mirrorDirectory = Files.createDirectory(directory.resolve("mirror"));
-    try (ZkAndBroker apache =
-            ZkAndBroker.apache(Files.createDirectory(directory.resolve("apache")), List.of());
-        ZkAndBroker castellan =
-            ZkAndBroker.castellan(
+    try (ZkAndBrokerProcesses apache =
+            ZkAndBrokerProcesses.apache(
+                Files.createDirectory(directory.resolve("apache")), List.of());
+        ZkAndBrokerProcesses castellan =
+            ZkAndBrokerProcesses.castellan(
                 Files.createDirectory(directory.resolve("castellan")), List.of());
-        KafkaSetupClient testClient = new KafkaSetupClient()) {
-      Map<String, ZkAndBroker> clusters =
+        KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
+      Map<String, ZkAndBrokerProcesses> clusters =
           new TreeMap<>(Map.of("apache", apache, "castellan", castellan));
-      for (ZkAndBroker cluster : clusters.values()) {
+      for (ZkAndBrokerProcesses cluster : clusters.values()) {
         testClient.createTopic(
             cluster.bootstrap(), "t", PARTITIONS, "--config", "max.message.bytes=2000000");
         testClient.write(cluster.bootstrap(), "t", RECORDS);
         testClient.run(
-            ApacheTool.CONSOLE_CONSUMER,
+            ApacheCliTool.CONSOLE_CONSUMER,
             cluster.bootstrap(),
             "--topic t --group g --from-beginning --max-messages " + RECORDS);
       }
@@ -95,12 +96,16 @@ class MirrorMakerTest {
    * Writes twice as many records as before. Half of the values are new, so they cannot be mistaken
    * for duplicates.
    */
-  private static void write(KafkaSetupClient testClient, Map<String, ZkAndBroker> clusters) {
+  private static void write(
+      KafkaTestSetupClient testClient, Map<String, ZkAndBrokerProcesses> clusters) {
     clusters.values().forEach(cluster -> testClient.write(cluster.bootstrap(), "t", 2 * RECORDS));
   }
 
   private static ServerProcess startMirrorMaker2(
-      ApacheRelease release, Path directory, ZkAndBroker apache, ZkAndBroker castellan) {
+      ApacheRelease release,
+      Path directory,
+      ZkAndBrokerProcesses apache,
+      ZkAndBrokerProcesses castellan) {
     List<String> lines =
         new ArrayList<>(
             List.of(
@@ -131,16 +136,19 @@ class MirrorMakerTest {
             "emit.heartbeats")) {
       lines.add(task + ".interval.seconds=1");
     }
-    return ApacheServers.startProgram(
+    return ApacheServerLauncher.startProgram(
         release,
         "org.apache.kafka.connect.mirror.MirrorMaker",
-        List.of(ApacheServers.write(directory.resolve("mm2.properties"), lines).toString()),
+        List.of(ApacheServerLauncher.write(directory.resolve("mm2.properties"), lines).toString()),
         directory,
         () -> true);
   }
 
   private static void awaitCopies(
-      KafkaSetupClient testClient, ZkAndBroker apache, ZkAndBroker castellan, int times) {
+      KafkaTestSetupClient testClient,
+      ZkAndBrokerProcesses apache,
+      ZkAndBrokerProcesses castellan,
+      int times) {
     awaitCopy(testClient, apache, "t", castellan, "apache.t", times);
     awaitCopy(testClient, castellan, "t", apache, "castellan.t", times);
   }
@@ -150,10 +158,10 @@ class MirrorMakerTest {
    * may have duplicated some.
    */
   private static void awaitCopy(
-      KafkaSetupClient testClient,
-      ZkAndBroker from,
+      KafkaTestSetupClient testClient,
+      ZkAndBrokerProcesses from,
       String topic,
-      ZkAndBroker to,
+      ZkAndBrokerProcesses to,
       String copy,
       int times) {
     Map<Integer, List<String>> expected = testClient.values(from.bootstrap(), topic);
@@ -163,7 +171,7 @@ class MirrorMakerTest {
         TIMEOUT,
         () -> {
           if (!testClient
-              .run(ApacheTool.TOPICS, to.bootstrap(), "--list")
+              .run(ApacheCliTool.TOPICS, to.bootstrap(), "--list")
               .lines()
               .toList()
               .contains(copy)) {
@@ -184,22 +192,24 @@ class MirrorMakerTest {
   }
 
   /** Waits until the group has an offset for each partition of the copy. */
-  private static void awaitGroup(KafkaSetupClient testClient, ZkAndBroker cluster, String copy) {
+  private static void awaitGroup(
+      KafkaTestSetupClient testClient, ZkAndBrokerProcesses cluster, String copy) {
     Await.until(
         "offsets in " + copy,
         TIMEOUT,
         () ->
             testClient
-                    .run(ApacheTool.CONSUMER_GROUPS, cluster.bootstrap(), "--describe --group g")
+                    .run(ApacheCliTool.CONSUMER_GROUPS, cluster.bootstrap(), "--describe --group g")
                     .lines()
                     .filter(line -> line.matches("g +" + copy + " +\\d +\\d+ .*"))
                     .count()
                 == PARTITIONS);
   }
 
-  private static String config(KafkaSetupClient testClient, ZkAndBroker cluster, String topic) {
+  private static String config(
+      KafkaTestSetupClient testClient, ZkAndBrokerProcesses cluster, String topic) {
     String described =
-        testClient.run(ApacheTool.TOPICS, cluster.bootstrap(), "--describe --topic " + topic);
+        testClient.run(ApacheCliTool.TOPICS, cluster.bootstrap(), "--describe --topic " + topic);
     return Stream.of(described.split("[\\s,]+"))
         .filter(word -> word.startsWith("max.message.bytes"))
         .findFirst()
@@ -211,12 +221,13 @@ class MirrorMakerTest {
    */
   @Test
   void mirrorMaker1ReplicatesInBothDirections(@TempDir Path directory) throws IOException {
-    try (ZkAndBroker apache =
-            ZkAndBroker.apache(Files.createDirectory(directory.resolve("apache")), List.of());
-        ZkAndBroker castellan =
-            ZkAndBroker.castellan(
+    try (ZkAndBrokerProcesses apache =
+            ZkAndBrokerProcesses.apache(
+                Files.createDirectory(directory.resolve("apache")), List.of());
+        ZkAndBrokerProcesses castellan =
+            ZkAndBrokerProcesses.castellan(
                 Files.createDirectory(directory.resolve("castellan")), List.of());
-        KafkaSetupClient testClient = new KafkaSetupClient()) {
+        KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
       mirrorWithMirrorMaker1(
           testClient,
           apache,
@@ -229,23 +240,27 @@ class MirrorMakerTest {
   }
 
   private static void mirrorWithMirrorMaker1(
-      KafkaSetupClient testClient, ZkAndBroker from, ZkAndBroker to, String topic, Path directory) {
+      KafkaTestSetupClient testClient,
+      ZkAndBrokerProcesses from,
+      ZkAndBrokerProcesses to,
+      String topic,
+      Path directory) {
     testClient.createTopic(from.bootstrap(), topic, PARTITIONS);
     testClient.createTopic(to.bootstrap(), topic, 1);
     testClient.write(from.bootstrap(), topic, RECORDS);
     Path consumer =
-        ApacheServers.write(
+        ApacheServerLauncher.write(
             directory.resolve("consumer.properties"),
             List.of(
                 "bootstrap.servers=" + from.bootstrap(),
                 "group.id=mirror",
                 "auto.offset.reset=earliest"));
     Path producer =
-        ApacheServers.write(
+        ApacheServerLauncher.write(
             directory.resolve("producer.properties"),
             List.of("bootstrap.servers=" + to.bootstrap()));
     try (ServerProcess mirror =
-        ApacheServers.startProgram(
+        ApacheServerLauncher.startProgram(
             ApacheRelease.KAFKA_2_7_2,
             "kafka.tools.MirrorMaker",
             List.of(

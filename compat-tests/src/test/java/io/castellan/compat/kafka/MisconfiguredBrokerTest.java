@@ -3,9 +3,9 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -29,9 +29,10 @@ class MisconfiguredBrokerTest {
   void misconfiguredBrokerExitsWithExplanation(@TempDir Path directory) throws IOException {
     int port = PortAllocator.free();
     String connect = "127.0.0.1:" + port;
-    try (ServerProcess zooKeeper = CastellanProcess.zooKeeper(directory, port);
-        MixedCluster cluster =
-            new MixedCluster(directory, connect, BROKER_CONFIG, ApacheRelease.KAFKA_3_9_2)) {
+    try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port);
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
+                directory, connect, BROKER_CONFIG, ApacheRelease.KAFKA_3_9_2)) {
       cluster.startCastellan(0);
       cluster.startCastellan(1);
       cluster.createFullyReplicatedTopic("t", 2);
@@ -39,7 +40,7 @@ class MisconfiguredBrokerTest {
       assertStartupFails(
           "Cannot register broker ID 0: /brokers/ids/0 is held by ZooKeeper session 0x",
           () ->
-              CastellanProcess.kafka(
+              CastellanProcessLauncher.kafka(
                   duplicateIdDirectory,
                   PortAllocator.free(),
                   connect,
@@ -50,16 +51,16 @@ class MisconfiguredBrokerTest {
       assertStartupFails(
           "cluster.id",
           () ->
-              CastellanProcess.kafka(
+              CastellanProcessLauncher.kafka(
                   cluster.directory(1), cluster.port(1), connect + "/another", "broker.id=1"));
       assertStartupFails(
           "broker.id",
           () ->
-              CastellanProcess.kafka(
+              CastellanProcessLauncher.kafka(
                   cluster.directory(1), cluster.port(1), connect, "broker.id=2"));
       cluster.startCastellan(1);
       cluster.awaitInSync("t", 2, 2);
-      cluster.run(1, ApacheTool.TOPICS, "--delete --topic t");
+      cluster.run(1, ApacheCliTool.TOPICS, "--delete --topic t");
       cluster.broker(1).stop();
       cluster.broker(0).stop();
       zooKeeper.stop();

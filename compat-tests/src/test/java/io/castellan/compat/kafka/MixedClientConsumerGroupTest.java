@@ -5,16 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.ProduceToAllPartitions;
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -95,7 +95,7 @@ class MixedClientConsumerGroupTest {
   void groupMigratesProtocolWhileConsuming() throws Exception {
     String consumerProtocol = "group.protocol=consumer";
     try (GroupFixture group = new GroupFixture(6);
-        KafkaSetupClient testClient = new KafkaSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+        KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
       group.join(ApacheRelease.KAFKA_2_7_2, "old", 1);
       group.awaitAssigned(1);
       group.awaitType(testClient, "Classic");
@@ -144,24 +144,26 @@ class MixedClientConsumerGroupTest {
     private final int kafkaPort = PortAllocator.free();
     private final ServerProcess zooKeeper;
     private ServerProcess broker;
-    private final ConsumerProcesses consumers;
-    private final ConsumerJournals journals;
-    private final ToolRunner tools = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
+    private final ConsumerProcessLauncher consumers;
+    private final ConsumerHistoryReader journals;
+    private final ApacheCliToolRunner tools =
+        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
     private Map<Integer, Long> committed = Map.of();
     private Map<Path, Integer> before = Map.of();
 
     GroupFixture(int partitions) throws Exception {
       this.partitions = partitions;
       Path journalDirectory = Files.createDirectory(directory.resolve("journals"));
-      journals = new ConsumerJournals(journalDirectory);
+      journals = new ConsumerHistoryReader(journalDirectory);
       zooKeeper =
-          CastellanProcess.zooKeeper(
+          CastellanProcessLauncher.zooKeeper(
               Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);
       Files.createDirectory(directory.resolve("kafka"));
       broker = startBroker();
-      consumers = new ConsumerProcesses("127.0.0.1:" + kafkaPort, TOPIC, GROUP, journalDirectory);
+      consumers =
+          new ConsumerProcessLauncher("127.0.0.1:" + kafkaPort, TOPIC, GROUP, journalDirectory);
       run(
-          ApacheTool.TOPICS.mainClass(tools.release()),
+          ApacheCliTool.TOPICS.mainClass(tools.release()),
           "--bootstrap-server",
           "127.0.0.1:" + kafkaPort,
           "--create",
@@ -172,12 +174,12 @@ class MixedClientConsumerGroupTest {
     }
 
     private ServerProcess startBroker() {
-      return CastellanProcess.kafka(
+      return CastellanProcessLauncher.kafka(
           directory.resolve("kafka"), kafkaPort, "127.0.0.1:" + zooKeeperPort, BROKER_CONFIG);
     }
 
     private void run(String mainClass, String... arguments) {
-      ToolRun run = tools.run(mainClass, List.of(arguments), List.of(), false);
+      CliToolResult run = tools.run(mainClass, List.of(arguments), List.of(), false);
       assertEquals(0, run.exitCode(), run::err);
     }
 
@@ -208,12 +210,12 @@ class MixedClientConsumerGroupTest {
           () -> journals.isFullyAssigned(members, partitions));
     }
 
-    void awaitType(KafkaSetupClient testClient, String type) {
+    void awaitType(KafkaTestSetupClient testClient, String type) {
       await(
           "a group of type " + type,
           () ->
               testClient
-                  .run(ApacheTool.GROUPS, "127.0.0.1:" + kafkaPort, "--list")
+                  .run(ApacheCliTool.GROUPS, "127.0.0.1:" + kafkaPort, "--list")
                   .matches("(?s).*" + GROUP + " +" + type + " .*"));
     }
 

@@ -20,10 +20,10 @@ class OneWayNetworkPartitionTest {
 
   @Test
   void losesNoRecordsAndRestoresIsrAfterResponsesAreDropped(@TempDir Path directory) {
-    try (FaultInjectionCluster faultCluster = new FaultInjectionCluster(directory)) {
-      MixedCluster cluster = faultCluster.cluster();
+    try (FaultInjectionKafkaCluster faultCluster = new FaultInjectionKafkaCluster(directory)) {
+      MixedApacheCastellanKafkaCluster cluster = faultCluster.cluster();
       cluster.createFullyReplicatedTopic("t", PARTITIONS);
-      cluster.awaitInSync("t", FaultInjectionCluster.BROKERS, PARTITIONS);
+      cluster.awaitInSync("t", FaultInjectionKafkaCluster.BROKERS, PARTITIONS);
       try (VerifyingProducers records =
           new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
         for (int isolated : CompatibilityMatrix.isFull() ? List.of(0, 1) : List.of(0)) {
@@ -32,13 +32,15 @@ class OneWayNetworkPartitionTest {
           cluster.awaitOnlyIsrMember("t", isolated);
           records.awaitMore(100); // on the partitions that other brokers lead
           faultCluster.interBrokerProxy(isolated).restore();
-          cluster.awaitInSync("t", FaultInjectionCluster.BROKERS, PARTITIONS);
+          cluster.awaitInSync("t", FaultInjectionKafkaCluster.BROKERS, PARTITIONS);
         }
         records.stopAndVerify();
       }
       faultCluster.stopAll();
       ReplicaLogAssertions.assertReplicasIdentical(
-          IntStream.range(0, FaultInjectionCluster.BROKERS).mapToObj(cluster::directory).toList(),
+          IntStream.range(0, FaultInjectionKafkaCluster.BROKERS)
+              .mapToObj(cluster::directory)
+              .toList(),
           "t",
           PARTITIONS);
     }

@@ -55,11 +55,11 @@ final class ProduceFetchScenarios {
 
   private final RawKafkaConnection session;
   private final Map<String, Uuid> ids;
-  private final ResponsesByVersion table = new ResponsesByVersion();
+  private final ResponsesByApiVersion table = new ResponsesByApiVersion();
 
   ProduceFetchScenarios(RawKafkaConnection session) throws IOException {
     this.session = session;
-    this.ids = WireTopicCreator.create(session, TOPICS, PARTITIONS);
+    this.ids = RawProtocolTopicCreator.create(session, TOPICS, PARTITIONS);
   }
 
   /** Returns the formatted table of responses. */
@@ -141,7 +141,7 @@ final class ProduceFetchScenarios {
 
   private ProduceAttempt produce(int version, int acks, String topic, ByteBuf records) {
     return new ProduceAttempt(
-        new SinglePartitionProduce(
+        new SinglePartitionProduceRequestBuilder(
                 null,
                 acks,
                 version < 13 ? topic : "",

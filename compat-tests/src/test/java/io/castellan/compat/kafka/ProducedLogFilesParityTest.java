@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.luben.zstd.Zstd;
-import io.castellan.compat.client.WriteRecordBatches;
+import io.castellan.compat.client.ProduceDeterministicBatches;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,7 +52,7 @@ class ProducedLogFilesParityTest {
     SortedMap<String, byte[]> expected =
         write(writer, ProducedLogFilesParityTest::startApache, root.resolve("apache"));
     SortedMap<String, byte[]> found =
-        write(writer, ZkAndBroker::castellan, root.resolve("castellan"));
+        write(writer, ZkAndBrokerProcesses::castellan, root.resolve("castellan"));
     assertEquals(expected.keySet(), found.keySet());
     assertTrue(expected.size() > 20, () -> "files: " + expected.keySet());
     List<String> different = new ArrayList<>();
@@ -69,26 +69,32 @@ class ProducedLogFilesParityTest {
    * Starts Apache Kafka with Castellan's codec libraries, because compressed output differs between
    * library versions.
    */
-  private static ZkAndBroker startApache(Path directory, List<String> brokerLines) {
+  private static ZkAndBrokerProcesses startApache(Path directory, List<String> brokerLines) {
     String codecs =
         Stream.of(Snappy.class, Zstd.class, LZ4Factory.class)
             .map(
                 codecClass ->
                     codecClass.getProtectionDomain().getCodeSource().getLocation().getPath())
             .collect(Collectors.joining(File.pathSeparator));
-    List<String> jvm = new ArrayList<>(JavaCommand.LIGHTWEIGHT_OPTIONS);
+    List<String> jvm = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
     jvm.add("-Xbootclasspath/a:" + codecs);
-    return ZkAndBroker.apache(
-        ApacheRelease.KAFKA_3_4_1, directory, brokerLines, JavaCommand.LIGHTWEIGHT_OPTIONS, jvm);
+    return ZkAndBrokerProcesses.apache(
+        ApacheRelease.KAFKA_3_4_1,
+        directory,
+        brokerLines,
+        JavaCommandBuilder.LIGHTWEIGHT_OPTIONS,
+        jvm);
   }
 
   private static SortedMap<String, byte[]> write(
-      ApacheRelease writer, BiFunction<Path, List<String>, ZkAndBroker> start, Path directory)
+      ApacheRelease writer,
+      BiFunction<Path, List<String>, ZkAndBrokerProcesses> start,
+      Path directory)
       throws Exception {
     Files.createDirectory(directory);
     List<String> codecs = writer.isAtLeast(2, 1) ? CODECS : CODECS.subList(0, 4);
-    try (ZkAndBroker servers = start.apply(directory, List.of());
-        ToolRunner client = ToolRunner.withTestClients(writer)) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, List.of());
+        ApacheCliToolRunner client = ApacheCliToolRunner.withTestClients(writer)) {
       List<String> arguments =
           new ArrayList<>(List.of(servers.bootstrap(), "r", String.valueOf(TIMESTAMP)));
       List<NewTopic> topics = new ArrayList<>();
@@ -103,7 +109,8 @@ class ProducedLogFilesParityTest {
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers.bootstrap()))) {
         admin.createTopics(topics).all().get(60, TimeUnit.SECONDS);
       }
-      ToolRun run = client.run(WriteRecordBatches.class.getName(), arguments, List.of(), false);
+      CliToolResult run =
+          client.run(ProduceDeterministicBatches.class.getName(), arguments, List.of(), false);
       assertEquals(0, run.exitCode(), run::err);
     }
     return files(directory.resolve("kafka/logs"));

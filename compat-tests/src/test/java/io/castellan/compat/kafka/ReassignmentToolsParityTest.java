@@ -1,14 +1,14 @@
 package io.castellan.compat.kafka;
 
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.TranscriptAssertions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -36,7 +36,7 @@ class ReassignmentToolsParityTest {
 
   @Test
   void reassignmentsAndElectionsMatchApacheKafka() {
-    TranscriptAssertions.assertEqual("$ ", runScenario(true), runScenario(false));
+    CliTranscriptAssertions.assertEqual("$ ", runScenario(true), runScenario(false));
   }
 
   private static String runScenario(boolean useApache) {
@@ -45,10 +45,10 @@ class ReassignmentToolsParityTest {
     String connect = "127.0.0.1:" + port;
     try (TempWorkspace workspace = new TempWorkspace("replicas");
         ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(
+            CastellanProcessLauncher.zooKeeper(
                 workspace.directory("zookeeper"), port, "minSessionTimeout=1000");
-        MixedCluster cluster =
-            new MixedCluster(
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
                 workspace.directory("brokers"),
                 connect,
                 BROKER_CONFIG,
@@ -57,16 +57,16 @@ class ReassignmentToolsParityTest {
         start(cluster, id, useApache);
       }
       for (ApacheRelease release : RELEASES) {
-        try (ToolRunner tools = new ToolRunner(release)) {
-          ToolTranscriptSession session =
-              new ToolTranscriptSession(tools, cluster.bootstrap(), connect);
-          ReassignmentToolsScript.run(session, workspace.directory("files"));
+        try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
+          KafkaCliTranscriptRecorder session =
+              new KafkaCliTranscriptRecorder(tools, cluster.bootstrap(), connect);
+          ReassignmentCliScenario.run(session, workspace.directory("files"));
           transcripts.append(session.transcript());
         }
       }
-      try (ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_3_9_2)) {
-        ToolTranscriptSession session =
-            new ToolTranscriptSession(tools, "127.0.0.1:" + cluster.port(0), connect);
+      try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
+        KafkaCliTranscriptRecorder session =
+            new KafkaCliTranscriptRecorder(tools, "127.0.0.1:" + cluster.port(0), connect);
         runUncleanElection(session, cluster, useApache);
         transcripts.append(session.transcript());
       }
@@ -78,7 +78,8 @@ class ReassignmentToolsParityTest {
     return transcripts.toString();
   }
 
-  private static ServerProcess start(MixedCluster cluster, int id, boolean useApache) {
+  private static ServerProcess start(
+      MixedApacheCastellanKafkaCluster cluster, int id, boolean useApache) {
     return useApache
         ? cluster.startApache(id, ApacheRelease.KAFKA_3_9_2)
         : cluster.startCastellan(id);
@@ -86,30 +87,32 @@ class ReassignmentToolsParityTest {
 
   /** Kills the last in-sync replica and runs an unclean election for the other one. */
   private static void runUncleanElection(
-      ToolTranscriptSession session, MixedCluster cluster, boolean useApache) {
+      KafkaCliTranscriptRecorder session,
+      MixedApacheCastellanKafkaCluster cluster,
+      boolean useApache) {
     String topic = " --topic lost";
     String unclean = "--election-type unclean --partition 0" + topic;
-    session.run(ApacheTool.TOPICS, "--create --replica-assignment 1:2" + topic);
+    session.run(ApacheCliTool.TOPICS, "--create --replica-assignment 1:2" + topic);
     session.produce(
         List.of("on both"), "--bootstrap-server", "--request-required-acks all" + topic);
     cluster.broker(2).stop();
     cluster.awaitOnlyIsrMember("lost", 1);
     session.produce(List.of("on one"), "--bootstrap-server", topic.strip());
     cluster.broker(1).kill();
-    session.await(ApacheTool.TOPICS, "--describe" + topic, "Leader: none");
-    session.run(ApacheTool.LEADER_ELECTION, unclean);
+    session.await(ApacheCliTool.TOPICS, "--describe" + topic, "Leader: none");
+    session.run(ApacheCliTool.LEADER_ELECTION, unclean);
     start(cluster, 2, useApache);
-    session.run(ApacheTool.TOPICS, "--describe" + topic);
-    session.run(ApacheTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
-    session.run(ApacheTool.LEADER_ELECTION, unclean);
-    session.run(ApacheTool.TOPICS, "--describe" + topic);
+    session.run(ApacheCliTool.TOPICS, "--describe" + topic);
+    session.run(ApacheCliTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
+    session.run(ApacheCliTool.LEADER_ELECTION, unclean);
+    session.run(ApacheCliTool.TOPICS, "--describe" + topic);
     session.produce(List.of("later"), "--bootstrap-server", topic.strip());
     start(cluster, 1, useApache).expectLogError("Truncating committed records");
     cluster.awaitInSync("lost", 2, 1);
-    session.run(ApacheTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
-    session.run(ApacheTool.TOPICS, "--describe" + topic);
+    session.run(ApacheCliTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
+    session.run(ApacheCliTool.TOPICS, "--describe" + topic);
     session.run(
-        ApacheTool.CONSOLE_CONSUMER,
+        ApacheCliTool.CONSOLE_CONSUMER,
         "--from-beginning --timeout-ms 20000 --max-messages 2" + topic);
   }
 }

@@ -2,9 +2,9 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -66,14 +66,15 @@ class ReplicaInApacheClusterTest {
     lines.add("inter.broker.protocol.version=" + apacheBrokers.protocol);
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedCluster cluster =
-            new MixedCluster(directory, "127.0.0.1:" + port, lines, apacheRelease)) {
+            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
+                directory, "127.0.0.1:" + port, lines, apacheRelease)) {
       ServerProcess controller = cluster.startApache(0, apacheRelease);
       ServerProcess other = cluster.startApache(1, apacheRelease);
       ServerProcess castellan = cluster.startCastellan(2);
       cluster.run(
-          0, ApacheTool.TOPICS, "--create --topic t --replica-assignment 1:2:0,1:2:0,0:2:1");
+          0, ApacheCliTool.TOPICS, "--create --topic t --replica-assignment 1:2:0,1:2:0,0:2:1");
       produce(cluster, 0, 1);
       cluster.awaitDescribed(2, "t", "Leader: 1", "Leader: 1", "Leader: 0");
 
@@ -100,20 +101,20 @@ class ReplicaInApacheClusterTest {
     }
   }
 
-  private static void produce(MixedCluster cluster, int broker, int round) {
+  private static void produce(MixedApacheCastellanKafkaCluster cluster, int broker, int round) {
     cluster.run(
         broker,
-        ApacheTool.CONSOLE_PRODUCER,
+        ApacheCliTool.CONSOLE_PRODUCER,
         IntStream.range(0, BATCH).mapToObj(i -> "round " + round + " record " + i).toList(),
         "--topic t --request-required-acks all --max-partition-memory-bytes 500");
   }
 
   /** Consumes the topic and returns the number of distinct records. */
-  private static long consume(MixedCluster cluster, int broker, int count) {
+  private static long consume(MixedApacheCastellanKafkaCluster cluster, int broker, int count) {
     return cluster
         .run(
             broker,
-            ApacheTool.CONSOLE_CONSUMER,
+            ApacheCliTool.CONSOLE_CONSUMER,
             "--topic t --from-beginning --timeout-ms 20000 --max-messages " + count)
         .lines()
         .distinct()

@@ -4,18 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,7 +84,7 @@ class SaslSslMixedClusterTest {
     int second = PortAllocator.free();
     String connect = "localhost:" + tls;
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(
+            CastellanProcessLauncher.zooKeeper(
                 Files.createDirectory(directory.resolve("zk")),
                 PortAllocator.free(),
                 "secureClientPort=" + tls,
@@ -93,39 +93,42 @@ class SaslSslMixedClusterTest {
                 "ssl.trustStore.location=" + trust,
                 "ssl.trustStore.password=" + SelfSignedKeyStore.PASSWORD);
         ServerProcess castellan =
-            CastellanProcess.kafka(
+            CastellanProcessLauncher.kafka(
                 Files.createDirectory(directory.resolve("castellan")),
                 first,
                 connect,
                 brokerConfig(0, first, certificate, trust).toArray(String[]::new));
         ServerProcess apache =
-            ApacheServers.kafka(
+            ApacheServerLauncher.kafka(
                 ApacheRelease.KAFKA_3_4_1,
                 Files.createDirectory(directory.resolve("apache")),
                 second,
                 connect,
                 brokerConfig(1, second, certificate, trust),
-                JavaCommand.LIGHTWEIGHT_OPTIONS);
-        ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_3_9_2)) {
+                JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+        ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
       String bootstrap = "--bootstrap-server 127.0.0.1:" + first;
-      run(tools, ApacheTool.TOPICS, bootstrap + " --create --topic t --replica-assignment 0:1,1:0");
+      run(
+          tools,
+          ApacheCliTool.TOPICS,
+          bootstrap + " --create --topic t --replica-assignment 0:1,1:0");
       Await.until(
           "both replicas to be in sync",
           Duration.ofSeconds(60),
           () ->
               // The tool may contact either broker, and one may not know the topic yet.
               tools
-                  .run(ApacheTool.TOPICS, (bootstrap + " --describe --topic t").split(" "))
+                  .run(ApacheCliTool.TOPICS, (bootstrap + " --describe --topic t").split(" "))
                   .out()
                   .matches("(?s).*Isr: 0,1.*Isr: 1,0.*"));
-      ToolRun produced =
+      CliToolResult produced =
           tools.runWithInput(
-              ApacheTool.CONSOLE_PRODUCER, MESSAGES, (bootstrap + " --topic t").split(" "));
+              ApacheCliTool.CONSOLE_PRODUCER, MESSAGES, (bootstrap + " --topic t").split(" "));
       assertEquals(0, produced.exitCode(), produced::toString);
       String consumed =
           run(
                   tools,
-                  ApacheTool.CONSOLE_CONSUMER,
+                  ApacheCliTool.CONSOLE_CONSUMER,
                   "--bootstrap-server 127.0.0.1:"
                       + second
                       + " --topic t --from-beginning --max-messages 3 --timeout-ms 20000")
@@ -137,8 +140,9 @@ class SaslSslMixedClusterTest {
     }
   }
 
-  private static ToolRun run(ToolRunner tools, ApacheTool tool, String arguments) {
-    ToolRun run = tools.run(tool, arguments.split(" "));
+  private static CliToolResult run(
+      ApacheCliToolRunner tools, ApacheCliTool tool, String arguments) {
+    CliToolResult run = tools.run(tool, arguments.split(" "));
     assertEquals(0, run.exitCode(), run::toString);
     return run;
   }

@@ -3,13 +3,13 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.SchemaRegistryLikeClient;
+import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -59,7 +59,7 @@ class SchemaRegistryPatternTest {
   @Test
   void noEntryIsLostAcrossWriterAndBrokerFailures() throws Exception {
     ServerProcess server = startServer();
-    try (KafkaSetupClient testClient = new KafkaSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+    try (KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
       testClient.createTopic(bootstrap, "register", 1, "--config cleanup.policy=compact");
       ServerProcess first = startWriter("a", 0);
       startWriter("b", 1);
@@ -72,7 +72,7 @@ class SchemaRegistryPatternTest {
       startWriter("a", 2); // the preferred writer
       awaitEntries(2);
       String groups =
-          testClient.run(ApacheTool.GROUPS, bootstrap, "--list").replaceAll("\\s+", " ");
+          testClient.run(ApacheCliTool.GROUPS, bootstrap, "--list").replaceAll("\\s+", " ");
       assertTrue(groups.contains(" keepers Classic sr "), groups);
       writers.forEach(ServerProcess::kill);
       Map<String, Integer> written = new HashMap<>();
@@ -101,18 +101,18 @@ class SchemaRegistryPatternTest {
     latestBySubject.merge(fields[0], Integer.parseInt(fields[1]), Math::max);
   }
 
-  private List<String> stored(KafkaSetupClient testClient) {
+  private List<String> stored(KafkaTestSetupClient testClient) {
     return testClient.values(bootstrap, "register").getOrDefault(0, List.of());
   }
 
   private ServerProcess startServer() {
-    return CastellanProcess.combined(
-        directory, zooKeeperPort, kafkaPort, BROKER_CONFIG, JavaCommand.LIGHTWEIGHT_OPTIONS);
+    return CastellanProcessLauncher.combined(
+        directory, zooKeeperPort, kafkaPort, BROKER_CONFIG, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   }
 
   private ServerProcess startWriter(String name, int number) throws IOException {
     ServerProcess writer =
-        ApacheServers.startProgram(
+        ApacheServerLauncher.startProgram(
             ApacheRelease.KAFKA_4_4_0,
             SchemaRegistryLikeClient.class,
             List.of(bootstrap, "register", "keepers", name, journal(number).toString()),

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.ShareConsumeUntilKilled;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -30,9 +30,9 @@ class ShareGroupBrokerCrashTest {
   void shareGroupResumesAfterBrokerCrash(@TempDir Path directory) throws Exception {
     Path data = Files.createDirectory(directory.resolve("kafka"));
     try (ServerProcess zooKeeper =
-            CastellanProcess.zooKeeper(
+            CastellanProcessLauncher.zooKeeper(
                 Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);
-        KafkaSetupClient testClient = new KafkaSetupClient(ApacheRelease.KAFKA_4_4_0);
+        KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0);
         ServerProcess first = start(data)) {
       CompletableFuture<String> result =
           CompletableFuture.supplyAsync(
@@ -57,7 +57,7 @@ class ShareGroupBrokerCrashTest {
   }
 
   private ServerProcess start(Path data) {
-    return CastellanProcess.kafka(
+    return CastellanProcessLauncher.kafka(
         data,
         port,
         "127.0.0.1:" + zooKeeperPort,

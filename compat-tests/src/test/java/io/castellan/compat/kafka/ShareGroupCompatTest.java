@@ -4,17 +4,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.ShareGroupScenario;
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.ApacheTool;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.ApacheServerLauncher;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -52,12 +52,12 @@ class ShareGroupCompatTest {
   void shareConsumersAndShareGroupToolsWork() throws Exception {
     int port = PortAllocator.free();
     try (ServerProcess server =
-        CastellanProcess.combined(
+        CastellanProcessLauncher.combined(
             directory,
             PortAllocator.free(),
             port,
             List.of(BROKER_CONFIG),
-            JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+            JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
       runScenario("127.0.0.1:" + port);
       assertTrue(server.isAlive(), server::output);
     }
@@ -68,12 +68,12 @@ class ShareGroupCompatTest {
     if (CompatibilityMatrix.isFull()) {
       int port = PortAllocator.free();
       try (ServerProcess server =
-          ApacheServers.kraft(
+          ApacheServerLauncher.kraft(
               ApacheRelease.KAFKA_4_4_0,
               Files.createDirectory(directory.resolve("apache")),
               port,
               PortAllocator.free(),
-              JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+              JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
         runScenario("127.0.0.1:" + port);
         assertTrue(server.isAlive(), server::output);
       }
@@ -81,8 +81,8 @@ class ShareGroupCompatTest {
   }
 
   private static void runScenario(String bootstrap) {
-    try (ToolRunner tools = ToolRunner.forLoad(ApacheRelease.KAFKA_4_4_0)) {
-      ToolRun clientRun =
+    try (ApacheCliToolRunner tools = ApacheCliToolRunner.forLoad(ApacheRelease.KAFKA_4_4_0)) {
+      CliToolResult clientRun =
           tools.run(
               ShareGroupScenario.class.getName(),
               List.of(bootstrap, "shared", "g"),
@@ -90,9 +90,10 @@ class ShareGroupCompatTest {
               false);
       assertEquals(EXPECTED_TRANSCRIPT, clientRun.out(), clientRun::err);
       String[] group = {"--bootstrap-server", bootstrap, "--group", "g"};
-      ToolRun reset = run(tools, group, "--reset-offsets --topic shared --to-earliest --execute");
+      CliToolResult reset =
+          run(tools, group, "--reset-offsets --topic shared --to-earliest --execute");
       assertEquals("g shared 0 0", lastRow(reset), reset::err);
-      ToolRun read = read(tools, bootstrap);
+      CliToolResult read = read(tools, bootstrap);
       assertEquals(10, read.lines().size(), read::err);
       assertEquals(
           "g shared 0", lastRow(run(tools, group, "--describe")).replaceAll(" \\d+ \\d+$", ""));
@@ -100,7 +101,7 @@ class ShareGroupCompatTest {
       // A new group with the same name has no state from the deleted one.
       String alterOptions = "--alter --entity-type groups --entity-name g --add-config ";
       tools.run(
-          ApacheTool.CONFIGS,
+          ApacheCliTool.CONFIGS,
           ("--bootstrap-server "
                   + bootstrap
                   + " "
@@ -111,9 +112,9 @@ class ShareGroupCompatTest {
     }
   }
 
-  private static ToolRun read(ToolRunner tools, String bootstrap) {
+  private static CliToolResult read(ApacheCliToolRunner tools, String bootstrap) {
     return tools.run(
-        ApacheTool.CONSOLE_SHARE_CONSUMER,
+        ApacheCliTool.CONSOLE_SHARE_CONSUMER,
         "--bootstrap-server",
         bootstrap,
         "--group",
@@ -126,14 +127,14 @@ class ShareGroupCompatTest {
         "60000");
   }
 
-  private static ToolRun run(ToolRunner tools, String[] group, String options) {
+  private static CliToolResult run(ApacheCliToolRunner tools, String[] group, String options) {
     return tools.run(
-        ApacheTool.SHARE_GROUPS,
+        ApacheCliTool.SHARE_GROUPS,
         Stream.concat(Stream.of(group), Stream.of(options.split(" ", -1))).toArray(String[]::new));
   }
 
   /** Returns the last row of a table, with single spaces between its columns. */
-  private static String lastRow(ToolRun run) {
+  private static String lastRow(CliToolResult run) {
     List<String> rows = run.lines().stream().filter(line -> !line.isBlank()).toList();
     return rows.isEmpty() ? "" : rows.get(rows.size() - 1).strip().replaceAll(" +", " ");
   }

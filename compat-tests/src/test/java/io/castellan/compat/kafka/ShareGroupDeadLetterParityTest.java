@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.compat.client.ShareDeadLetterScenario;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -62,8 +62,8 @@ class ShareGroupDeadLetterParityTest {
 
   @Test
   void undeliverableRecordsGoToDeadLetterTopic(@TempDir Path directory) {
-    try (ZkAndBroker castellan = ZkAndBroker.castellan(directory, BROKER_CONFIG);
-        KafkaSetupClient testClient = new KafkaSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+    try (ZkAndBrokerProcesses castellan = ZkAndBrokerProcesses.castellan(directory, BROKER_CONFIG);
+        KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
       assertEquals(
           EXPECTED_TRANSCRIPT + AUTO_CREATED_TRANSCRIPT,
           abbreviate(testClient.run(ShareDeadLetterScenario.class, castellan.bootstrap(), "makes")),
@@ -74,10 +74,10 @@ class ShareGroupDeadLetterParityTest {
   @Test
   void apacheKafkaProducesSameTranscript(@TempDir Path directory) {
     if (CompatibilityMatrix.isFull()) {
-      try (ZkAndBroker apache =
-              ZkAndBroker.kraft(
-                  ApacheRelease.KAFKA_4_4_0, directory, JavaCommand.LIGHTWEIGHT_OPTIONS);
-          KafkaSetupClient testClient = new KafkaSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+      try (ZkAndBrokerProcesses apache =
+              ZkAndBrokerProcesses.kraft(
+                  ApacheRelease.KAFKA_4_4_0, directory, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+          KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
         assertEquals(
             EXPECTED_TRANSCRIPT,
             abbreviate(testClient.run(ShareDeadLetterScenario.class, apache.bootstrap())));

@@ -4,12 +4,12 @@ import static io.castellan.compat.kafka.StreamsHeartbeatRecorder.activeCount;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.TranscriptAssertions;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import io.castellan.compat.kafka.StreamsHeartbeatRecorder.Member;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.CopartitionGroup;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.Subtopology;
@@ -34,18 +34,18 @@ class StreamsGroupHeartbeatParityTest {
   void responsesMatchKafka440() throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (TempWorkspace workspace = new TempWorkspace("streams-heartbeats");
-        ZkAndBroker apache =
-            ZkAndBroker.kraft(
+        ZkAndBrokerProcesses apache =
+            ZkAndBrokerProcesses.kraft(
                 ApacheRelease.KAFKA_4_4_0,
                 workspace.directory("apache"),
-                JavaCommand.LIGHTWEIGHT_OPTIONS);
-        ZkAndBroker castellan =
-            ZkAndBroker.castellan(workspace.directory("castellan"), List.of())) {
-      TranscriptAssertions.assertEqual("? ", runScenarios(apache), runScenarios(castellan));
+                JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+        ZkAndBrokerProcesses castellan =
+            ZkAndBrokerProcesses.castellan(workspace.directory("castellan"), List.of())) {
+      CliTranscriptAssertions.assertEqual("? ", runScenarios(apache), runScenarios(castellan));
     }
   }
 
-  private static String runScenarios(ZkAndBroker servers) throws IOException {
+  private static String runScenarios(ZkAndBrokerProcesses servers) throws IOException {
     try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
       ConsumerGroupHeartbeatParityTest.createTopic(session, "text", 2);
       ConsumerGroupHeartbeatParityTest.createTopic(session, "more", 3);

@@ -2,14 +2,14 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -78,26 +78,27 @@ class TransactionErrorsParityTest {
   @Test
   void transactionErrorsMatchApacheKafka() throws Exception {
     try (TempWorkspace workspace = new TempWorkspace("odd-transactions");
-        ToolRunner tools = new ToolRunner(ApacheRelease.KAFKA_3_4_1)) {
+        ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_4_1)) {
       if (CompatibilityMatrix.isFull()) {
-        try (ZkAndBroker apache =
-            ZkAndBroker.apache(
+        try (ZkAndBrokerProcesses apache =
+            ZkAndBrokerProcesses.apache(
                 ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), List.of())) {
           assertEquals(
               String.join("\n", EXPECTED_RESPONSES), runScenario(apache, tools), "on Apache Kafka");
         }
       }
-      try (ZkAndBroker castellan =
-          ZkAndBroker.castellan(workspace.directory("castellan"), List.of())) {
+      try (ZkAndBrokerProcesses castellan =
+          ZkAndBrokerProcesses.castellan(workspace.directory("castellan"), List.of())) {
         assertEquals(String.join("\n", EXPECTED_RESPONSES), runScenario(castellan, tools));
       }
     }
   }
 
-  private static String runScenario(ZkAndBroker servers, ToolRunner tools) throws IOException {
-    ToolRun created =
+  private static String runScenario(ZkAndBrokerProcesses servers, ApacheCliToolRunner tools)
+      throws IOException {
+    CliToolResult created =
         tools.run(
-            ApacheTool.TOPICS,
+            ApacheCliTool.TOPICS,
             "--bootstrap-server",
             servers.bootstrap(),
             "--create",

@@ -3,12 +3,12 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.WriteMixedTransactions;
+import io.castellan.compat.client.ProduceCommittedAbortedOpenTxns;
+import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -33,7 +33,7 @@ class TransactionToolsParityTest {
       "(?<!\\d{13} )" + TOKENS_EXCEPT_TIMESTAMPS;
 
   private static final TempWorkspace WORKSPACE = new TempWorkspace("transaction-tools");
-  private static final List<ZkAndBroker> PAIRS = new ArrayList<>();
+  private static final List<ZkAndBrokerProcesses> PAIRS = new ArrayList<>();
 
   @BeforeAll
   static void startBoth() {
@@ -44,44 +44,47 @@ class TransactionToolsParityTest {
             "transaction.state.log.min.isr=1",
             // Keep open transactions from being aborted, however slow the tools are.
             "transaction.abort.timed.out.transaction.cleanup.interval.ms=3600000");
-    PAIRS.add(ZkAndBroker.apache(ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("apache"), lines));
-    PAIRS.add(ZkAndBroker.castellan(WORKSPACE.directory("castellan"), lines));
-    try (KafkaSetupClient testClient = new KafkaSetupClient()) {
-      for (ZkAndBroker pair : PAIRS) {
+    PAIRS.add(
+        ZkAndBrokerProcesses.apache(
+            ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("apache"), lines));
+    PAIRS.add(ZkAndBrokerProcesses.castellan(WORKSPACE.directory("castellan"), lines));
+    try (KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
+      for (ZkAndBrokerProcesses pair : PAIRS) {
         testClient.createTopic(pair.bootstrap(), "t", 1);
-        testClient.run(WriteMixedTransactions.class, pair.bootstrap(), "t", "value", "1");
+        testClient.run(ProduceCommittedAbortedOpenTxns.class, pair.bootstrap(), "t", "value", "1");
       }
     }
   }
 
   @AfterAll
   static void stopBoth() {
-    PAIRS.forEach(ZkAndBroker::close);
+    PAIRS.forEach(ZkAndBrokerProcesses::close);
     WORKSPACE.close();
   }
 
-  /** The 3.9.2 tool is compared in {@link TransactionStateSwapTest}. */
+  /** The 3.9.2 tool is compared in {@link TransactionStateTopicCompatTest}. */
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_3_4_1", "KAFKA_4_4_0"})
   void transactionsToolOutputMatchesApacheKafka(ApacheRelease release) {
-    ToolTranscriptSession.compare(
+    KafkaCliTranscriptRecorder.compare(
         release,
         PAIRS,
         session -> {
-          String listed = session.runSorted(ApacheTool.TRANSACTIONS, "list").out();
+          String listed = session.runSorted(ApacheCliTool.TRANSACTIONS, "list").out();
           assertTrue(listed.contains("Ongoing"), listed);
           for (String outcome : List.of("open", "committed", "aborted", "nobody")) {
             session.run(
-                ApacheTool.TRANSACTIONS,
+                ApacheCliTool.TRANSACTIONS,
                 "describe --transactional-id to-be-" + outcome,
                 TOKENS_EXCEPT_TIMESTAMPS_AND_DURATIONS);
           }
           session.run(
-              ApacheTool.TRANSACTIONS,
+              ApacheCliTool.TRANSACTIONS,
               "describe-producers --topic t --partition 0",
               TOKENS_EXCEPT_TIMESTAMPS);
-          session.run(ApacheTool.TRANSACTIONS, "find-hanging --broker-id 0");
-          session.run(ApacheTool.TRANSACTIONS, "abort --topic t --partition 0 --start-offset 99");
+          session.run(ApacheCliTool.TRANSACTIONS, "find-hanging --broker-id 0");
+          session.run(
+              ApacheCliTool.TRANSACTIONS, "abort --topic t --partition 0 --start-offset 99");
         });
   }
 
@@ -89,10 +92,10 @@ class TransactionToolsParityTest {
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1"})
   void oldFeaturesToolOutputMatchesApacheKafka(ApacheRelease release) {
     String describe = release.isAtLeast(3, 3) ? "describe" : "--describe";
-    ToolTranscriptSession.compare(
+    KafkaCliTranscriptRecorder.compare(
         release,
         PAIRS,
-        session -> assertEquals(0, session.run(ApacheTool.FEATURES, describe).exitCode()));
+        session -> assertEquals(0, session.run(ApacheCliTool.FEATURES, describe).exitCode()));
   }
 
   /**
@@ -100,7 +103,7 @@ class TransactionToolsParityTest {
    */
   @Test
   void featuresToolOf39ListsCastellanOnlyFeatures() {
-    try (KafkaSetupClient testClient = new KafkaSetupClient(ApacheRelease.KAFKA_3_9_2)) {
+    try (KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_3_9_2)) {
       assertEquals(
           List.of(
               List.of(),
@@ -114,9 +117,9 @@ class TransactionToolsParityTest {
   }
 
   /** Returns each feature's name, minimum version, maximum version and finalized version. */
-  private static List<String> features(KafkaSetupClient testClient, ZkAndBroker pair) {
+  private static List<String> features(KafkaTestSetupClient testClient, ZkAndBrokerProcesses pair) {
     return testClient
-        .run(ApacheTool.FEATURES, pair.bootstrap(), "describe")
+        .run(ApacheCliTool.FEATURES, pair.bootstrap(), "describe")
         .lines()
         .map(line -> line.replaceAll("Epoch: .*|\\w+: ", "").replaceAll("\\s+", " ").strip())
         .toList();

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn;
@@ -73,23 +73,23 @@ class TransactionV2ParityTest {
   void responsesMatchKafka440() throws Exception {
     try (TempWorkspace workspace = new TempWorkspace("raised-epochs")) {
       if (CompatibilityMatrix.isFull()) {
-        try (ZkAndBroker apache =
-            ZkAndBroker.kraft(
+        try (ZkAndBrokerProcesses apache =
+            ZkAndBrokerProcesses.kraft(
                 ApacheRelease.KAFKA_4_4_0,
                 workspace.directory("apache"),
-                JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+                JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
           assertEquals(
               String.join("\n", EXPECTED_RESPONSES), runScenario(apache), "on Apache Kafka");
         }
       }
-      try (ZkAndBroker castellan =
-          ZkAndBroker.castellan(workspace.directory("castellan"), List.of())) {
+      try (ZkAndBrokerProcesses castellan =
+          ZkAndBrokerProcesses.castellan(workspace.directory("castellan"), List.of())) {
         assertEquals(String.join("\n", EXPECTED_RESPONSES), runScenario(castellan));
       }
     }
   }
 
-  private static String runScenario(ZkAndBroker servers) throws IOException {
+  private static String runScenario(ZkAndBrokerProcesses servers) throws IOException {
     try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
       ConsumerGroupHeartbeatParityTest.createTopic(session, "t", 2);
       Await.until("a coordinator", TIMEOUT, () -> hasCoordinator(session));

@@ -2,11 +2,11 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -16,11 +16,11 @@ import java.util.List;
 
 /** Runs one release's command-line tools with the options that this release expects. */
 final class VersionedKafkaTools {
-  private final ToolRunner tools;
-  private final ZkAndBroker servers;
+  private final ApacheCliToolRunner tools;
+  private final ZkAndBrokerProcesses servers;
   private final ApacheRelease release;
 
-  VersionedKafkaTools(ToolRunner tools, ZkAndBroker servers) {
+  VersionedKafkaTools(ApacheCliToolRunner tools, ZkAndBrokerProcesses servers) {
     this.tools = tools;
     this.servers = servers;
     this.release = tools.release();
@@ -33,7 +33,7 @@ final class VersionedKafkaTools {
     }
     for (String topic : topics) {
       run(
-          ApacheTool.TOPICS,
+          ApacheCliTool.TOPICS,
           commandLine("--zookeeper", servers.connect())
               .and("--create", "--topic", topic, "--partitions", "1", "--replication-factor", "1"));
     }
@@ -41,9 +41,9 @@ final class VersionedKafkaTools {
 
   /** Sends {@code key:value} lines through the console producer. */
   void produce(String topic, String codec, List<String> lines) {
-    ToolRun run =
+    CliToolResult run =
         tools.runWithInput(
-            ApacheTool.CONSOLE_PRODUCER,
+            ApacheCliTool.CONSOLE_PRODUCER,
             lines,
             commandLine(
                     release.isAtLeast(3, 0) ? "--bootstrap-server" : "--broker-list", bootstrap())
@@ -100,15 +100,15 @@ final class VersionedKafkaTools {
     return !release.isAtLeast(0, 10) || release == ApacheRelease.KAFKA_0_10_0_1;
   }
 
-  private ToolRun runConsoleConsumer(CommandLine arguments, String group, String... more) {
+  private CliToolResult runConsoleConsumer(CommandLine arguments, String group, String... more) {
     if (release.isAtLeast(1, 0)) {
-      return run(ApacheTool.CONSOLE_CONSUMER, arguments.and("--group", group));
+      return run(ApacheCliTool.CONSOLE_CONSUMER, arguments.and("--group", group));
     }
     List<String> lines = new ArrayList<>(List.of("group.id=" + group));
     lines.addAll(List.of(more));
     Path config = writeConfigFile(lines);
-    ToolRun run =
-        run(ApacheTool.CONSOLE_CONSUMER, arguments.and("--consumer.config", config.toString()));
+    CliToolResult run =
+        run(ApacheCliTool.CONSOLE_CONSUMER, arguments.and("--consumer.config", config.toString()));
     try {
       Files.delete(config);
     } catch (IOException e) {
@@ -120,7 +120,7 @@ final class VersionedKafkaTools {
   /** Returns the output of GetOffsetShell for a topic with one partition. */
   String endOffset(String topic) {
     return run(
-            ApacheTool.GET_OFFSETS,
+            ApacheCliTool.GET_OFFSETS,
             commandLine(
                     release.isAtLeast(3, 0) ? "--bootstrap-server" : "--broker-list", bootstrap())
                 .and("--topic", topic, "--time", "-1"))
@@ -132,13 +132,13 @@ final class VersionedKafkaTools {
   String groups(String group, String topic) {
     if (!release.isAtLeast(0, 9)) {
       return run(
-              ApacheTool.CONSUMER_OFFSET_CHECKER,
+              ApacheCliTool.CONSUMER_OFFSET_CHECKER,
               commandLine("--zookeeper", servers.connect()).and("--group", group, "--topic", topic))
           .out();
     }
     CommandLine arguments = commandLine("--bootstrap-server", bootstrap()).and("--list");
     return run(
-            ApacheTool.CONSUMER_GROUPS,
+            ApacheCliTool.CONSUMER_GROUPS,
             needsNewConsumerFlag() ? arguments.and("--new-consumer") : arguments)
         .out();
   }
@@ -146,7 +146,7 @@ final class VersionedKafkaTools {
   /** Describes the offsets of an empty group. Tools before 0.10.2 print nothing. */
   String offsets(String group) {
     return run(
-            ApacheTool.CONSUMER_GROUPS,
+            ApacheCliTool.CONSUMER_GROUPS,
             commandLine("--bootstrap-server", bootstrap()).and("--describe", "--group", group))
         .out();
   }
@@ -159,7 +159,7 @@ final class VersionedKafkaTools {
     String records = String.valueOf(count);
     String brokers = "bootstrap.servers=" + bootstrap();
     run(
-        ApacheTool.PRODUCER_PERF,
+        ApacheCliTool.PRODUCER_PERF,
         release.isAtLeast(0, 9)
             ? commandLine("--topic", topic, "--num-records", records, "--record-size", "100")
                 .and("--throughput", "-1", "--producer-props", "acks=1", brokers)
@@ -168,18 +168,18 @@ final class VersionedKafkaTools {
       CommandLine arguments = commandLine("--topic", topic, "--messages", records);
       arguments.and(release.isAtLeast(2, 5) ? "--bootstrap-server" : "--broker-list", bootstrap());
       run(
-          ApacheTool.CONSUMER_PERF,
+          ApacheCliTool.CONSUMER_PERF,
           needsNewConsumerFlag() ? arguments.and("--new-consumer") : arguments);
     } else {
       run(
-          ApacheTool.CONSUMER_PERF,
+          ApacheCliTool.CONSUMER_PERF,
           commandLine("--zookeeper", servers.connect())
               .and("--topic", topic, "--messages", records, "--threads", "1"));
     }
   }
 
-  private ToolRun run(ApacheTool tool, CommandLine arguments) {
-    ToolRun run = tools.run(tool, arguments.array());
+  private CliToolResult run(ApacheCliTool tool, CommandLine arguments) {
+    CliToolResult run = tools.run(tool, arguments.array());
     assertEquals(0, run.exitCode(), () -> tool + " of " + release.id() + ": " + run.err());
     return run;
   }

@@ -36,24 +36,25 @@ class ZooKeeperQuorumLossTest {
           "controlled.shutdown.retry.backoff.ms=500");
 
   /** Returns one layout in the default build and all of them in the full matrix. */
-  static List<EnsembleClusterLayout> layouts() {
+  static List<ZkAndBrokerImplementationChoice> layouts() {
     return CompatibilityMatrix.isFull()
-        ? List.of(EnsembleClusterLayout.values())
-        : List.of(EnsembleClusterLayout.ALL_CASTELLAN);
+        ? List.of(ZkAndBrokerImplementationChoice.values())
+        : List.of(ZkAndBrokerImplementationChoice.ALL_CASTELLAN);
   }
 
   @ParameterizedTest
   @MethodSource("layouts")
   void brokersKeepServingAndRecoverAfterQuorumLoss(
-      EnsembleClusterLayout layout, @TempDir Path directory) {
+      ZkAndBrokerImplementationChoice layout, @TempDir Path directory) {
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
       layout.start(ensemble, ensemble.ids());
       String connect =
           ensemble.ports().stream()
               .map(port -> "127.0.0.1:" + port)
               .collect(Collectors.joining(","));
-      try (MixedCluster cluster =
-          new MixedCluster(directory, connect, BROKER_CONFIG, ApacheRelease.KAFKA_3_9_2)) {
+      try (MixedApacheCastellanKafkaCluster cluster =
+          new MixedApacheCastellanKafkaCluster(
+              directory, connect, BROKER_CONFIG, ApacheRelease.KAFKA_3_9_2)) {
         List<ServerProcess> brokers =
             IntStream.range(0, BROKERS).mapToObj(id -> layout.start(cluster, id)).toList();
         cluster.createFullyReplicatedTopic("t", PARTITIONS);
@@ -103,7 +104,7 @@ class ZooKeeperQuorumLossTest {
 
   /** Asserts that the brokers are registered, have a controller, and apply its decisions. */
   private static void assertClusterHealthy(
-      MixedCluster cluster, ZkEnsembleProcesses ensemble, String topic) {
+      MixedApacheCastellanKafkaCluster cluster, ZkEnsembleProcesses ensemble, String topic) {
     ensemble.awaitLeader();
     cluster.awaitInSync("t", BROKERS, PARTITIONS);
     for (int id = 0; id < BROKERS; id++) {

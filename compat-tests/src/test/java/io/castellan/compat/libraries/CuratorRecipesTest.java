@@ -4,14 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.curator.CuratorRecipeRunner;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -25,14 +25,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CuratorRecipesTest {
   private static final TempWorkspace WORKSPACE = new TempWorkspace("curator");
   private static final int PORT = PortAllocator.free();
-  private static final ToolRunner CLIENT = ToolRunner.withTestClients(ApacheRelease.CURATOR_5_9_0);
+  private static final ApacheCliToolRunner CLIENT =
+      ApacheCliToolRunner.withTestClients(ApacheRelease.CURATOR_5_9_0);
 
   private static final List<ServerProcess> SERVERS = new ArrayList<>();
 
   @BeforeAll
   static void start() {
     SERVERS.add(
-        CastellanProcess.zooKeeper(
+        CastellanProcessLauncher.zooKeeper(
             WORKSPACE.directory("castellan"), PORT, "extendedTypesEnabled=true"));
   }
 
@@ -56,7 +57,7 @@ class CuratorRecipesTest {
         "discovery"
       })
   void curatorRecipesWork(String kind) {
-    ToolRun run =
+    CliToolResult run =
         CLIENT.run(
             CuratorRecipeRunner.class.getName(),
             List.of("127.0.0.1:" + PORT, kind),

@@ -2,8 +2,8 @@ package io.castellan.compat.libraries;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.CastellanProcess;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -28,25 +28,25 @@ class LibrdkafkaBrokerRestartTest {
   private final int kafkaPort = PortAllocator.free();
 
   private ServerProcess start(Path directory) {
-    return CastellanProcess.combined(
-        directory, zooKeeperPort, kafkaPort, List.of(), JavaCommand.LIGHTWEIGHT_OPTIONS);
+    return CastellanProcessLauncher.combined(
+        directory, zooKeeperPort, kafkaPort, List.of(), JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void queuedRecordsSurviveBrokerRestart(boolean killed, @TempDir Path directory) throws Exception {
     String python =
-        ExternalPrograms.firstThatRuns(
+        ExternalProgramRunner.firstThatRuns(
                 "python3", "/usr/bin/python3", "-c", "import confluent_kafka")
             .orElse("");
-    ExternalPrograms.assumeInstalled(
+    ExternalProgramRunner.assumeInstalled(
         !python.isEmpty(),
         "librdkafka for Python is not installed (Debian: python3-confluent-kafka)");
     ServerProcess server = start(directory);
     Process producer =
         new ProcessBuilder(
                 python,
-                ExternalPrograms.script("queued_producer.py"),
+                ExternalProgramRunner.script("queued_producer.py"),
                 "127.0.0.1:" + kafkaPort,
                 "queued")
             .redirectError(ProcessBuilder.Redirect.DISCARD) // librdkafka logs the restart there

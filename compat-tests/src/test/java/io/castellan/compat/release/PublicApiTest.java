@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.ReleasedBuild;
+import io.castellan.compat.harness.ReleasedCastellanBuild;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
@@ -31,8 +31,8 @@ class PublicApiTest {
 
   @Test
   void publicTypesAreBinaryAndSourceCompatibleWithTheFirstRelease() throws Exception {
-    Path released = ReleasedBuild.FIRST.classes();
-    Set<String> api = PublicApiScanner.of(released, ReleasedBuild.libraries());
+    Path released = ReleasedCastellanBuild.FIRST.classes();
+    Set<String> api = PublicApiScanner.of(released, ReleasedCastellanBuild.libraries());
     assertTrue(api.contains("io.castellan.kafka.protocol.message.Produce$Request"));
     assertTrue(api.contains("io.castellan.server.config.ZooDisk"), "exposed by ZooCfg.disk()");
     assertFalse(api.contains("io.castellan.server.lane.Lane"), "internal");
@@ -42,10 +42,11 @@ class PublicApiTest {
     options.setNoAnnotations(true);
     options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
     options.setOldClassPath(withLibraries(List.of(released)));
-    options.setNewClassPath(withLibraries(ReleasedBuild.currentClasses()));
+    options.setNewClassPath(withLibraries(ReleasedCastellanBuild.currentClasses()));
     List<JApiClass> compared =
         new JarArchiveComparator(options)
-            .compare(archives(List.of(released)), archives(ReleasedBuild.currentClasses()));
+            .compare(
+                archives(List.of(released)), archives(ReleasedCastellanBuild.currentClasses()));
 
     Set<String> notCompared = new TreeSet<>(api);
     List<String> incompatible = new ArrayList<>();
@@ -72,7 +73,7 @@ class PublicApiTest {
 
   private static List<String> withLibraries(List<Path> classes) {
     List<Path> all = new ArrayList<>(classes);
-    all.addAll(ReleasedBuild.libraries());
+    all.addAll(ReleasedCastellanBuild.libraries());
     return all.stream().map(Path::toString).toList();
   }
 

@@ -4,18 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.DumpZnodes;
-import io.castellan.compat.client.FillTopics;
-import io.castellan.compat.client.FillZnodes;
-import io.castellan.compat.client.ListRecordValues;
-import io.castellan.compat.client.ListRecords;
-import io.castellan.compat.client.WriteMixedTransactions;
+import io.castellan.compat.client.PrintRecordValuesByPrefix;
+import io.castellan.compat.client.PrintTopicRecordsAndOffsets;
+import io.castellan.compat.client.ProduceCommittedAbortedOpenTxns;
+import io.castellan.compat.client.TopicTestDataWriter;
+import io.castellan.compat.client.ZnodeTestDataWriter;
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ReleasedBuild;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.ZkAndBroker;
+import io.castellan.compat.harness.ReleasedCastellanBuild;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class UpgradeTest {
-  /** FillTopics uses a different compression codec for each topic. */
+  /** TopicTestDataWriter uses a different compression codec for each topic. */
   private static final List<String> TOPICS = List.of("none", "gzip", "lz4", "zstd", "snappy");
 
   private static final String TRANSACTIONAL_TOPIC = "transactional";
@@ -43,7 +43,8 @@ class UpgradeTest {
           "transaction.state.log.num.partitions=3",
           "zookeeper.session.timeout.ms=4000");
 
-  private static final ToolRunner CLIENT = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2);
+  private static final ApacheCliToolRunner CLIENT =
+      ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2);
 
   @AfterAll
   static void stopClient() {
@@ -55,7 +56,7 @@ class UpgradeTest {
   void recordsOffsetsTransactionsAndZnodesSurviveUpgradeAndRollback(
       boolean killed, @TempDir Path directory) {
     List<String> before;
-    try (ZkAndBroker release = ReleasedBuild.FIRST.start(directory, BROKER)) {
+    try (ZkAndBrokerProcesses release = ReleasedCastellanBuild.FIRST.start(directory, BROKER)) {
       TOPICS.forEach(topic -> createTopic(release, topic));
       createTopic(release, TRANSACTIONAL_TOPIC);
       write(release, "before");
@@ -71,7 +72,7 @@ class UpgradeTest {
     assertTrue(before.stream().anyMatch(line -> line.startsWith("/data-before/changed\t")));
 
     List<String> after;
-    try (ZkAndBroker current = ZkAndBroker.castellan(directory, BROKER)) {
+    try (ZkAndBrokerProcesses current = ZkAndBrokerProcesses.castellan(directory, BROKER)) {
       assertEquals(before, read(current));
       write(current, "after");
       after = read(current);
@@ -80,14 +81,14 @@ class UpgradeTest {
       }
     }
 
-    try (ZkAndBroker release = ReleasedBuild.FIRST.start(directory, BROKER)) {
+    try (ZkAndBrokerProcesses release = ReleasedCastellanBuild.FIRST.start(directory, BROKER)) {
       assertEquals(after, read(release));
     }
   }
 
-  private static void createTopic(ZkAndBroker server, String topic) {
+  private static void createTopic(ZkAndBrokerProcesses server, String topic) {
     run(
-        ApacheTool.TOPICS.mainClass(CLIENT.release()),
+        ApacheCliTool.TOPICS.mainClass(CLIENT.release()),
         List.of("--bootstrap-server", server.bootstrap(), "--create", "--topic", topic));
   }
 
@@ -95,20 +96,23 @@ class UpgradeTest {
    * Writes records, transactions and znodes. One transaction is left open, and the next call aborts
    * it.
    */
-  private static void write(ZkAndBroker server, String name) {
-    run(FillTopics.class.getName(), withTopics(server.bootstrap(), String.valueOf(RECORDS)));
+  private static void write(ZkAndBrokerProcesses server, String name) {
     run(
-        WriteMixedTransactions.class.getName(),
+        TopicTestDataWriter.class.getName(),
+        withTopics(server.bootstrap(), String.valueOf(RECORDS)));
+    run(
+        ProduceCommittedAbortedOpenTxns.class.getName(),
         List.of(server.bootstrap(), TRANSACTIONAL_TOPIC, name, "1"));
-    run(FillZnodes.class.getName(), List.of(server.connect(), "/data-" + name, "300"));
+    run(ZnodeTestDataWriter.class.getName(), List.of(server.connect(), "/data-" + name, "300"));
   }
 
-  private static List<String> read(ZkAndBroker server) {
+  private static List<String> read(ZkAndBrokerProcesses server) {
     List<String> lines =
-        new ArrayList<>(run(ListRecords.class.getName(), withTopics(server.bootstrap())));
+        new ArrayList<>(
+            run(PrintTopicRecordsAndOffsets.class.getName(), withTopics(server.bootstrap())));
     lines.addAll(
         run(
-            ListRecordValues.class.getName(),
+            PrintRecordValuesByPrefix.class.getName(),
             List.of(server.bootstrap(), TRANSACTIONAL_TOPIC, "", "transactions")));
     run(DumpZnodes.class.getName(), List.of(server.connect())).stream()
         .filter(line -> line.startsWith("/data-"))
@@ -121,7 +125,7 @@ class UpgradeTest {
   }
 
   private static List<String> run(String mainClass, List<String> arguments) {
-    ToolRun run = CLIENT.run(mainClass, arguments, List.of(), false);
+    CliToolResult run = CLIENT.run(mainClass, arguments, List.of(), false);
     assertEquals(0, run.exitCode(), run::err);
     return run.lines();
   }

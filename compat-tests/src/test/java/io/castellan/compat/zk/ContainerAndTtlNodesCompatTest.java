@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.raw.RawZkRequest;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
 import io.castellan.compat.raw.RawZkSession;
 import java.time.Duration;
@@ -37,8 +37,9 @@ class ContainerAndTtlNodesCompatTest {
       lines.add(line);
     }
     List<String> flags = List.of("-Dznode.container.checkIntervalMs=500", flag);
-    try (ZkServerPair servers = new ZkServerPair("containers", directory -> {}, lines, flags)) {
-      ZkServerPair.ResultPair<List<String>> both =
+    try (ApacheAndCastellanZkServers servers =
+        new ApacheAndCastellanZkServers("containers", directory -> {}, lines, flags)) {
+      ApacheAndCastellanZkServers.ResultPair<List<String>> both =
           servers.onBoth(port -> observeDeletions(port, unused));
       assertEquals(String.join("\n", both.apache()), String.join("\n", both.castellan()));
     }
@@ -53,7 +54,7 @@ class ContainerAndTtlNodesCompatTest {
     try (RawZkSession session = RawZkSession.open(port);
         RawZkSession watcher = RawZkSession.open(port)) {
       List<String> results = new ArrayList<>();
-      watcher.exchange(RawZkRequests.addWatch("/", 1));
+      watcher.exchange(RawZkRequestFactory.addWatch("/", 1));
       for (RawZkRequest op : setupOperations()) {
         RawZkResponse response = session.exchange(op).responses().get(0);
         results.add(op + ": " + response.error() + " " + owner(response.text()));
@@ -63,29 +64,42 @@ class ContainerAndTtlNodesCompatTest {
             path + " to be deleted",
             TIMEOUT,
             () ->
-                session.exchange(RawZkRequests.read(3, path, false)).responses().get(0).error()
+                session
+                        .exchange(RawZkRequestFactory.read(3, path, false))
+                        .responses()
+                        .get(0)
+                        .error()
                     == NO_NODE);
       }
       // Once this marker is deleted, another full check has run.
       session.exchange(
-          RawZkRequests.create(19, "/marker", null, RawZkRequests.OPEN, 4),
-          RawZkRequests.create("/marker/x", ""));
-      session.exchange(RawZkRequests.delete("/marker/x", -1));
+          RawZkRequestFactory.create(19, "/marker", null, RawZkRequestFactory.OPEN, 4),
+          RawZkRequestFactory.create("/marker/x", ""));
+      session.exchange(RawZkRequestFactory.delete("/marker/x", -1));
       Await.until(
           "the next container check",
           TIMEOUT,
           () ->
-              session.exchange(RawZkRequests.read(3, "/marker", false)).responses().get(0).error()
+              session
+                      .exchange(RawZkRequestFactory.read(3, "/marker", false))
+                      .responses()
+                      .get(0)
+                      .error()
                   == NO_NODE);
       results.addAll(
-          watcher.exchange(RawZkRequests.sync("/")).responses().stream()
+          watcher.exchange(RawZkRequestFactory.sync("/")).responses().stream()
               .map(RawZkResponse::text)
               .filter(text -> text.startsWith("event type=2"))
               .sorted() // Apache ZooKeeper deletes in hash set order
               .toList());
-      results.add(session.exchange(RawZkRequests.read(8, "/", false)).responses().get(0).text());
       results.add(
-          session.exchange(RawZkRequests.getAllChildrenNumber("/")).responses().get(0).text());
+          session.exchange(RawZkRequestFactory.read(8, "/", false)).responses().get(0).text());
+      results.add(
+          session
+              .exchange(RawZkRequestFactory.getAllChildrenNumber("/"))
+              .responses()
+              .get(0)
+              .text());
       return results;
     }
   }
@@ -99,39 +113,41 @@ class ContainerAndTtlNodesCompatTest {
   private static List<RawZkRequest> setupOperations() {
     // A node that must not be checked while childless is created in one multi with its child.
     return List.of(
-        RawZkRequests.multi(
+        RawZkRequestFactory.multi(
             container("/used"),
-            RawZkRequests.create(1, "/used/child", null, RawZkRequests.OPEN, 1)),
-        RawZkRequests.delete("/used/child", -1),
-        RawZkRequests.create(19, "/unused", null, RawZkRequests.OPEN, 4),
-        RawZkRequests.multi(container("/occupied"), RawZkRequests.create("/occupied/child", "")),
-        RawZkRequests.multi(
+            RawZkRequestFactory.create(1, "/used/child", null, RawZkRequestFactory.OPEN, 1)),
+        RawZkRequestFactory.delete("/used/child", -1),
+        RawZkRequestFactory.create(19, "/unused", null, RawZkRequestFactory.OPEN, 4),
+        RawZkRequestFactory.multi(
+            container("/occupied"), RawZkRequestFactory.create("/occupied/child", "")),
+        RawZkRequestFactory.multi(
             container("/emptied"),
-            RawZkRequests.create("/emptied/a", ""),
-            RawZkRequests.create("/emptied/b", "")),
-        RawZkRequests.multi(
-            RawZkRequests.delete("/emptied/a", -1), RawZkRequests.delete("/emptied/b", -1)),
-        RawZkRequests.multi(
+            RawZkRequestFactory.create("/emptied/a", ""),
+            RawZkRequestFactory.create("/emptied/b", "")),
+        RawZkRequestFactory.multi(
+            RawZkRequestFactory.delete("/emptied/a", -1),
+            RawZkRequestFactory.delete("/emptied/b", -1)),
+        RawZkRequestFactory.multi(
             container("/outer"),
             container("/outer/inner"),
-            RawZkRequests.create("/outer/inner/child", "")),
-        RawZkRequests.delete("/outer/inner/child", -1),
-        RawZkRequests.createTtl("/brief", RawZkRequests.OPEN, 5, 1),
-        RawZkRequests.multi(
-            RawZkRequests.createTtl("/held", RawZkRequests.OPEN, 5, 1),
-            RawZkRequests.create("/held/child", "")),
-        RawZkRequests.createTtl("/long", RawZkRequests.OPEN, 5, LONG_MS),
-        RawZkRequests.createTtl("/late", RawZkRequests.OPEN, 5, 700),
-        RawZkRequests.setData("/late", RawZkRequests.utf8("touched"), 0),
-        RawZkRequests.createTtl("/numbered-", RawZkRequests.OPEN, 6, LONG_MS),
+            RawZkRequestFactory.create("/outer/inner/child", "")),
+        RawZkRequestFactory.delete("/outer/inner/child", -1),
+        RawZkRequestFactory.createTtl("/brief", RawZkRequestFactory.OPEN, 5, 1),
+        RawZkRequestFactory.multi(
+            RawZkRequestFactory.createTtl("/held", RawZkRequestFactory.OPEN, 5, 1),
+            RawZkRequestFactory.create("/held/child", "")),
+        RawZkRequestFactory.createTtl("/long", RawZkRequestFactory.OPEN, 5, LONG_MS),
+        RawZkRequestFactory.createTtl("/late", RawZkRequestFactory.OPEN, 5, 700),
+        RawZkRequestFactory.setData("/late", RawZkRequestFactory.utf8("touched"), 0),
+        RawZkRequestFactory.createTtl("/numbered-", RawZkRequestFactory.OPEN, 6, LONG_MS),
         // A plain create with the container flag makes a persistent node.
-        RawZkRequests.create(1, "/plain", null, RawZkRequests.OPEN, 4),
-        RawZkRequests.create("/plain/child", ""),
-        RawZkRequests.delete("/plain/child", -1),
-        RawZkRequests.create("/persistent", ""));
+        RawZkRequestFactory.create(1, "/plain", null, RawZkRequestFactory.OPEN, 4),
+        RawZkRequestFactory.create("/plain/child", ""),
+        RawZkRequestFactory.delete("/plain/child", -1),
+        RawZkRequestFactory.create("/persistent", ""));
   }
 
   private static RawZkRequest container(String path) {
-    return RawZkRequests.create(19, path, null, RawZkRequests.OPEN, 4);
+    return RawZkRequestFactory.create(19, path, null, RawZkRequestFactory.OPEN, 4);
   }
 }

@@ -4,16 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.ListZnodes;
+import io.castellan.compat.client.PrintZnodeSubtree;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import io.castellan.compat.history.ZkConsistencyWorkload;
 import io.castellan.compat.raw.RawZkRequest;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import io.castellan.compat.raw.ReconnectingZkSession;
 import java.io.IOException;
@@ -53,8 +53,8 @@ class MixedEnsembleTest {
    */
   private static final int BEYOND_COMMITTED_LOG = 800;
 
-  private static final ToolRunner CLIENT =
-      ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3);
+  private static final ApacheCliToolRunner CLIENT =
+      ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3);
 
   @AfterAll
   static void closeClient() {
@@ -141,8 +141,9 @@ class MixedEnsembleTest {
     try (RawZkSession session = RawZkSession.open(port)) {
       for (RawZkRequest malformed :
           List.of(
-              RawZkRequests.multi(RawZkRequests.setAcl("/", RawZkRequests.OPEN, -1)),
-              RawZkRequests.create(1, null, null, RawZkRequests.OPEN, 0))) {
+              RawZkRequestFactory.multi(
+                  RawZkRequestFactory.setAcl("/", RawZkRequestFactory.OPEN, -1)),
+              RawZkRequestFactory.create(1, null, null, RawZkRequestFactory.OPEN, 0))) {
         RawZkSession.ExchangeResult result = session.exchange(malformed);
         assertFalse(result.closed(), malformed.label());
         assertEquals(MARSHALLING_ERROR, result.responses().get(0).error(), malformed.label());
@@ -185,7 +186,7 @@ class MixedEnsembleTest {
       members.quorumProxy(leader).dropAllTraffic();
       CompletableFuture<Boolean> responded =
           CompletableFuture.supplyAsync(
-              () -> getsResponse(session, RawZkRequests.create(path, "")));
+              () -> getsResponse(session, RawZkRequestFactory.create(path, "")));
       Await.until(path + " to be logged", TIMEOUT, () -> members.hasLogged(leader, path));
       members.kill(leader);
       assertFalse(responded.join());
@@ -221,9 +222,12 @@ class MixedEnsembleTest {
     for (int id = 1; id <= 4; id++) {
       int port = members.port(id);
       members.tree(id); // syncs the server with the leader
-      ToolRun run =
+      CliToolResult run =
           CLIENT.run(
-              ListZnodes.class.getName(), List.of("127.0.0.1:" + port, "/"), List.of(), false);
+              PrintZnodeSubtree.class.getName(),
+              List.of("127.0.0.1:" + port, "/"),
+              List.of(),
+              false);
       assertEquals(0, run.exitCode(), run::err);
       dumps.put(id, common(run.out(), release));
     }

@@ -2,7 +2,7 @@ package io.castellan.compat.zk;
 
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.BlackholeProxy;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
@@ -90,7 +90,8 @@ final class PartitionableEnsemble implements AutoCloseable {
       lines.add("server." + other + "=127.0.0.1:" + address(id, other));
     }
     ServerProcess server =
-        CastellanProcess.zooKeeper(serverDir, clientPorts[id], lines.toArray(String[]::new));
+        CastellanProcessLauncher.zooKeeper(
+            serverDir, clientPorts[id], lines.toArray(String[]::new));
     synchronized (running) {
       running.put(id, server);
     }

@@ -1,10 +1,10 @@
 package io.castellan.compat.zk;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CastellanProcess;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
@@ -89,8 +89,9 @@ final class ReconfigurableEnsemble implements AutoCloseable {
 
   private ServerProcess startServer(int id, Path cfg, @Nullable ApacheRelease release) {
     return release == null
-        ? CastellanProcess.zooKeeper(cfg, port(id), JavaCommand.LIGHTWEIGHT_OPTIONS)
-        : ApacheServers.zooKeeper(release, cfg, port(id), JavaCommand.LIGHTWEIGHT_OPTIONS);
+        ? CastellanProcessLauncher.zooKeeper(cfg, port(id), JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)
+        : ApacheServerLauncher.zooKeeper(
+            release, cfg, port(id), JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   }
 
   private Path ensureConfig(int id, Integer... initialMembers) {

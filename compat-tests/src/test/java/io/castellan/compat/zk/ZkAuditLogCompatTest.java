@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.raw.RawZkRequest;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,60 +20,61 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class ZkAuditLogCompatTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final String LOGGER = "Slf4jAuditLogger";
-  private static final byte[] DATA = RawZkRequests.utf8("d");
+  private static final byte[] DATA = RawZkRequestFactory.utf8("d");
 
   /** The number of ephemeral nodes that are deleted when the session closes. */
   private static final long EPHEMERAL_COUNT = 3;
 
   private static final List<RawZkRequest> OPS =
       List.of(
-          RawZkRequests.create("/a", "x"),
-          RawZkRequests.create("/a", "x"),
-          RawZkRequests.create("/none/a", "x"),
-          RawZkRequests.create("no path", "x"),
-          RawZkRequests.create("/a/tab\tuser=root", "x"),
-          RawZkRequests.create(1, "/a/e", DATA, RawZkRequests.OPEN, 1),
-          RawZkRequests.create(1, "/a/s", DATA, RawZkRequests.OPEN, 2),
-          RawZkRequests.create(15, "/a/es", DATA, RawZkRequests.OPEN, 3),
-          RawZkRequests.create(1, "/none/s", DATA, RawZkRequests.OPEN, 2),
-          RawZkRequests.create(15, "/a/two", DATA, RawZkRequests.OPEN, 0),
-          RawZkRequests.create(19, "/a/container", DATA, RawZkRequests.OPEN, 4),
-          RawZkRequests.createTtl("/a/ttl", RawZkRequests.OPEN, 5, 100_000),
-          RawZkRequests.createTtl("/a/ttls", RawZkRequests.OPEN, 6, 100_000),
-          RawZkRequests.setData("/a", DATA, -1),
-          RawZkRequests.setData("/a", DATA, 17),
-          RawZkRequests.setData("/none", DATA, -1),
-          RawZkRequests.delete("/a/two", -1),
-          RawZkRequests.delete("/a", -1),
-          RawZkRequests.delete("/none", -1),
-          RawZkRequests.read(4, "/a", false),
-          RawZkRequests.setAcl("/a", List.of("world:anyone:31", "ip:127.0.0.1:1"), -1),
-          RawZkRequests.setAcl("/none", RawZkRequests.OPEN, -1),
-          RawZkRequests.setAcl("/a", List.of("nosuch:x:21"), -1),
-          RawZkRequests.auth("digest", "bob:secret"),
-          RawZkRequests.setAcl("/a", List.of("auth::31"), -1),
-          RawZkRequests.create(1, "/a/own", DATA, List.of("auth::31"), 0),
-          RawZkRequests.multi(
-              RawZkRequests.create("/a/m", "x"),
-              RawZkRequests.create(1, "/a/me", DATA, RawZkRequests.OPEN, 1),
-              RawZkRequests.create(1, "/a/ms", DATA, RawZkRequests.OPEN, 2),
-              RawZkRequests.create(19, "/a/mc", DATA, RawZkRequests.OPEN, 4),
-              RawZkRequests.createTtl("/a/mt", RawZkRequests.OPEN, 5, 100_000),
-              RawZkRequests.setData("/a/m", DATA, -1),
-              RawZkRequests.check("/a", -1),
-              RawZkRequests.delete("/a/m", -1)),
-          RawZkRequests.multi(
-              RawZkRequests.create("/a/m2", "x"), RawZkRequests.setData("/none", DATA, -1)),
-          RawZkRequests.multi(RawZkRequests.check("/a", 99)),
-          RawZkRequests.multi(),
-          RawZkRequests.reconfig("server.1=a:1:2", null, null, -1),
-          RawZkRequests.sync("/a"),
-          RawZkRequests.closeSession());
+          RawZkRequestFactory.create("/a", "x"),
+          RawZkRequestFactory.create("/a", "x"),
+          RawZkRequestFactory.create("/none/a", "x"),
+          RawZkRequestFactory.create("no path", "x"),
+          RawZkRequestFactory.create("/a/tab\tuser=root", "x"),
+          RawZkRequestFactory.create(1, "/a/e", DATA, RawZkRequestFactory.OPEN, 1),
+          RawZkRequestFactory.create(1, "/a/s", DATA, RawZkRequestFactory.OPEN, 2),
+          RawZkRequestFactory.create(15, "/a/es", DATA, RawZkRequestFactory.OPEN, 3),
+          RawZkRequestFactory.create(1, "/none/s", DATA, RawZkRequestFactory.OPEN, 2),
+          RawZkRequestFactory.create(15, "/a/two", DATA, RawZkRequestFactory.OPEN, 0),
+          RawZkRequestFactory.create(19, "/a/container", DATA, RawZkRequestFactory.OPEN, 4),
+          RawZkRequestFactory.createTtl("/a/ttl", RawZkRequestFactory.OPEN, 5, 100_000),
+          RawZkRequestFactory.createTtl("/a/ttls", RawZkRequestFactory.OPEN, 6, 100_000),
+          RawZkRequestFactory.setData("/a", DATA, -1),
+          RawZkRequestFactory.setData("/a", DATA, 17),
+          RawZkRequestFactory.setData("/none", DATA, -1),
+          RawZkRequestFactory.delete("/a/two", -1),
+          RawZkRequestFactory.delete("/a", -1),
+          RawZkRequestFactory.delete("/none", -1),
+          RawZkRequestFactory.read(4, "/a", false),
+          RawZkRequestFactory.setAcl("/a", List.of("world:anyone:31", "ip:127.0.0.1:1"), -1),
+          RawZkRequestFactory.setAcl("/none", RawZkRequestFactory.OPEN, -1),
+          RawZkRequestFactory.setAcl("/a", List.of("nosuch:x:21"), -1),
+          RawZkRequestFactory.auth("digest", "bob:secret"),
+          RawZkRequestFactory.setAcl("/a", List.of("auth::31"), -1),
+          RawZkRequestFactory.create(1, "/a/own", DATA, List.of("auth::31"), 0),
+          RawZkRequestFactory.multi(
+              RawZkRequestFactory.create("/a/m", "x"),
+              RawZkRequestFactory.create(1, "/a/me", DATA, RawZkRequestFactory.OPEN, 1),
+              RawZkRequestFactory.create(1, "/a/ms", DATA, RawZkRequestFactory.OPEN, 2),
+              RawZkRequestFactory.create(19, "/a/mc", DATA, RawZkRequestFactory.OPEN, 4),
+              RawZkRequestFactory.createTtl("/a/mt", RawZkRequestFactory.OPEN, 5, 100_000),
+              RawZkRequestFactory.setData("/a/m", DATA, -1),
+              RawZkRequestFactory.check("/a", -1),
+              RawZkRequestFactory.delete("/a/m", -1)),
+          RawZkRequestFactory.multi(
+              RawZkRequestFactory.create("/a/m2", "x"),
+              RawZkRequestFactory.setData("/none", DATA, -1)),
+          RawZkRequestFactory.multi(RawZkRequestFactory.check("/a", 99)),
+          RawZkRequestFactory.multi(),
+          RawZkRequestFactory.reconfig("server.1=a:1:2", null, null, -1),
+          RawZkRequestFactory.sync("/a"),
+          RawZkRequestFactory.closeSession());
 
   @Test
   void auditLogMatchesApache() {
-    try (ZkServerPair servers =
-        new ZkServerPair(
+    try (ApacheAndCastellanZkServers servers =
+        new ApacheAndCastellanZkServers(
             "audit",
             directory -> {},
             List.of("audit.enable=true", "extendedTypesEnabled=true"),

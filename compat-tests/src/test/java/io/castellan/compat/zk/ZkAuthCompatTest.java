@@ -4,17 +4,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.ZkAuthScenario;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.CastellanProcess;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.ApacheServerLauncher;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.CliTranscriptAssertions;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.TranscriptAssertions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,12 +75,13 @@ class ZkAuthCompatTest {
   @BeforeAll
   static void startBoth() throws IOException {
     jaas = Files.writeString(WORKSPACE.directory("jaas").resolve("jaas.conf"), JAAS);
-    List<String> jvm = new ArrayList<>(JavaCommand.LIGHTWEIGHT_OPTIONS);
+    List<String> jvm = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
     jvm.add("-Djava.security.auth.login.config=" + jaas);
     SERVERS.add(
-        ApacheServers.zooKeeper(
+        ApacheServerLauncher.zooKeeper(
             ApacheRelease.ZOOKEEPER_3_9_6, WORKSPACE.directory("apache"), APACHE_PORT, LINES, jvm));
-    SERVERS.add(CastellanProcess.zooKeeper(WORKSPACE.directory("castellan"), PORT, LINES, jvm));
+    SERVERS.add(
+        CastellanProcessLauncher.zooKeeper(WORKSPACE.directory("castellan"), PORT, LINES, jvm));
   }
 
   @AfterAll
@@ -92,14 +93,14 @@ class ZkAuthCompatTest {
   @ParameterizedTest
   @EnumSource(names = {"ZOOKEEPER_3_4_14", "ZOOKEEPER_3_9_6"})
   void authenticationResultsMatchApache(ApacheRelease release) {
-    try (ToolRunner client = ToolRunner.withTestClients(release)) {
+    try (ApacheCliToolRunner client = ApacheCliToolRunner.withTestClients(release)) {
       String apache = transcript(client, APACHE_PORT);
       assertTrue(apache.contains("> sasl as Bob\n[SyncConnected, SaslAuthenticated]"), apache);
-      TranscriptAssertions.assertEqual("> ", apache, transcript(client, PORT));
+      CliTranscriptAssertions.assertEqual("> ", apache, transcript(client, PORT));
     }
   }
 
-  private static String transcript(ToolRunner client, int port) {
+  private static String transcript(ApacheCliToolRunner client, int port) {
     StringBuilder all = new StringBuilder(calls(client, port));
     for (String section : List.of("Bob", "Super", "Wrong", "Nobody")) {
       all.append(calls(client, port, section));
@@ -107,11 +108,11 @@ class ZkAuthCompatTest {
     return all.toString();
   }
 
-  private static String calls(ToolRunner client, int port, String... section) {
+  private static String calls(ApacheCliToolRunner client, int port, String... section) {
     List<String> arguments =
         new ArrayList<>(List.of("127.0.0.1:" + port, "/" + client.release().id(), jaas.toString()));
     arguments.addAll(List.of(section));
-    ToolRun run = client.run(ZkAuthScenario.class.getName(), arguments, List.of(), false);
+    CliToolResult run = client.run(ZkAuthScenario.class.getName(), arguments, List.of(), false);
     assertEquals(0, run.exitCode(), () -> run.out() + run.err());
     return run.out();
   }

@@ -1,10 +1,10 @@
 package io.castellan.compat.zk;
 
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.TranscriptAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -17,11 +17,12 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ZkCliTest {
-  private static ZkServerPair servers;
+  private static ApacheAndCastellanZkServers servers;
 
   @BeforeAll
   static void start() {
-    servers = new ZkServerPair("zkcli", "extendedTypesEnabled=true", "enforceQuota=true");
+    servers =
+        new ApacheAndCastellanZkServers("zkcli", "extendedTypesEnabled=true", "enforceQuota=true");
   }
 
   @AfterAll
@@ -32,17 +33,18 @@ class ZkCliTest {
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.ApacheRelease#zooKeeperShells")
   void zkCliOutputMatchesApache(ApacheRelease release) {
-    try (ToolRunner tools = new ToolRunner(release)) {
-      ZkServerPair.ResultPair<String> both = servers.onBoth(port -> transcript(tools, port));
-      TranscriptAssertions.assertEqual("> ", both.apache(), both.castellan());
+    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
+      ApacheAndCastellanZkServers.ResultPair<String> both =
+          servers.onBoth(port -> transcript(tools, port));
+      CliTranscriptAssertions.assertEqual("> ", both.apache(), both.castellan());
     }
   }
 
-  private static String transcript(ToolRunner tools, int port) {
-    return ZkCliTranscript.of(
+  private static String transcript(ApacheCliToolRunner tools, int port) {
+    return ZkCliOutputNormalizer.of(
         tools.runInteractive(
-            ApacheTool.ZK_CLI,
-            ZkCliScript.of(tools.release(), "/" + tools.release().id(), "127.0.0.1:" + port),
+            ApacheCliTool.ZK_CLI,
+            ZkCliScriptBuilder.of(tools.release(), "/" + tools.release().id(), "127.0.0.1:" + port),
             "-server",
             "127.0.0.1:" + port));
   }

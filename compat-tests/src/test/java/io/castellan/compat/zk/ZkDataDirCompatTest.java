@@ -3,17 +3,17 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.FillZnodes;
-import io.castellan.compat.client.ListZnodes;
+import io.castellan.compat.client.PrintZnodeSubtree;
+import io.castellan.compat.client.ZnodeTestDataWriter;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.ApacheServerLauncher;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,8 +32,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ProcessLeakCheck.class)
 class ZkDataDirCompatTest {
   private static final int ZNODES = 3_000;
-  private static final ToolRunner CLIENT =
-      ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3);
+  private static final ApacheCliToolRunner CLIENT =
+      ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3);
 
   private final int port = PortAllocator.free();
 
@@ -101,8 +101,9 @@ class ZkDataDirCompatTest {
       SnapshotVariant variant, @TempDir Path directory) {
     String[] lines = variant.lines().toArray(new String[0]);
     Supplier<ServerProcess> apache =
-        () -> ApacheServers.zooKeeper(variant.release(), directory, port, lines);
-    Supplier<ServerProcess> castellan = () -> CastellanProcess.zooKeeper(directory, port, lines);
+        () -> ApacheServerLauncher.zooKeeper(variant.release(), directory, port, lines);
+    Supplier<ServerProcess> castellan =
+        () -> CastellanProcessLauncher.zooKeeper(directory, port, lines);
 
     String written = fillAndList(apache, "/first", ZNODES);
     assertEquals(variant.common(written), variant.common(list(castellan)));
@@ -128,16 +129,16 @@ class ZkDataDirCompatTest {
   void apacheOpensDataDirCreatedByCastellan(ApacheRelease release, @TempDir Path directory) {
     String written =
         fillAndList(
-            () -> CastellanProcess.zooKeeper(directory, port, "snapCount=700"),
+            () -> CastellanProcessLauncher.zooKeeper(directory, port, "snapCount=700"),
             "/castellan",
             ZNODES / 5);
-    assertEquals(written, list(() -> ApacheServers.zooKeeper(release, directory, port)));
+    assertEquals(written, list(() -> ApacheServerLauncher.zooKeeper(release, directory, port)));
   }
 
   private String fillAndList(Supplier<ServerProcess> start, String root, int znodes) {
     try (ServerProcess server = start.get()) {
-      run(FillZnodes.class, root, Integer.toString(znodes));
-      String tree = run(ListZnodes.class, "/");
+      run(ZnodeTestDataWriter.class, root, Integer.toString(znodes));
+      String tree = run(PrintZnodeSubtree.class, "/");
       server.stop();
       output.append(server.output());
       return tree;
@@ -146,7 +147,7 @@ class ZkDataDirCompatTest {
 
   private String list(Supplier<ServerProcess> start) {
     try (ServerProcess server = start.get()) {
-      String tree = run(ListZnodes.class, "/");
+      String tree = run(PrintZnodeSubtree.class, "/");
       server.stop();
       output.append(server.output());
       return tree;
@@ -156,7 +157,7 @@ class ZkDataDirCompatTest {
   private String run(Class<?> client, String... arguments) {
     List<String> all = new ArrayList<>(List.of("127.0.0.1:" + port));
     all.addAll(List.of(arguments));
-    ToolRun run = CLIENT.run(client.getName(), all, List.of(), false);
+    CliToolResult run = CLIENT.run(client.getName(), all, List.of(), false);
     assertEquals(0, run.exitCode(), run::err);
     return run.out();
   }

@@ -3,14 +3,14 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.CheckSessionSurvives;
+import io.castellan.compat.client.ZkSessionSurvivalChecker;
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
 import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -34,7 +34,7 @@ class ZkEnsembleProcessTest {
   @Test
   void ensembleKeepsServingAfterLeaderIsKilled(@TempDir Path directory) {
     try (ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory);
-        ToolRunner shell = new ToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
+        ApacheCliToolRunner shell = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
       members.startCastellan(1, 2);
       members.awaitLeader(2);
       members.startCastellan(3);
@@ -50,7 +50,7 @@ class ZkEnsembleProcessTest {
       members.awaitLeader(3);
       members.write(2, "/after-", WRITES);
       assertSameTrees(members);
-      ToolRun list = cli(shell, members.port(2), "ls", "/");
+      CliToolResult list = cli(shell, members.port(2), "ls", "/");
       assertTrue(list.out().contains("shell-1, shell-2, shell-3"), list::out);
     }
   }
@@ -59,19 +59,23 @@ class ZkEnsembleProcessTest {
   @Test
   void clientSessionSurvivesLeaderKill(@TempDir Path directory) throws Exception {
     try (ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory);
-        ToolRunner clients = ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
-        ToolRunner shell = new ToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
+        ApacheCliToolRunner clients =
+            ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
+        ApacheCliToolRunner shell = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
       members.startCastellan(1, 2, 3);
       int leader = members.awaitLeader();
       String connect =
           members.ports().stream()
               .map(port -> "127.0.0.1:" + port)
               .collect(Collectors.joining(","));
-      CompletableFuture<ToolRun> client =
+      CompletableFuture<CliToolResult> client =
           CompletableFuture.supplyAsync(
               () ->
                   clients.run(
-                      CheckSessionSurvives.class.getName(), List.of(connect), List.of(), false));
+                      ZkSessionSurvivalChecker.class.getName(),
+                      List.of(connect),
+                      List.of(),
+                      false));
       int other = leader == 1 ? 3 : 1;
       Await.until(
           "the client to create its znodes",
@@ -134,11 +138,11 @@ class ZkEnsembleProcessTest {
     return Stream.of(tree.split("[\\[\\], ]+")).sorted().toList();
   }
 
-  private static ToolRun cli(ToolRunner shell, int port, String... command) {
+  private static CliToolResult cli(ApacheCliToolRunner shell, int port, String... command) {
     String[] arguments =
         Stream.concat(Stream.of("-server", "127.0.0.1:" + port), Stream.of(command))
             .toArray(String[]::new);
-    ToolRun run = shell.run(ApacheTool.ZK_CLI, arguments);
+    CliToolResult run = shell.run(ApacheCliTool.ZK_CLI, arguments);
     assertEquals(0, run.exitCode(), run::err);
     return run;
   }

@@ -1,16 +1,16 @@
 package io.castellan.compat.zk;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.BlackholeProxy;
-import io.castellan.compat.harness.CastellanProcess;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,7 +40,7 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
   private final Path directory;
   private final List<String> lines = new ArrayList<>();
   private List<String> extraConfig = List.of();
-  private List<String> jvm = JavaCommand.LIGHTWEIGHT_OPTIONS;
+  private List<String> jvm = JavaCommandBuilder.LIGHTWEIGHT_OPTIONS;
   private final List<Integer> clientPorts = new ArrayList<>();
   private final List<Integer> quorumPorts = new ArrayList<>();
   private final List<Integer> electionPorts = new ArrayList<>();
@@ -86,7 +86,7 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
 
   /** Sets the JAAS file and related JVM options for servers started from now on. */
   void useJaasFile(Path jaas, String... options) {
-    jvm = new ArrayList<>(JavaCommand.LIGHTWEIGHT_OPTIONS);
+    jvm = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
     jvm.addAll(List.of(options));
     jvm.add("-Djava.security.auth.login.config=" + jaas);
   }
@@ -172,8 +172,8 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
     config.add("admin.serverPort=" + adminPort(id));
     config.addAll(extraConfig);
     return release == null
-        ? CastellanProcess.zooKeeper(serverDir, port(id), config, jvm)
-        : ApacheServers.zooKeeper(release, serverDir, port(id), config, jvm);
+        ? CastellanProcessLauncher.zooKeeper(serverDir, port(id), config, jvm)
+        : ApacheServerLauncher.zooKeeper(release, serverDir, port(id), config, jvm);
   }
 
   /** Returns a server's directory. ID 0 is a spare directory for other processes. */
@@ -274,12 +274,16 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
     try (RawZkSession session = RawZkSession.open(port(id))) {
       for (int i = 0; i < count; i++) {
         int error =
-            session.exchange(RawZkRequests.create(prefix + i, "x")).responses().get(0).error();
+            session
+                .exchange(RawZkRequestFactory.create(prefix + i, "x"))
+                .responses()
+                .get(0)
+                .error();
         if (error != 0) {
           throw new IllegalStateException(prefix + i + " through " + id + ": error " + error);
         }
       }
-      session.exchange(RawZkRequests.closeSession());
+      session.exchange(RawZkRequestFactory.closeSession());
     }
   }
 
@@ -302,9 +306,10 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
   /** Returns the root's children on one server after a sync. */
   String tree(int id) {
     try (RawZkSession session = RawZkSession.open(port(id))) {
-      session.exchange(RawZkRequests.sync("/"));
-      String text = session.exchange(RawZkRequests.read(8, "/", false)).responses().get(0).text();
-      session.exchange(RawZkRequests.closeSession());
+      session.exchange(RawZkRequestFactory.sync("/"));
+      String text =
+          session.exchange(RawZkRequestFactory.read(8, "/", false)).responses().get(0).text();
+      session.exchange(RawZkRequestFactory.closeSession());
       return text;
     }
   }

@@ -5,14 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.client.CreateZnodesUntilKilled;
-import io.castellan.compat.client.ListZnodes;
+import io.castellan.compat.client.PrintZnodeSubtree;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import io.castellan.compat.history.ZkConsistencyWorkload;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,7 +35,8 @@ class ZkFullDiskTest {
   void exitsWithErrorAndLosesNoWriteWhenTxnLogCannotGrow(@TempDir Path directory) {
     int port = PortAllocator.free();
     Set<String> acknowledged;
-    try (ServerProcess server = CastellanProcess.zooKeeper(directory, port, "preAllocSize=64")) {
+    try (ServerProcess server =
+        CastellanProcessLauncher.zooKeeper(directory, port, "preAllocSize=64")) {
       limitFileSize(server, 700_000);
       acknowledged = createUntilServerExits(server, port, NEVER);
       assertEquals(1, server.awaitExit());
@@ -52,7 +53,7 @@ class ZkFullDiskTest {
     int port = PortAllocator.free();
     Set<String> acknowledged;
     try (ServerProcess server =
-        CastellanProcess.zooKeeper(directory, port, "preAllocSize=16", "snapCount=300")) {
+        CastellanProcessLauncher.zooKeeper(directory, port, "preAllocSize=16", "snapCount=300")) {
       limitFileSize(server, 150_000);
       acknowledged = createUntilServerExits(server, port, 3000);
       server.awaitExit();
@@ -102,8 +103,9 @@ class ZkFullDiskTest {
   }
 
   private static Set<String> createUntilServerExits(ServerProcess server, int port, int killAfter) {
-    try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
-      ToolRun run =
+    try (ApacheCliToolRunner client =
+        ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
+      CliToolResult run =
           client.run(
               CreateZnodesUntilKilled.class.getName(),
               List.of(
@@ -120,11 +122,15 @@ class ZkFullDiskTest {
 
   private static Set<String> lost(Path directory, int port, Set<String> acknowledged) {
     Set<String> lost = new HashSet<>(acknowledged);
-    try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
-        ServerProcess server = CastellanProcess.zooKeeper(directory, port)) {
-      ToolRun run =
+    try (ApacheCliToolRunner client =
+            ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
+        ServerProcess server = CastellanProcessLauncher.zooKeeper(directory, port)) {
+      CliToolResult run =
           client.run(
-              ListZnodes.class.getName(), List.of("127.0.0.1:" + port, ROOT), List.of(), false);
+              PrintZnodeSubtree.class.getName(),
+              List.of("127.0.0.1:" + port, ROOT),
+              List.of(),
+              false);
       assertEquals(0, run.exitCode(), run::err);
       run.lines().forEach(line -> lost.remove(line.split(" ", 2)[0]));
       server.stop();

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import java.io.IOException;
 import java.time.Duration;
@@ -63,8 +63,9 @@ class ZkJmxCompatTest {
   @Test
   @SuppressWarnings("try") // the sessions stay open so that the MBeans report them
   void mbeansMatchApache() throws IOException, JMException {
-    try (ZkServerPair servers = new ZkServerPair("jmx")) {
-      ZkServerPair.ResultPair<RawZkSession> sessions = servers.onBoth(ZkJmxCompatTest::load);
+    try (ApacheAndCastellanZkServers servers = new ApacheAndCastellanZkServers("jmx")) {
+      ApacheAndCastellanZkServers.ResultPair<RawZkSession> sessions =
+          servers.onBoth(ZkJmxCompatTest::load);
       try (RawZkSession apacheSession = sessions.apache();
           RawZkSession castellanSession = sessions.castellan();
           JmxClient apache = JmxClient.attach(servers.pids().apache(), BEANS);
@@ -119,10 +120,10 @@ class ZkJmxCompatTest {
   private static RawZkSession load(int port) {
     RawZkSession session = RawZkSession.open(port);
     session.exchange(
-        RawZkRequests.create("/a", "some data"),
-        RawZkRequests.create(1, "/a/e", null, RawZkRequests.OPEN, 1),
-        RawZkRequests.read(4, "/a", true),
-        RawZkRequests.read(8, "/a", true));
+        RawZkRequestFactory.create("/a", "some data"),
+        RawZkRequestFactory.create(1, "/a/e", null, RawZkRequestFactory.OPEN, 1),
+        RawZkRequestFactory.read(4, "/a", true),
+        RawZkRequestFactory.read(8, "/a", true));
     return session;
   }
 }

@@ -4,18 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.ZkAuthScenario;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.ApacheServerLauncher;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.EmbeddedKdc;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.TranscriptAssertions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ class ZkKerberosCompatTest {
           Map.of("Server", SERVER, "Alice", "alice", "Worker", "worker/host7.castellan.example"));
 
   private static final TempWorkspace WORKSPACE = new TempWorkspace("kerberos");
-  private static final List<String> JVM = new ArrayList<>(JavaCommand.LIGHTWEIGHT_OPTIONS);
+  private static final List<String> JVM = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   private static final List<EmbeddedKdc> KDC = new ArrayList<>();
   private static Path jaas = Path.of("");
 
@@ -104,15 +104,15 @@ class ZkKerberosCompatTest {
     int port = PortAllocator.free();
     String apache;
     try (ServerProcess server =
-        ApacheServers.zooKeeper(
+        ApacheServerLauncher.zooKeeper(
             ApacheRelease.ZOOKEEPER_3_9_6, WORKSPACE.directory("apache"), port, lines, JVM)) {
       apache = transcript(port);
       server.stop();
     }
     try (ServerProcess server =
-        CastellanProcess.zooKeeper(WORKSPACE.directory("castellan"), port, lines, JVM)) {
+        CastellanProcessLauncher.zooKeeper(WORKSPACE.directory("castellan"), port, lines, JVM)) {
       String castellan = transcript(port);
-      TranscriptAssertions.assertEqual("> ", apache, castellan);
+      CliTranscriptAssertions.assertEqual("> ", apache, castellan);
       server.stop();
       return castellan;
     }
@@ -120,9 +120,10 @@ class ZkKerberosCompatTest {
 
   private static String transcript(int port) {
     StringBuilder all = new StringBuilder();
-    try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
+    try (ApacheCliToolRunner client =
+        ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
       for (String section : List.of("Alice", "Worker")) {
-        ToolRun run =
+        CliToolResult run =
             client.run(
                 ZkAuthScenario.class.getName(),
                 List.of("127.0.0.1:" + port, "", jaas.toString(), section),

@@ -4,15 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.CreateZnodesUntilKilled;
-import io.castellan.compat.client.ListZnodes;
+import io.castellan.compat.client.PrintZnodeSubtree;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,11 +48,13 @@ class ZkKilledServerTest {
 
   private static Set<String> createUntilKilled(
       Path directory, int port, String root, int killAfter) {
-    try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
-        ServerProcess server = CastellanProcess.zooKeeper(directory, port, "snapCount=700")) {
+    try (ApacheCliToolRunner client =
+            ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
+        ServerProcess server =
+            CastellanProcessLauncher.zooKeeper(directory, port, "snapCount=700")) {
       assertTrue(
           server.startTime().compareTo(RESTART_LIMIT) < 0, () -> "start: " + server.startTime());
-      ToolRun run =
+      CliToolResult run =
           client.run(
               CreateZnodesUntilKilled.class.getName(),
               List.of(
@@ -72,12 +74,17 @@ class ZkKilledServerTest {
   private static Set<String> lost(
       Path directory, int port, Set<String> acknowledged, List<String> roots) {
     Set<String> lost = new HashSet<>(acknowledged);
-    try (ToolRunner client = ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
-        ServerProcess server = CastellanProcess.zooKeeper(directory, port, "snapCount=700")) {
+    try (ApacheCliToolRunner client =
+            ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
+        ServerProcess server =
+            CastellanProcessLauncher.zooKeeper(directory, port, "snapCount=700")) {
       for (String root : roots) {
-        ToolRun run =
+        CliToolResult run =
             client.run(
-                ListZnodes.class.getName(), List.of("127.0.0.1:" + port, root), List.of(), false);
+                PrintZnodeSubtree.class.getName(),
+                List.of("127.0.0.1:" + port, root),
+                List.of(),
+                false);
         assertEquals(0, run.exitCode(), run::err);
         run.lines().forEach(line -> lost.remove(line.split(" ", 2)[0]));
       }

@@ -3,13 +3,13 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.ApacheServerLauncher;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -85,10 +85,10 @@ class ZkMonitoringCompatTest {
     int castellanAdminPort = PortAllocator.free();
     try (TempWorkspace workspace = new TempWorkspace("administration");
         ServerProcess apache =
-            ApacheServers.zooKeeper(
+            ApacheServerLauncher.zooKeeper(
                 release, workspace.directory("apache"), apachePort, lines(apacheAdminPort, texts));
         ServerProcess castellan =
-            CastellanProcess.zooKeeper(
+            CastellanProcessLauncher.zooKeeper(
                 workspace.directory("castellan"), castellanPort, lines(castellanAdminPort, texts));
         RawZkSession apacheSession = load(apachePort);
         RawZkSession castellanSession = load(castellanPort)) {
@@ -231,12 +231,12 @@ class ZkMonitoringCompatTest {
   private static RawZkSession load(int port) {
     RawZkSession session = RawZkSession.open(port);
     session.exchange(
-        RawZkRequests.create("/a", "some data"),
-        RawZkRequests.create(1, "/a/e", null, RawZkRequests.OPEN, 1),
-        RawZkRequests.read(4, "/a", true),
-        RawZkRequests.read(3, "/missing", true),
-        RawZkRequests.read(8, "/a", true),
-        RawZkRequests.setData("/a/e", RawZkRequests.utf8("more"), -1));
+        RawZkRequestFactory.create("/a", "some data"),
+        RawZkRequestFactory.create(1, "/a/e", null, RawZkRequestFactory.OPEN, 1),
+        RawZkRequestFactory.read(4, "/a", true),
+        RawZkRequestFactory.read(3, "/missing", true),
+        RawZkRequestFactory.read(8, "/a", true),
+        RawZkRequestFactory.setData("/a/e", RawZkRequestFactory.utf8("more"), -1));
     return session;
   }
 

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.CastellanProcess;
+import io.castellan.compat.harness.ApacheServerLauncher;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
@@ -15,7 +15,7 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
 import io.castellan.compat.raw.RawJuteBuilder;
 import io.castellan.compat.raw.RawZkRequest;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -51,15 +51,18 @@ class ZkNullFieldsCompatTest {
           "authProvider.2=" + PROVIDERS + "EnsembleAuthenticationProvider",
           "authProvider.x509=" + PROVIDERS + "X509AuthenticationProvider");
 
-  private static ZkServerPair servers;
-  private static ZkServerPair.ResultPair<List<String>> writes;
+  private static ApacheAndCastellanZkServers servers;
+  private static ApacheAndCastellanZkServers.ResultPair<List<String>> writes;
 
   @BeforeAll
   static void start() {
-    servers = new ZkServerPair("nulls", directory -> {}, CONFIG, List.of());
+    servers = new ApacheAndCastellanZkServers("nulls", directory -> {}, CONFIG, List.of());
     servers.onBoth(
-        port -> run(port, List.of(List.of(RawZkRequests.create(NullFieldCases.NODE, "data")))));
-    writes = servers.onBoth(port -> run(port, NullFieldCases.writes()));
+        port ->
+            run(
+                port,
+                List.of(List.of(RawZkRequestFactory.create(ZkNullFieldTestCases.NODE, "data")))));
+    writes = servers.onBoth(port -> run(port, ZkNullFieldTestCases.writes()));
   }
 
   @AfterAll
@@ -77,8 +80,8 @@ class ZkNullFieldsCompatTest {
 
   @Test
   void otherRequestsWithNullFieldsMatchApache() {
-    ZkServerPair.ResultPair<List<String>> both =
-        servers.onBoth(port -> run(port, NullFieldCases.others()));
+    ApacheAndCastellanZkServers.ResultPair<List<String>> both =
+        servers.onBoth(port -> run(port, ZkNullFieldTestCases.others()));
     assertSameLines(both.apache(), both.castellan());
   }
 
@@ -86,13 +89,14 @@ class ZkNullFieldsCompatTest {
   void multiReadIgnoresWatchFlags() {
     List<RawZkRequest> ops =
         List.of(
-            RawZkRequests.create("/unwatched", "data"),
-            RawZkRequests.multiRead(
-                RawZkRequests.read(4, "/unwatched", true),
-                RawZkRequests.read(8, "/unwatched", true)),
-            RawZkRequests.setData("/unwatched", null, -1),
-            RawZkRequests.create("/unwatched/child", "data"));
-    ZkServerPair.ResultPair<List<String>> both = servers.onBoth(port -> run(port, List.of(ops)));
+            RawZkRequestFactory.create("/unwatched", "data"),
+            RawZkRequestFactory.multiRead(
+                RawZkRequestFactory.read(4, "/unwatched", true),
+                RawZkRequestFactory.read(8, "/unwatched", true)),
+            RawZkRequestFactory.setData("/unwatched", null, -1),
+            RawZkRequestFactory.create("/unwatched/child", "data"));
+    ApacheAndCastellanZkServers.ResultPair<List<String>> both =
+        servers.onBoth(port -> run(port, List.of(ops)));
     assertSameLines(both.apache(), both.castellan());
   }
 
@@ -101,7 +105,7 @@ class ZkNullFieldsCompatTest {
     servers.assertSameResults(
         port -> {
           try (RawZkSession session = RawZkSession.open(port)) {
-            session.exchange(RawZkRequests.addWatch(null, 0));
+            session.exchange(RawZkRequestFactory.addWatch(null, 0));
             return ReadinessProbe.fourLetterWord(port, "wchp")
                 .lines()
                 .filter("null"::equals)
@@ -127,7 +131,8 @@ class ZkNullFieldsCompatTest {
     List<List<RawZkRequest>> cases = new ArrayList<>();
     for (String scheme : List.of("digest", "ip", "sasl", "x509", "ensemble")) {
       for (String credentials : List.of("blue", ":", "::", ":secret", "user:", "a:b:c")) {
-        cases.add(List.of(RawZkRequests.auth(scheme, credentials), RawZkRequests.whoAmI()));
+        cases.add(
+            List.of(RawZkRequestFactory.auth(scheme, credentials), RawZkRequestFactory.whoAmI()));
       }
     }
     for (String id :
@@ -142,9 +147,10 @@ class ZkNullFieldsCompatTest {
             "ip:1.2.3",
             "ip:01.2.3.4",
             "ip:::1")) {
-      cases.add(List.of(RawZkRequests.create(1, "/id-", null, List.of(id + ":31"), 2)));
+      cases.add(List.of(RawZkRequestFactory.create(1, "/id-", null, List.of(id + ":31"), 2)));
     }
-    ZkServerPair.ResultPair<List<String>> both = servers.onBoth(port -> run(port, cases));
+    ApacheAndCastellanZkServers.ResultPair<List<String>> both =
+        servers.onBoth(port -> run(port, cases));
     assertSameLines(both.apache(), both.castellan());
   }
 
@@ -166,25 +172,26 @@ class ZkNullFieldsCompatTest {
       List<String> config = new ArrayList<>(CONFIG);
       config.add("snapCount=400");
       List<RawZkRequest> reads =
-          new ArrayList<>(List.of(RawZkRequests.auth("digest", "user:secret")));
-      NullFieldCases.writes().stream()
+          new ArrayList<>(List.of(RawZkRequestFactory.auth("digest", "user:secret")));
+      ZkNullFieldTestCases.writes().stream()
           .flatMap(List::stream)
           .filter(op -> op.type() == 4 || op.type() == 6)
           .forEach(reads::add);
       List<String> expected;
       try (ServerProcess apache =
-          ApacheServers.zooKeeper(
+          ApacheServerLauncher.zooKeeper(
               ApacheRelease.ZOOKEEPER_3_9_6,
               directory,
               port,
               config,
-              JavaCommand.LIGHTWEIGHT_OPTIONS)) {
-        run(port, NullFieldCases.writes());
+              JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
+        run(port, ZkNullFieldTestCases.writes());
         expected = run(port, List.of(reads));
         apache.stop();
       }
       try (ServerProcess castellan =
-          CastellanProcess.zooKeeper(directory, port, config, JavaCommand.LIGHTWEIGHT_OPTIONS)) {
+          CastellanProcessLauncher.zooKeeper(
+              directory, port, config, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
         assertTrue(
             castellan.output().matches("(?s).*snapshot\\.[1-9a-f][0-9a-f]* zxid=.*"),
             castellan::output);
@@ -210,7 +217,7 @@ class ZkNullFieldsCompatTest {
       releases.put(2, leader);
       members.start(releases);
       members.awaitLeader(2);
-      List<String> results = run(members.port(1), NullFieldCases.writes());
+      List<String> results = run(members.port(1), ZkNullFieldTestCases.writes());
       assertSameLines(withoutZxids(writes.apache()), withoutZxids(results));
       assertTrue(TreeDigestComparer.agree(members.ports()));
     }
@@ -228,7 +235,7 @@ class ZkNullFieldsCompatTest {
           closed = result.closed();
         }
         if (!closed) {
-          session.exchange(RawZkRequests.closeSession());
+          session.exchange(RawZkRequestFactory.closeSession());
         }
       }
     }

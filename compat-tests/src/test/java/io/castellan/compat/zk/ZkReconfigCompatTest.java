@@ -3,12 +3,12 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTool;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ class ZkReconfigCompatTest {
   @Test
   void growsFromThreeToFiveServersAndShrinksAgain(@TempDir Path directory) throws IOException {
     try (ReconfigurableEnsemble members = new ReconfigurableEnsemble(directory);
-        ToolRunner shell = new ToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
+        ApacheCliToolRunner shell = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
       members.startCastellan(List.of(2, 3), 1, 2, 3);
       members.awaitMode(3, "leader");
       members.startCastellan(List.of(1), 1, 2, 3);
@@ -84,7 +84,7 @@ class ZkReconfigCompatTest {
   void reconfiguresMixedCastellanAndApacheEnsemble(
       ApacheRelease release, boolean castellanLeads, @TempDir Path directory) {
     try (ReconfigurableEnsemble members = new ReconfigurableEnsemble(directory);
-        ToolRunner shell = new ToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
+        ApacheCliToolRunner shell = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
       Map<Integer, @Nullable ApacheRelease> first = new HashMap<>();
       first.put(2, null);
       first.put(3, castellanLeads ? null : release);
@@ -113,11 +113,11 @@ class ZkReconfigCompatTest {
   }
 
   private static String cli(
-      ToolRunner shell, ReconfigurableEnsemble members, int id, String... command) {
+      ApacheCliToolRunner shell, ReconfigurableEnsemble members, int id, String... command) {
     String[] arguments =
         Stream.concat(Stream.of("-server", "127.0.0.1:" + members.port(id)), Stream.of(command))
             .toArray(String[]::new);
-    ToolRun run = shell.run(ApacheTool.ZK_CLI, arguments);
+    CliToolResult run = shell.run(ApacheCliTool.ZK_CLI, arguments);
     assertEquals(0, run.exitCode(), () -> run.out() + run.err());
     return run.out();
   }

@@ -3,7 +3,7 @@ package io.castellan.compat.zk;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.raw.RawJuteBuilder;
 import io.castellan.compat.raw.RawZkRequest;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
 import io.castellan.compat.raw.RawZkSession;
 import java.util.ArrayList;
@@ -35,11 +35,11 @@ class ZkRequestEdgeCasesTest {
    */
   private static final Set<Integer> EXCLUDED_OPCODES = Set.of(-10, 20, 100, 102);
 
-  private static ZkServerPair servers;
+  private static ApacheAndCastellanZkServers servers;
 
   @BeforeAll
   static void start() {
-    servers = new ZkServerPair("odd");
+    servers = new ApacheAndCastellanZkServers("odd");
   }
 
   @AfterAll
@@ -81,7 +81,9 @@ class ZkRequestEdgeCasesTest {
         port -> {
           List<String> lines = new ArrayList<>();
           int overheadBytes =
-              RawZkRequests.create(1, "/long", new byte[0], RawZkRequests.OPEN, 0).body().length
+              RawZkRequestFactory.create(1, "/long", new byte[0], RawZkRequestFactory.OPEN, 0)
+                      .body()
+                      .length
                   + HEADER;
           for (int over : new int[] {-1, 0, 1, 1000}) {
             String path = "/long" + (over + 1);
@@ -89,14 +91,17 @@ class ZkRequestEdgeCasesTest {
             try (RawZkSession session = RawZkSession.open(port)) {
               RawZkSession.ExchangeResult created =
                   session.exchange(
-                      RawZkRequests.create(15, path, new byte[length], RawZkRequests.OPEN, 0));
+                      RawZkRequestFactory.create(
+                          15, path, new byte[length], RawZkRequestFactory.OPEN, 0));
               lines.add(over + " over: " + created.lines());
               if (!created.closed()) {
-                lines.addAll(session.exchange(RawZkRequests.read(3, path, false)).lines());
+                lines.addAll(session.exchange(RawZkRequestFactory.read(3, path, false)).lines());
                 lines.addAll(
-                    session.exchange(RawZkRequests.setData(path, new byte[length + 8], 0)).lines());
+                    session
+                        .exchange(RawZkRequestFactory.setData(path, new byte[length + 8], 0))
+                        .lines());
                 RawZkResponse read =
-                    session.exchange(RawZkRequests.read(4, path, false)).responses().get(0);
+                    session.exchange(RawZkRequestFactory.read(4, path, false)).responses().get(0);
                 lines.add("read " + read.text().length());
               }
             }
@@ -117,38 +122,43 @@ class ZkRequestEdgeCasesTest {
         port -> {
           try (RawZkSession session = RawZkSession.open(port)) {
             List<String> lines =
-                new ArrayList<>(session.exchange(RawZkRequests.create("/many", "")).lines());
-            RawZkRequest check = RawZkRequests.check("/many", -1);
+                new ArrayList<>(session.exchange(RawZkRequestFactory.create("/many", "")).lines());
+            RawZkRequest check = RawZkRequestFactory.check("/many", -1);
             lines.addAll(
                 summary(
                     session.exchange(
-                        RawZkRequests.multi(
+                        RawZkRequestFactory.multi(
                             Collections.nCopies(count, check).toArray(RawZkRequest[]::new)))));
             List<RawZkRequest> failing = new ArrayList<>(Collections.nCopies(count - 2, check));
-            failing.add(count / 2, RawZkRequests.delete("/gone", -1));
+            failing.add(count / 2, RawZkRequestFactory.delete("/gone", -1));
             lines.addAll(
                 summary(
-                    session.exchange(RawZkRequests.multi(failing.toArray(RawZkRequest[]::new)))));
+                    session.exchange(
+                        RawZkRequestFactory.multi(failing.toArray(RawZkRequest[]::new)))));
             List<RawZkRequest> creates =
                 IntStream.range(0, count / 4)
                     .mapToObj(
-                        i -> RawZkRequests.create(1, "/many/" + i, null, RawZkRequests.OPEN, 0))
+                        i ->
+                            RawZkRequestFactory.create(
+                                1, "/many/" + i, null, RawZkRequestFactory.OPEN, 0))
                     .collect(Collectors.toList());
             lines.addAll(
                 summary(
-                    session.exchange(RawZkRequests.multi(creates.toArray(RawZkRequest[]::new)))));
-            creates.add(RawZkRequests.create("/many/1", ""));
+                    session.exchange(
+                        RawZkRequestFactory.multi(creates.toArray(RawZkRequest[]::new)))));
+            creates.add(RawZkRequestFactory.create("/many/1", ""));
             lines.addAll(
                 summary(
-                    session.exchange(RawZkRequests.multi(creates.toArray(RawZkRequest[]::new)))));
-            lines.addAll(summary(session.exchange(RawZkRequests.read(12, "/many", false))));
+                    session.exchange(
+                        RawZkRequestFactory.multi(creates.toArray(RawZkRequest[]::new)))));
+            lines.addAll(summary(session.exchange(RawZkRequestFactory.read(12, "/many", false))));
             RawZkRequest[] deletes =
                 IntStream.range(0, count / 4)
-                    .mapToObj(i -> RawZkRequests.delete("/many/" + i, 0))
+                    .mapToObj(i -> RawZkRequestFactory.delete("/many/" + i, 0))
                     .toArray(RawZkRequest[]::new);
-            lines.addAll(summary(session.exchange(RawZkRequests.multi(deletes))));
-            lines.addAll(session.exchange(RawZkRequests.read(12, "/many", false)).lines());
-            lines.addAll(session.exchange(RawZkRequests.multi()).lines());
+            lines.addAll(summary(session.exchange(RawZkRequestFactory.multi(deletes))));
+            lines.addAll(session.exchange(RawZkRequestFactory.read(12, "/many", false)).lines());
+            lines.addAll(session.exchange(RawZkRequestFactory.multi()).lines());
             return lines;
           }
         });
@@ -188,17 +198,17 @@ class ZkRequestEdgeCasesTest {
             // setACL against the old ACL.
             for (RawZkRequest op :
                 List.of(
-                    RawZkRequests.create(1, "/listed", null, last, 0),
-                    RawZkRequests.getAcl("/listed"),
-                    RawZkRequests.setData("/listed", null, -1),
-                    RawZkRequests.create(1, "/listed/child", null, acl, 0),
-                    RawZkRequests.getAcl("/listed/child"),
-                    RawZkRequests.read(4, "/listed/child", false),
-                    RawZkRequests.setAcl("/listed", invalid, -1),
-                    RawZkRequests.setAcl("/listed", acl, -1),
-                    RawZkRequests.getAcl("/listed"),
-                    RawZkRequests.setData("/listed", null, -1),
-                    RawZkRequests.setAcl("/listed", last, -1))) {
+                    RawZkRequestFactory.create(1, "/listed", null, last, 0),
+                    RawZkRequestFactory.getAcl("/listed"),
+                    RawZkRequestFactory.setData("/listed", null, -1),
+                    RawZkRequestFactory.create(1, "/listed/child", null, acl, 0),
+                    RawZkRequestFactory.getAcl("/listed/child"),
+                    RawZkRequestFactory.read(4, "/listed/child", false),
+                    RawZkRequestFactory.setAcl("/listed", invalid, -1),
+                    RawZkRequestFactory.setAcl("/listed", acl, -1),
+                    RawZkRequestFactory.getAcl("/listed"),
+                    RawZkRequestFactory.setData("/listed", null, -1),
+                    RawZkRequestFactory.setAcl("/listed", last, -1))) {
               lines.addAll(summary(session.exchange(op)));
             }
             return lines;
@@ -215,26 +225,27 @@ class ZkRequestEdgeCasesTest {
             StringBuilder path = new StringBuilder();
             for (int i = 0; i < 2_000; i++) {
               ops.add(
-                  RawZkRequests.create(
-                      1, path.append("/d").toString(), null, RawZkRequests.OPEN, 0));
+                  RawZkRequestFactory.create(
+                      1, path.append("/d").toString(), null, RawZkRequestFactory.OPEN, 0));
             }
             List<String> lines = new ArrayList<>(summary(session.exchange(ops)));
             String deepest = path.toString();
             lines.addAll(
                 session
                     .exchange(
-                        RawZkRequests.addWatch("/d", 1),
-                        RawZkRequests.setData(deepest, RawZkRequests.utf8("deep"), 0),
-                        RawZkRequests.read(4, deepest, true),
-                        RawZkRequests.read(3, deepest + "/d", false),
-                        RawZkRequests.getAllChildrenNumber("/d"),
-                        RawZkRequests.getAllChildrenNumber("/"),
-                        RawZkRequests.delete("/d", -1),
-                        RawZkRequests.create(
-                            1, "/" + "n".repeat(100_000), null, RawZkRequests.OPEN, 2),
-                        RawZkRequests.create(1, "/d".repeat(100_000), null, RawZkRequests.OPEN, 0),
-                        RawZkRequests.read(3, "/d".repeat(100_000), false),
-                        RawZkRequests.delete(deepest, 1))
+                        RawZkRequestFactory.addWatch("/d", 1),
+                        RawZkRequestFactory.setData(deepest, RawZkRequestFactory.utf8("deep"), 0),
+                        RawZkRequestFactory.read(4, deepest, true),
+                        RawZkRequestFactory.read(3, deepest + "/d", false),
+                        RawZkRequestFactory.getAllChildrenNumber("/d"),
+                        RawZkRequestFactory.getAllChildrenNumber("/"),
+                        RawZkRequestFactory.delete("/d", -1),
+                        RawZkRequestFactory.create(
+                            1, "/" + "n".repeat(100_000), null, RawZkRequestFactory.OPEN, 2),
+                        RawZkRequestFactory.create(
+                            1, "/d".repeat(100_000), null, RawZkRequestFactory.OPEN, 0),
+                        RawZkRequestFactory.read(3, "/d".repeat(100_000), false),
+                        RawZkRequestFactory.delete(deepest, 1))
                     .lines());
             return lines;
           }
@@ -244,8 +255,9 @@ class ZkRequestEdgeCasesTest {
   /** A sequential node's suffix is its parent's cversion, which is an int. */
   @Test
   void sequenceNumbersAndVersionsOverflowLikeApache() {
-    try (ZkServerPair overflowing =
-        new ZkServerPair("overflow", NearOverflowDataDir::writeLog, "snapshot.trust.empty=true")) {
+    try (ApacheAndCastellanZkServers overflowing =
+        new ApacheAndCastellanZkServers(
+            "overflow", ZkCounterOverflowFixture::writeLog, "snapshot.trust.empty=true")) {
       overflowing.assertSameResults(
           port -> {
             try (RawZkSession session = RawZkSession.open(port)) {
@@ -254,22 +266,26 @@ class ZkRequestEdgeCasesTest {
                 lines.addAll(
                     session
                         .exchange(
-                            RawZkRequests.create(15, "/counted/n-", null, RawZkRequests.OPEN, 2))
+                            RawZkRequestFactory.create(
+                                15, "/counted/n-", null, RawZkRequestFactory.OPEN, 2))
                         .lines());
-                lines.addAll(session.exchange(RawZkRequests.read(12, "/counted", false)).lines());
+                lines.addAll(
+                    session.exchange(RawZkRequestFactory.read(12, "/counted", false)).lines());
               }
               lines.addAll(
                   session
-                      .exchange(RawZkRequests.setData("/versions", null, Integer.MAX_VALUE))
-                      .lines());
-              lines.addAll(session.exchange(RawZkRequests.setData("/versions", null, -1)).lines());
-              lines.addAll(
-                  session
-                      .exchange(RawZkRequests.setData("/versions", null, Integer.MIN_VALUE))
+                      .exchange(RawZkRequestFactory.setData("/versions", null, Integer.MAX_VALUE))
                       .lines());
               lines.addAll(
+                  session.exchange(RawZkRequestFactory.setData("/versions", null, -1)).lines());
+              lines.addAll(
                   session
-                      .exchange(RawZkRequests.setAcl("/versions", RawZkRequests.OPEN, -1))
+                      .exchange(RawZkRequestFactory.setData("/versions", null, Integer.MIN_VALUE))
+                      .lines());
+              lines.addAll(
+                  session
+                      .exchange(
+                          RawZkRequestFactory.setAcl("/versions", RawZkRequestFactory.OPEN, -1))
                       .lines());
               return lines;
             }

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.ZkAuthScenario;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.TranscriptAssertions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,26 +72,28 @@ class ZkRequiredAuthCompatTest {
     try (TempWorkspace workspace = new TempWorkspace("required-auth")) {
       Path jaas = Files.writeString(workspace.directory("jaas").resolve("jaas.conf"), JAAS);
       List<String> flags = List.of("-Djava.security.auth.login.config=" + jaas);
-      try (ZkServerPair servers = new ZkServerPair("required-auth", directory -> {}, lines, flags);
-          ToolRunner client = ToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
-        ZkServerPair.ResultPair<String> transcripts =
+      try (ApacheAndCastellanZkServers servers =
+              new ApacheAndCastellanZkServers("required-auth", directory -> {}, lines, flags);
+          ApacheCliToolRunner client =
+              ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
+        ApacheAndCastellanZkServers.ResultPair<String> transcripts =
             servers.onBoth(port -> transcript(client, port, jaas.toString(), sections));
         System.out.println(transcripts.apache());
-        TranscriptAssertions.assertEqual("> ", transcripts.apache(), transcripts.castellan());
+        CliTranscriptAssertions.assertEqual("> ", transcripts.apache(), transcripts.castellan());
         return transcripts.apache();
       }
     }
   }
 
   private static String transcript(
-      ToolRunner client, int port, String jaas, List<String> sections) {
+      ApacheCliToolRunner client, int port, String jaas, List<String> sections) {
     StringBuilder all = new StringBuilder();
     for (String section : sections) {
       List<String> arguments = new ArrayList<>(List.of("127.0.0.1:" + port, "/r", jaas));
       if (!section.isEmpty()) {
         arguments.add(section);
       }
-      ToolRun run = client.run(ZkAuthScenario.class.getName(), arguments, List.of(), false);
+      CliToolResult run = client.run(ZkAuthScenario.class.getName(), arguments, List.of(), false);
       assertEquals(0, run.exitCode(), () -> run.out() + run.err());
       // A request sent before the client notices the close fails with CONNECTIONLOSS, and a later
       // one is rejected on the next connection. Treat both alike.

@@ -2,18 +2,18 @@ package io.castellan.compat.zk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.client.ReadRecords;
-import io.castellan.compat.client.WriteRecords;
+import io.castellan.compat.client.ConsumeAndPrintRecords;
+import io.castellan.compat.client.ProduceSampleRecords;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
+import io.castellan.compat.harness.ApacheServerLauncher;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.ToolRun;
-import io.castellan.compat.harness.ToolRunner;
 import io.castellan.compat.history.ZkConsistencyWorkload;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,7 +52,8 @@ class ZkRollingMigrationTest {
     int brokerPort = PortAllocator.free();
     String bootstrap = "127.0.0.1:" + brokerPort;
     try (ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory, 3, 0);
-        ToolRunner client = ToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1)) {
+        ApacheCliToolRunner client =
+            ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1)) {
       Map<Integer, @Nullable ApacheRelease> all = new HashMap<>();
       members.ids().forEach(id -> all.put(id, APACHE_RELEASE));
       members.start(all);
@@ -62,7 +63,7 @@ class ZkRollingMigrationTest {
               .map(port -> "127.0.0.1:" + port)
               .collect(Collectors.joining(","));
       try (ServerProcess broker =
-              ApacheServers.kafka(
+              ApacheServerLauncher.kafka(
                   ApacheRelease.KAFKA_3_4_1, members.serverDirectory(0), brokerPort, connect);
           ZkConsistencyWorkload load =
               new ZkConsistencyWorkload(members.ports(), CLIENTS, PAUSE_MICROS)) {
@@ -99,34 +100,34 @@ class ZkRollingMigrationTest {
   /** Returns the broker's registration znode, including its czxid and ephemeral owner. */
   private static String registration(ZkEnsembleProcesses members) {
     try (RawZkSession session = RawZkSession.open(members.port(1))) {
-      session.exchange(RawZkRequests.sync("/"));
+      session.exchange(RawZkRequestFactory.sync("/"));
       String text =
           session
-              .exchange(RawZkRequests.read(4, "/brokers/ids/0", false))
+              .exchange(RawZkRequestFactory.read(4, "/brokers/ids/0", false))
               .responses()
               .get(0)
               .text();
-      session.exchange(RawZkRequests.closeSession());
+      session.exchange(RawZkRequestFactory.closeSession());
       return text;
     }
   }
 
-  private void write(ToolRunner client, String bootstrap) {
+  private void write(ApacheCliToolRunner client, String bootstrap) {
     String topic = "topic-" + topics.size();
     topics.add(topic);
     // retention would delete older timestamps
     String now = Long.toString(System.currentTimeMillis());
-    run(client, WriteRecords.class, bootstrap, "3.4.1", RECORDS, now, topic + "=none");
+    run(client, ProduceSampleRecords.class, bootstrap, "3.4.1", RECORDS, now, topic + "=none");
   }
 
-  private void read(ToolRunner client, String bootstrap) {
+  private void read(ApacheCliToolRunner client, String bootstrap) {
     List<String> arguments = new ArrayList<>(List.of(bootstrap, RECORDS));
     arguments.addAll(topics);
-    run(client, ReadRecords.class, arguments.toArray(String[]::new));
+    run(client, ConsumeAndPrintRecords.class, arguments.toArray(String[]::new));
   }
 
-  private static void run(ToolRunner client, Class<?> program, String... arguments) {
-    ToolRun run = client.run(program.getName(), List.of(arguments), List.of(), false);
+  private static void run(ApacheCliToolRunner client, Class<?> program, String... arguments) {
+    CliToolResult run = client.run(program.getName(), List.of(arguments), List.of(), false);
     assertEquals(0, run.exitCode(), run::err);
   }
 }

@@ -3,19 +3,19 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServers;
-import io.castellan.compat.harness.ApacheTool;
-import io.castellan.compat.harness.CastellanProcess;
-import io.castellan.compat.harness.JavaCommand;
+import io.castellan.compat.harness.ApacheServerLauncher;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliTranscriptAssertions;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.harness.ToolRunner;
-import io.castellan.compat.harness.TranscriptAssertions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -71,18 +71,18 @@ class ZkTlsCompatTest {
             "ssl.quorum.keyStore.location=" + server.writePem(),
             "ssl.quorum.trustStore.location=" + server.writePem());
     SERVERS.add(
-        ApacheServers.zooKeeper(
+        ApacheServerLauncher.zooKeeper(
             ApacheRelease.ZOOKEEPER_3_9_6,
             WORKSPACE.directory("apache"),
             APACHE_PORT,
             with(lines, APACHE_TLS_PORT, APACHE_ADMIN_PORT),
-            JavaCommand.LIGHTWEIGHT_OPTIONS));
+            JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
     SERVERS.add(
-        CastellanProcess.zooKeeper(
+        CastellanProcessLauncher.zooKeeper(
             WORKSPACE.directory("castellan"),
             PORT,
             with(lines, TLS_PORT, ADMIN_PORT),
-            JavaCommand.LIGHTWEIGHT_OPTIONS));
+            JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
   }
 
   private static List<String> with(List<String> lines, int tlsPort, int adminPort) {
@@ -110,11 +110,12 @@ class ZkTlsCompatTest {
   @ParameterizedTest
   @EnumSource(names = {"ZOOKEEPER_3_5_10", "ZOOKEEPER_3_9_6"})
   void authenticatesClientsByCertificate(ApacheRelease release) {
-    try (ToolRunner bob = new ToolRunner(release).withJvmOptions(BOB)) {
+    try (ApacheCliToolRunner bob = new ApacheCliToolRunner(release).withJvmOptions(BOB)) {
       String apache = transcript(bob, APACHE_TLS_PORT);
       assertTrue(apache.contains("'x509,'CN=bob"), apache);
-      TranscriptAssertions.assertEqual("> ", apache, transcript(bob, TLS_PORT));
-      TranscriptAssertions.assertEqual("> ", transcript(bob, APACHE_PORT), transcript(bob, PORT));
+      CliTranscriptAssertions.assertEqual("> ", apache, transcript(bob, TLS_PORT));
+      CliTranscriptAssertions.assertEqual(
+          "> ", transcript(bob, APACHE_PORT), transcript(bob, PORT));
     }
   }
 
@@ -151,13 +152,13 @@ class ZkTlsCompatTest {
         "(?m)^(Zookeeper version|Latency|Received|Sent|Connections|Zxid|Node).*$", "$1");
   }
 
-  private static String transcript(ToolRunner client, int port) {
+  private static String transcript(ApacheCliToolRunner client, int port) {
     String root =
         "/" + client.release().id() + (port == PORT || port == APACHE_PORT ? "-both" : "");
     String shown =
-        ZkCliTranscript.of(
+        ZkCliOutputNormalizer.of(
             client.runInteractive(
-                ApacheTool.ZK_CLI,
+                ApacheCliTool.ZK_CLI,
                 List.of(
                     "addauth x509",
                     "create " + root + " x auth::cdrwa",

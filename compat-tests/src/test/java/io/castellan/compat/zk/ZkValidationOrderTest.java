@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.raw.RawZkRequest;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
 import io.castellan.compat.raw.RawZkSession;
 import java.util.ArrayList;
@@ -44,10 +44,11 @@ class ZkValidationOrderTest {
   })
   void reportsSameErrorFirstAsApache(String name, String lines) {
     List<String> more = lines.isEmpty() ? List.of() : List.of(lines.split(" "));
-    try (ZkServerPair servers =
-        new ZkServerPair("order", directory -> {}, more, DISABLE_CONTAINER_CLEANUP)) {
+    try (ApacheAndCastellanZkServers servers =
+        new ApacheAndCastellanZkServers(
+            "order", directory -> {}, more, DISABLE_CONTAINER_CLEANUP)) {
       List<Section> sections = sections();
-      ZkServerPair.ResultPair<List<List<RawZkResponse>>> both =
+      ApacheAndCastellanZkServers.ResultPair<List<List<RawZkResponse>>> both =
           servers.onBoth(port -> send(port, sections));
       System.out.println(table(name, sections, both));
       assertEquals(List.of(), differences(sections, both));
@@ -56,40 +57,42 @@ class ZkValidationOrderTest {
 
   private static List<Section> sections() {
     List<Section> sections = new ArrayList<>();
-    sections.add(new Section("tree setup", ZkRequestCases.tree()));
-    sections.add(new Section("reads", ZkRequestCases.reads()));
+    sections.add(new Section("tree setup", ZkRequestTestCases.tree()));
+    sections.add(new Section("reads", ZkRequestTestCases.reads()));
     sections.add(new Section("multiRead", multiReads()));
-    sections.add(new Section("create", ZkRequestCases.creates(1)));
-    sections.add(new Section("create2", ZkRequestCases.creates(15)));
-    sections.add(new Section("createContainer", ZkRequestCases.creates(19)));
-    sections.add(new Section("createTTL", ZkRequestCases.createTtls()));
-    sections.add(new Section("setData", ZkRequestCases.sets()));
-    sections.add(new Section("setACL", ZkRequestCases.setAcls()));
-    sections.add(new Section("reconfig", ZkRequestCases.reconfigs()));
-    sections.add(new Section("watches", ZkRequestCases.watches()));
-    List<RawZkRequest> multiOps = new ArrayList<>(ZkRequestCases.checks());
-    multiOps.addAll(ZkRequestCases.creationsInMulti(1));
-    multiOps.addAll(ZkRequestCases.creationsInMulti(15));
-    multiOps.addAll(ZkRequestCases.creationsInMulti(19));
-    multiOps.addAll(ZkRequestCases.createTtls());
-    multiOps.addAll(ZkRequestCases.sets());
-    multiOps.addAll(ZkRequestCases.deletes());
+    sections.add(new Section("create", ZkRequestTestCases.creates(1)));
+    sections.add(new Section("create2", ZkRequestTestCases.creates(15)));
+    sections.add(new Section("createContainer", ZkRequestTestCases.creates(19)));
+    sections.add(new Section("createTTL", ZkRequestTestCases.createTtls()));
+    sections.add(new Section("setData", ZkRequestTestCases.sets()));
+    sections.add(new Section("setACL", ZkRequestTestCases.setAcls()));
+    sections.add(new Section("reconfig", ZkRequestTestCases.reconfigs()));
+    sections.add(new Section("watches", ZkRequestTestCases.watches()));
+    List<RawZkRequest> multiOps = new ArrayList<>(ZkRequestTestCases.checks());
+    multiOps.addAll(ZkRequestTestCases.creationsInMulti(1));
+    multiOps.addAll(ZkRequestTestCases.creationsInMulti(15));
+    multiOps.addAll(ZkRequestTestCases.creationsInMulti(19));
+    multiOps.addAll(ZkRequestTestCases.createTtls());
+    multiOps.addAll(ZkRequestTestCases.sets());
+    multiOps.addAll(ZkRequestTestCases.deletes());
     sections.add(
         new Section("multi", multiOps.stream().map(ZkValidationOrderTest::inMulti).toList()));
-    sections.add(new Section("delete", ZkRequestCases.deletes()));
-    sections.add(new Section("remaining nodes", List.of(RawZkRequests.read(12, "/t", false))));
-    ZkRequestCases.quotas().forEach(op -> sections.add(new Section("quota", List.of(op))));
+    sections.add(new Section("delete", ZkRequestTestCases.deletes()));
+    sections.add(
+        new Section("remaining nodes", List.of(RawZkRequestFactory.read(12, "/t", false))));
+    ZkRequestTestCases.quotas().forEach(op -> sections.add(new Section("quota", List.of(op))));
     // Last, because Apache ZooKeeper logs some malformed requests as transactions, after which the
     // zxids differ.
-    sections.add(new Section(UNREADABLE, ZkRequestCases.malformed()));
+    sections.add(new Section(UNREADABLE, ZkRequestTestCases.malformed()));
     return sections;
   }
 
   private static List<RawZkRequest> multiReads() {
     List<RawZkRequest> reads =
-        ZkRequestCases.reads().stream().filter(op -> op.type() == 4 || op.type() == 8).toList();
+        ZkRequestTestCases.reads().stream().filter(op -> op.type() == 4 || op.type() == 8).toList();
     return List.of(
-        RawZkRequests.multiRead(), RawZkRequests.multiRead(reads.toArray(RawZkRequest[]::new)));
+        RawZkRequestFactory.multiRead(),
+        RawZkRequestFactory.multiRead(reads.toArray(RawZkRequest[]::new)));
   }
 
   /**
@@ -97,8 +100,10 @@ class ZkValidationOrderTest {
    * failure.
    */
   private static RawZkRequest inMulti(RawZkRequest op) {
-    return RawZkRequests.multi(
-        RawZkRequests.check("/t/p/there", -1), op, RawZkRequests.setData("/t/p/there", null, -1));
+    return RawZkRequestFactory.multi(
+        RawZkRequestFactory.check("/t/p/there", -1),
+        op,
+        RawZkRequestFactory.setData("/t/p/there", null, -1));
   }
 
   private static List<List<RawZkResponse>> send(int port, List<Section> sections) {
@@ -120,7 +125,8 @@ class ZkValidationOrderTest {
 
   /** Returns a few examples of each kind of difference. */
   private static List<String> differences(
-      List<Section> sections, ZkServerPair.ResultPair<List<List<RawZkResponse>>> both) {
+      List<Section> sections,
+      ApacheAndCastellanZkServers.ResultPair<List<List<RawZkResponse>>> both) {
     Map<String, List<String>> differences = new LinkedHashMap<>();
     for (int i = 0; i < sections.size(); i++) {
       for (int j = 0; j < sections.get(i).ops.size(); j++) {
@@ -164,7 +170,7 @@ class ZkValidationOrderTest {
   private static String table(
       String name,
       List<Section> sections,
-      ZkServerPair.ResultPair<List<List<RawZkResponse>>> both) {
+      ApacheAndCastellanZkServers.ResultPair<List<List<RawZkResponse>>> both) {
     Map<String, Map<String, int[]>> counts = new LinkedHashMap<>();
     for (int i = 0; i < sections.size() - 1; i++) { // skip the malformed requests
       for (int j = 0; j < sections.get(i).ops.size(); j++) {

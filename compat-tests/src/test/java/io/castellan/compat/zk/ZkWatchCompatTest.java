@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.raw.RawZkRequest;
-import io.castellan.compat.raw.RawZkRequests;
+import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
 import io.castellan.compat.raw.RawZkSession;
 import java.util.ArrayList;
@@ -27,11 +27,11 @@ class ZkWatchCompatTest {
       Map.of(1, "created", 2, "deleted", 3, "data", 4, "children");
   private static final int[] CHECKED_KINDS = {1, 2, 3, 4, 5};
 
-  private static ZkServerPair servers;
+  private static ApacheAndCastellanZkServers servers;
 
   @BeforeAll
   static void start() {
-    servers = new ZkServerPair("watches");
+    servers = new ApacheAndCastellanZkServers("watches");
   }
 
   @AfterAll
@@ -50,12 +50,12 @@ class ZkWatchCompatTest {
 
     RawZkRequest at(String path) {
       return switch (this) {
-        case EXISTS -> RawZkRequests.read(3, path, true);
-        case GET_DATA -> RawZkRequests.read(4, path, true);
-        case GET_CHILDREN -> RawZkRequests.read(8, path, true);
-        case GET_CHILDREN2 -> RawZkRequests.read(12, path, true);
-        case PERSISTENT -> RawZkRequests.addWatch(path, 0);
-        case RECURSIVE -> RawZkRequests.addWatch(path, 1);
+        case EXISTS -> RawZkRequestFactory.read(3, path, true);
+        case GET_DATA -> RawZkRequestFactory.read(4, path, true);
+        case GET_CHILDREN -> RawZkRequestFactory.read(8, path, true);
+        case GET_CHILDREN2 -> RawZkRequestFactory.read(12, path, true);
+        case PERSISTENT -> RawZkRequestFactory.addWatch(path, 0);
+        case RECURSIVE -> RawZkRequestFactory.addWatch(path, 1);
       };
     }
   }
@@ -64,72 +64,82 @@ class ZkWatchCompatTest {
   private record Scenario(String name, List<RawZkRequest> before, List<RawZkRequest> ops) {}
 
   private static List<Scenario> scenarios(String n) {
-    RawZkRequest node = RawZkRequests.create(n, "0");
-    RawZkRequest child = RawZkRequests.create(n + "/c", "0");
-    RawZkRequest grandchild = RawZkRequests.create(n + "/c/g", "0");
+    RawZkRequest node = RawZkRequestFactory.create(n, "0");
+    RawZkRequest child = RawZkRequestFactory.create(n + "/c", "0");
+    RawZkRequest grandchild = RawZkRequestFactory.create(n + "/c/g", "0");
     List<RawZkRequest> all = List.of(node, child, grandchild);
     return List.of(
-        new Scenario("nothing", all, List.of(RawZkRequests.read(4, n, false))),
+        new Scenario("nothing", all, List.of(RawZkRequestFactory.read(4, n, false))),
         new Scenario("create node", List.of(), List.of(node)),
         new Scenario("create child", List.of(node), List.of(child)),
         new Scenario("create grandchild", List.of(node, child), List.of(grandchild)),
         new Scenario(
             "create container",
             List.of(node),
-            List.of(RawZkRequests.create(19, n + "/k", null, RawZkRequests.OPEN, 4))),
-        new Scenario("create sibling", List.of(node), List.of(RawZkRequests.create(n + "x", ""))),
+            List.of(RawZkRequestFactory.create(19, n + "/k", null, RawZkRequestFactory.OPEN, 4))),
         new Scenario(
-            "set node", all, List.of(RawZkRequests.setData(n, RawZkRequests.utf8("1"), -1))),
+            "create sibling", List.of(node), List.of(RawZkRequestFactory.create(n + "x", ""))),
+        new Scenario(
+            "set node",
+            all,
+            List.of(RawZkRequestFactory.setData(n, RawZkRequestFactory.utf8("1"), -1))),
         new Scenario(
             "set child",
             all,
-            List.of(RawZkRequests.setData(n + "/c", RawZkRequests.utf8("1"), -1))),
-        new Scenario("set grandchild", all, List.of(RawZkRequests.setData(n + "/c/g", null, -1))),
+            List.of(RawZkRequestFactory.setData(n + "/c", RawZkRequestFactory.utf8("1"), -1))),
         new Scenario(
-            "set ACL of node", all, List.of(RawZkRequests.setAcl(n, RawZkRequests.OPEN, -1))),
+            "set grandchild", all, List.of(RawZkRequestFactory.setData(n + "/c/g", null, -1))),
+        new Scenario(
+            "set ACL of node",
+            all,
+            List.of(RawZkRequestFactory.setAcl(n, RawZkRequestFactory.OPEN, -1))),
         new Scenario(
             "set ACL of child",
             all,
-            List.of(RawZkRequests.setAcl(n + "/c", RawZkRequests.OPEN, -1))),
-        new Scenario("delete node", List.of(node), List.of(RawZkRequests.delete(n, -1))),
+            List.of(RawZkRequestFactory.setAcl(n + "/c", RawZkRequestFactory.OPEN, -1))),
+        new Scenario("delete node", List.of(node), List.of(RawZkRequestFactory.delete(n, -1))),
         new Scenario(
-            "delete child", List.of(node, child), List.of(RawZkRequests.delete(n + "/c", -1))),
-        new Scenario("delete grandchild", all, List.of(RawZkRequests.delete(n + "/c/g", -1))),
-        new Scenario("fail to delete", all, List.of(RawZkRequests.delete(n, -1))),
-        new Scenario("fail to set", all, List.of(RawZkRequests.setData(n, null, 77))),
+            "delete child",
+            List.of(node, child),
+            List.of(RawZkRequestFactory.delete(n + "/c", -1))),
+        new Scenario("delete grandchild", all, List.of(RawZkRequestFactory.delete(n + "/c/g", -1))),
+        new Scenario("fail to delete", all, List.of(RawZkRequestFactory.delete(n, -1))),
+        new Scenario("fail to set", all, List.of(RawZkRequestFactory.setData(n, null, 77))),
         new Scenario(
             "delete and create",
             List.of(node),
             List.of(
-                RawZkRequests.delete(n, -1),
+                RawZkRequestFactory.delete(n, -1),
                 node,
-                RawZkRequests.setData(n, null, -1),
-                RawZkRequests.delete(n, -1))),
+                RawZkRequestFactory.setData(n, null, -1),
+                RawZkRequestFactory.delete(n, -1))),
         new Scenario(
             "twice the same",
             all,
             List.of(
-                RawZkRequests.setData(n, null, -1),
-                RawZkRequests.setData(n, null, -1),
-                RawZkRequests.create(n + "/d", ""))),
+                RawZkRequestFactory.setData(n, null, -1),
+                RawZkRequestFactory.setData(n, null, -1),
+                RawZkRequestFactory.create(n + "/d", ""))),
         new Scenario(
             "multi of all",
             List.of(node),
             List.of(
-                RawZkRequests.multi(
+                RawZkRequestFactory.multi(
                     child,
-                    RawZkRequests.setData(n, RawZkRequests.utf8("2"), -1),
-                    RawZkRequests.check(n, 1),
+                    RawZkRequestFactory.setData(n, RawZkRequestFactory.utf8("2"), -1),
+                    RawZkRequestFactory.check(n, 1),
                     grandchild,
-                    RawZkRequests.delete(n + "/c/g", -1),
-                    RawZkRequests.delete(n + "/c", -1),
-                    RawZkRequests.delete(n, -1)))),
+                    RawZkRequestFactory.delete(n + "/c/g", -1),
+                    RawZkRequestFactory.delete(n + "/c", -1),
+                    RawZkRequestFactory.delete(n, -1)))),
         new Scenario(
             "multi that fails",
             List.of(node),
             List.of(
-                RawZkRequests.multi(
-                    child, RawZkRequests.setData(n, null, -1), RawZkRequests.check(n, 77)))));
+                RawZkRequestFactory.multi(
+                    child,
+                    RawZkRequestFactory.setData(n, null, -1),
+                    RawZkRequestFactory.check(n, 77)))));
   }
 
   private static List<List<Kind>> kinds() {
@@ -176,12 +186,13 @@ class ZkWatchCompatTest {
           List<RawZkResponse> received = new ArrayList<>();
           for (RawZkRequest op : scenario.ops) {
             lines.addAll(actor.exchange(op).lines());
-            List<RawZkResponse> latest = watcher.exchange(RawZkRequests.sync("/")).responses();
+            List<RawZkResponse> latest =
+                watcher.exchange(RawZkRequestFactory.sync("/")).responses();
             received.addAll(latest);
             lines.addAll(latest.stream().map(RawZkResponse::toString).toList());
           }
           lines.addAll(watcher.exchange(checks(path)).lines());
-          lines.addAll(watcher.exchange(RawZkRequests.removeWatches(path, 3)).lines());
+          lines.addAll(watcher.exchange(RawZkRequestFactory.removeWatches(path, 3)).lines());
           if (kinds.size() == 1) {
             table
                 .computeIfAbsent(scenario.name, key -> new LinkedHashMap<>())
@@ -196,7 +207,7 @@ class ZkWatchCompatTest {
   private static List<RawZkRequest> checks(String path) {
     List<RawZkRequest> checks = new ArrayList<>();
     for (int kind : CHECKED_KINDS) {
-      checks.add(RawZkRequests.checkWatches(path, kind));
+      checks.add(RawZkRequestFactory.checkWatches(path, kind));
     }
     return checks;
   }
@@ -239,19 +250,19 @@ class ZkWatchCompatTest {
             List<String> lines =
                 session
                     .exchange(
-                        RawZkRequests.addWatch("/own", 0),
-                        RawZkRequests.addWatch("/own", 1),
-                        RawZkRequests.create("/own", "0"),
-                        RawZkRequests.read(4, "/own", true),
-                        RawZkRequests.setData("/own", null, -1),
-                        RawZkRequests.read(8, "/own", true),
-                        RawZkRequests.create("/own/child", ""),
-                        RawZkRequests.multi(
-                            RawZkRequests.delete("/own/child", -1),
-                            RawZkRequests.delete("/own", -1)),
-                        RawZkRequests.read(3, "/own", true),
-                        RawZkRequests.create(1, "/own", null, RawZkRequests.OPEN, 1),
-                        RawZkRequests.closeSession())
+                        RawZkRequestFactory.addWatch("/own", 0),
+                        RawZkRequestFactory.addWatch("/own", 1),
+                        RawZkRequestFactory.create("/own", "0"),
+                        RawZkRequestFactory.read(4, "/own", true),
+                        RawZkRequestFactory.setData("/own", null, -1),
+                        RawZkRequestFactory.read(8, "/own", true),
+                        RawZkRequestFactory.create("/own/child", ""),
+                        RawZkRequestFactory.multi(
+                            RawZkRequestFactory.delete("/own/child", -1),
+                            RawZkRequestFactory.delete("/own", -1)),
+                        RawZkRequestFactory.read(3, "/own", true),
+                        RawZkRequestFactory.create(1, "/own", null, RawZkRequestFactory.OPEN, 1),
+                        RawZkRequestFactory.closeSession())
                     .lines();
             int event = index(lines, "event type=1");
             assertTrue(event >= 0 && event < index(lines, "xid=3 "), lines::toString);
@@ -276,17 +287,19 @@ class ZkWatchCompatTest {
           try (RawZkSession watcher = RawZkSession.open(port);
               RawZkSession owner = RawZkSession.open(port)) {
             List<String> lines = new ArrayList<>();
-            lines.addAll(owner.exchange(RawZkRequests.create("/gone", "")).lines());
+            lines.addAll(owner.exchange(RawZkRequestFactory.create("/gone", "")).lines());
             lines.addAll(
                 owner
-                    .exchange(RawZkRequests.create(1, "/gone/with", null, RawZkRequests.OPEN, 1))
+                    .exchange(
+                        RawZkRequestFactory.create(
+                            1, "/gone/with", null, RawZkRequestFactory.OPEN, 1))
                     .lines());
             for (Kind kind : Kind.values()) {
               lines.addAll(watcher.exchange(kind.at("/gone")).lines());
               lines.addAll(watcher.exchange(kind.at("/gone/with")).lines());
             }
-            lines.addAll(owner.exchange(RawZkRequests.closeSession()).lines());
-            lines.addAll(watcher.exchange(RawZkRequests.read(8, "/gone", false)).lines());
+            lines.addAll(owner.exchange(RawZkRequestFactory.closeSession()).lines());
+            lines.addAll(watcher.exchange(RawZkRequestFactory.read(8, "/gone", false)).lines());
             return lines;
           }
         });
@@ -301,22 +314,23 @@ class ZkWatchCompatTest {
           try (RawZkSession actor = RawZkSession.open(port);
               RawZkSession watcher = RawZkSession.open(port)) {
             List<String> lines =
-                new ArrayList<>(actor.exchange(RawZkRequests.auth("digest", "a:b")).lines());
+                new ArrayList<>(actor.exchange(RawZkRequestFactory.auth("digest", "a:b")).lines());
             for (Kind kind : Kind.values()) {
               String path = "/secret-" + kind;
               lines.addAll(
-                  watcher.exchange(kind.at(path), RawZkRequests.addWatch(path, 1)).lines());
+                  watcher.exchange(kind.at(path), RawZkRequestFactory.addWatch(path, 1)).lines());
               for (RawZkRequest op :
                   List.of(
-                      RawZkRequests.create(1, path, null, creatorOnly, 0),
-                      RawZkRequests.setData(path, null, -1),
-                      RawZkRequests.create(1, path + "/open", null, RawZkRequests.OPEN, 0),
-                      RawZkRequests.setAcl(path, RawZkRequests.OPEN, -1),
-                      RawZkRequests.create(1, path + "/hidden", null, creatorOnly, 0),
-                      RawZkRequests.delete(path + "/hidden", -1),
-                      RawZkRequests.delete(path + "/open", -1),
-                      RawZkRequests.setAcl(path, creatorOnly, -1),
-                      RawZkRequests.delete(path, -1))) {
+                      RawZkRequestFactory.create(1, path, null, creatorOnly, 0),
+                      RawZkRequestFactory.setData(path, null, -1),
+                      RawZkRequestFactory.create(
+                          1, path + "/open", null, RawZkRequestFactory.OPEN, 0),
+                      RawZkRequestFactory.setAcl(path, RawZkRequestFactory.OPEN, -1),
+                      RawZkRequestFactory.create(1, path + "/hidden", null, creatorOnly, 0),
+                      RawZkRequestFactory.delete(path + "/hidden", -1),
+                      RawZkRequestFactory.delete(path + "/open", -1),
+                      RawZkRequestFactory.setAcl(path, creatorOnly, -1),
+                      RawZkRequestFactory.delete(path, -1))) {
                 lines.addAll(actor.exchange(op).lines());
                 lines.addAll(watcher.exchange(kind.at(path)).lines());
               }
@@ -337,15 +351,15 @@ class ZkWatchCompatTest {
             for (List<Kind> kinds : kinds()) {
               for (int removed = 0; removed <= 6; removed++) {
                 String path = "/removed" + row++;
-                ops.add(RawZkRequests.create(path, ""));
+                ops.add(RawZkRequestFactory.create(path, ""));
                 kinds.forEach(kind -> ops.add(kind.at(path)));
-                ops.add(RawZkRequests.removeWatches(path, removed));
+                ops.add(RawZkRequestFactory.removeWatches(path, removed));
                 ops.addAll(checks(path));
-                ops.add(RawZkRequests.setData(path, null, -1));
-                ops.add(RawZkRequests.create(path + "/c", ""));
-                ops.add(RawZkRequests.delete(path + "/c", -1));
-                ops.add(RawZkRequests.delete(path, -1));
-                ops.add(RawZkRequests.removeWatches(path + "/c", removed));
+                ops.add(RawZkRequestFactory.setData(path, null, -1));
+                ops.add(RawZkRequestFactory.create(path + "/c", ""));
+                ops.add(RawZkRequestFactory.delete(path + "/c", -1));
+                ops.add(RawZkRequestFactory.delete(path, -1));
+                ops.add(RawZkRequestFactory.removeWatches(path + "/c", removed));
                 ops.addAll(checks(path));
               }
             }
@@ -366,9 +380,9 @@ class ZkWatchCompatTest {
         String root = "/back" + lists;
         List<String> changes =
             List.of("same", "set", "child", "acl", "deleted", "again", "missing", "made", "mine");
-        List<RawZkRequest> before = new ArrayList<>(List.of(RawZkRequests.create(root, "")));
+        List<RawZkRequest> before = new ArrayList<>(List.of(RawZkRequestFactory.create(root, "")));
         for (String name : changes.subList(0, 6)) {
-          before.add(RawZkRequests.create(root + "/" + name, ""));
+          before.add(RawZkRequestFactory.create(root + "/" + name, ""));
         }
         List<RawZkResponse> responses = actor.exchange(before).responses();
         lines.addAll(responses.stream().map(RawZkResponse::toString).toList());
@@ -376,14 +390,14 @@ class ZkWatchCompatTest {
         RawZkSession watcher = RawZkSession.open(port);
         List<RawZkRequest> meanwhile =
             List.of(
-                RawZkRequests.setData(root + "/set", null, -1),
-                RawZkRequests.create(root + "/child/new", ""),
-                RawZkRequests.setAcl(root + "/acl", RawZkRequests.OPEN, -1),
-                RawZkRequests.delete(root + "/deleted", -1),
-                RawZkRequests.delete(root + "/again", -1),
-                RawZkRequests.create(root + "/again", ""),
-                RawZkRequests.create(root + "/made", ""),
-                RawZkRequests.create(1, root + "/mine", null, List.of("ip:10.1.2.3:31"), 0));
+                RawZkRequestFactory.setData(root + "/set", null, -1),
+                RawZkRequestFactory.create(root + "/child/new", ""),
+                RawZkRequestFactory.setAcl(root + "/acl", RawZkRequestFactory.OPEN, -1),
+                RawZkRequestFactory.delete(root + "/deleted", -1),
+                RawZkRequestFactory.delete(root + "/again", -1),
+                RawZkRequestFactory.create(root + "/again", ""),
+                RawZkRequestFactory.create(root + "/made", ""),
+                RawZkRequestFactory.create(1, root + "/mine", null, List.of("ip:10.1.2.3:31"), 0));
         lines.addAll(actor.exchange(meanwhile).lines());
         List<String> paths = changes.stream().map(name -> root + "/" + name).toList();
         List<List<String>> all = new ArrayList<>();
@@ -392,17 +406,17 @@ class ZkWatchCompatTest {
         }
         for (long since : new long[] {seen, 0, Long.MAX_VALUE}) {
           try (RawZkSession reconnected = watcher.reconnect(port, seen)) {
-            lines.addAll(reconnected.exchange(RawZkRequests.setWatches(since, all)).lines());
+            lines.addAll(reconnected.exchange(RawZkRequestFactory.setWatches(since, all)).lines());
             paths.forEach(path -> lines.addAll(reconnected.exchange(checks(path)).lines()));
             for (String name : List.of("same", "set", "child", "missing", "made")) {
               String path = root + "/" + name;
-              lines.addAll(actor.exchange(RawZkRequests.create(path, "")).lines());
-              lines.addAll(actor.exchange(RawZkRequests.setData(path, null, -1)).lines());
-              lines.addAll(actor.exchange(RawZkRequests.create(path + "/c", "")).lines());
-              lines.addAll(actor.exchange(RawZkRequests.delete(path + "/c", -1)).lines());
-              lines.addAll(reconnected.exchange(RawZkRequests.sync("/")).lines());
+              lines.addAll(actor.exchange(RawZkRequestFactory.create(path, "")).lines());
+              lines.addAll(actor.exchange(RawZkRequestFactory.setData(path, null, -1)).lines());
+              lines.addAll(actor.exchange(RawZkRequestFactory.create(path + "/c", "")).lines());
+              lines.addAll(actor.exchange(RawZkRequestFactory.delete(path + "/c", -1)).lines());
+              lines.addAll(reconnected.exchange(RawZkRequestFactory.sync("/")).lines());
             }
-            lines.addAll(actor.exchange(RawZkRequests.delete(root + "/missing", -1)).lines());
+            lines.addAll(actor.exchange(RawZkRequestFactory.delete(root + "/missing", -1)).lines());
             watcher = reconnected;
           }
         }

@@ -18,7 +18,7 @@ import javax.security.sasl.SaslServer;
  *
  * <p>The mechanism is obsolete (RFC 6331), but ZooKeeper clients use it.
  */
-public final class DigestMd5SaslMechanism implements SaslMechanism {
+public final class DigestMd5SaslMechanism implements SaslServerMechanism {
   private static final String NAME = "DIGEST-MD5";
 
   private final String protocol;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>It logs in only once. An acceptor needs no ticket that would have to be renewed, only its key,
  * which the JDK re-reads when the keytab changes.
  */
-public final class GssapiSaslMechanism implements SaslMechanism {
+public final class GssapiSaslMechanism implements SaslServerMechanism {
   /** The JDK's Kerberos login module. */
   public static final String LOGIN_MODULE = "com.sun.security.auth.module.Krb5LoginModule";
 

@@ -2,7 +2,7 @@ package io.castellan.server.auth;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.castellan.server.config.ConfigTextFile;
+import io.castellan.server.config.ConfigFileCharsetDecoder;
 import java.io.IOException;
 import java.io.StreamTokenizer;
 import java.io.StringReader;
@@ -39,7 +39,7 @@ final class JaasParser {
   private static final String MISREAD_SPACE = "\u00c2\u00a0";
 
   private final String text;
-  private final @Nullable ConfigTextFile file;
+  private final @Nullable ConfigFileCharsetDecoder file;
 
   /** The line on which each syntax extension first occurs. */
   private final Map<String, Integer> extensions = new LinkedHashMap<>();
@@ -49,7 +49,7 @@ final class JaasParser {
   private int position;
   private int line = 1;
 
-  private JaasParser(String text, @Nullable ConfigTextFile file) {
+  private JaasParser(String text, @Nullable ConfigFileCharsetDecoder file) {
     this.text = text;
     this.file = file;
   }
@@ -69,9 +69,11 @@ final class JaasParser {
   }
 
   /** Returns a parser for {@link #sections}. */
-  static JaasParser ofFile(ConfigTextFile file) {
+  static JaasParser ofFile(ConfigFileCharsetDecoder file) {
     String text =
-        file.lines().stream().map(ConfigTextFile.Line::text).collect(Collectors.joining("\n"));
+        file.lines().stream()
+            .map(ConfigFileCharsetDecoder.Line::text)
+            .collect(Collectors.joining("\n"));
     JaasParser parser = new JaasParser(text, file);
     String encoding = file.unsupportedEncoding();
     if (encoding != null) {
@@ -285,10 +287,11 @@ final class JaasParser {
     String delimiters = file == null ? "=;\"" : "=;\"{}/";
     while (position < text.length()) {
       char c = text.charAt(position);
-      if (c <= ' ' || delimiters.indexOf(isValue ? c : ConfigTextFile.toHalfWidth(c)) >= 0) {
+      if (c <= ' '
+          || delimiters.indexOf(isValue ? c : ConfigFileCharsetDecoder.toHalfWidth(c)) >= 0) {
         break;
       }
-      boolean wide = blankLength() > 0 || ConfigTextFile.toHalfWidth(c) == ';';
+      boolean wide = blankLength() > 0 || ConfigFileCharsetDecoder.toHalfWidth(c) == ';';
       if (wide && (!isValue || isBoolean(start, position))) {
         break;
       }
@@ -306,7 +309,7 @@ final class JaasParser {
   }
 
   private boolean accept(char symbol) {
-    if (!hasToken() || ConfigTextFile.toHalfWidth(text.charAt(position)) != symbol) {
+    if (!hasToken() || ConfigFileCharsetDecoder.toHalfWidth(text.charAt(position)) != symbol) {
       return false;
     }
     if (text.charAt(position++) != symbol) {
@@ -327,7 +330,7 @@ final class JaasParser {
       } else if (text.startsWith("/*", position)) {
         int end = text.indexOf("*/", position + 2);
         advance((end < 0 ? text.length() : end + 2) - position);
-      } else if (c == '/' || ConfigTextFile.toHalfWidth(c) == '#') {
+      } else if (c == '/' || ConfigFileCharsetDecoder.toHalfWidth(c) == '#') {
         if (c != '/') {
           recordExtension("comment with #");
         }
@@ -354,7 +357,7 @@ final class JaasParser {
     char c = text.charAt(position);
     boolean partOfLetter =
         file == null && c == '\u00a0' && position > 0 && text.charAt(position - 1) >= 0x80;
-    return ConfigTextFile.isBlank(c) && !partOfLetter ? 1 : 0;
+    return ConfigFileCharsetDecoder.isBlank(c) && !partOfLetter ? 1 : 0;
   }
 
   private void advance(int count) {

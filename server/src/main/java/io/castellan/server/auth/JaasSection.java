@@ -1,7 +1,7 @@
 package io.castellan.server.auth;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.config.ConfigTextFile;
+import io.castellan.server.config.ConfigFileCharsetDecoder;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -135,7 +135,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     if (!Files.isRegularFile(file)) {
       return null;
     }
-    JaasParser parser = JaasParser.ofFile(ConfigTextFile.read(file));
+    JaasParser parser = JaasParser.ofFile(ConfigFileCharsetDecoder.read(file));
     Map<String, List<AppConfigurationEntry>> sections;
     try {
       sections = parser.sections();
@@ -158,7 +158,8 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
       return null;
     }
     warnOnce(
-        ConfigTextFile.differenceWarning(file, "Apache Kafka or ZooKeeper", parser.extensions()));
+        ConfigFileCharsetDecoder.differenceWarning(
+            file, "Apache Kafka or ZooKeeper", parser.extensions()));
     return JaasParser.configuration(sections::get);
   }
 

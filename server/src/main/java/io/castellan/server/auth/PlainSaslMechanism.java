@@ -8,7 +8,7 @@ import javax.security.sasl.SaslException;
 /**
  * The server side of SASL PLAIN (RFC 4616), in which the client sends its user name and password.
  */
-public final class PlainSaslMechanism implements SaslMechanism {
+public final class PlainSaslMechanism implements SaslServerMechanism {
   /** The SASL mechanism name. */
   public static final String NAME = "PLAIN";
 

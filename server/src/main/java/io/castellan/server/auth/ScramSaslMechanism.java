@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The RFC suggests continuing the exchange for unknown users to hide which users exist.
  * Castellan rejects them immediately, as Apache Kafka does; clients get the same error either way.
  */
-public final class ScramSaslMechanism implements SaslMechanism {
+public final class ScramSaslMechanism implements SaslServerMechanism {
   private static final int NONCE_BYTES = 18;
 
   private final ScramHash hash;

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Kafka accepts without a custom callback handler (KIP-255). Anyone can create such a token for any
  * name.
  */
-public final class UnsecuredOAuthBearerMechanism implements SaslMechanism {
+public final class UnsecuredOAuthBearerMechanism implements SaslServerMechanism {
   /** The SASL mechanism name. */
   public static final String NAME = "OAUTHBEARER";
 

@@ -55,10 +55,10 @@ public record BrokerConfig(
       source.override(override.substring(0, equals).trim(), override.substring(equals + 1));
     }
     try {
-      ExistingDataResolver.resolveBroker(source);
+      LiteralConfigFallbackResolver.resolveBroker(source);
       return ofResolved(
-          ConfigProviders.resolve(source.values(), System.getenv()),
-          source.notes(PRODUCT, ExistingDataResolver.literalChroot(source)));
+          ConfigProviderResolver.resolve(source.values(), System.getenv()),
+          source.notes(PRODUCT, LiteralConfigFallbackResolver.literalChroot(source)));
     } catch (ConfigException e) {
       throw source.failure(String.valueOf(e.getMessage()), KeyReport::suggestion);
     } catch (InvalidPathException e) {
@@ -73,7 +73,7 @@ public record BrokerConfig(
    */
   public static BrokerConfig of(Map<String, String> entries) {
     return ofResolved(
-        ConfigProviders.resolve(entries, System.getenv()), ConfigFileDiagnostics.NONE);
+        ConfigProviderResolver.resolve(entries, System.getenv()), ConfigFileDiagnostics.NONE);
   }
 
   private static BrokerConfig ofResolved(Map<String, String> entries, ConfigFileDiagnostics notes) {
@@ -85,7 +85,7 @@ public record BrokerConfig(
               + " selects KRaft mode, which Castellan does not support. Remove process.roles and"
               + " set zookeeper.connect");
     }
-    UnsupportedPlugins.reject(settings);
+    UnsupportedPluginCheck.reject(settings);
     return new BrokerConfig(
         settings,
         BrokerIdentity.of(settings),
@@ -150,7 +150,7 @@ public record BrokerConfig(
    * Returns the cluster id from meta.properties in the log directories, or null if they are new.
    */
   public @Nullable String storedClusterId() {
-    return ExistingDataResolver.readMetaProperty(logs.dirs(), "cluster.id");
+    return LiteralConfigFallbackResolver.readMetaProperty(logs.dirs(), "cluster.id");
   }
 
   /** Returns a copy of this config with no ZooKeeper connection timeout. */

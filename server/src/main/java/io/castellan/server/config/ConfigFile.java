@@ -1,6 +1,6 @@
 package io.castellan.server.config;
 
-import io.castellan.server.config.ConfigParser.Entry;
+import io.castellan.server.config.LenientPropertiesParser.Entry;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A zoo.cfg, dynamic config, server.properties or client properties file, parsed in two ways: the
- * intended reading from {@link ConfigParser}, and the literal reading that Apache's servers use.
- * Also collects warnings for the operator. {@link ExistingDataResolver} decides where the literal
- * reading must be kept.
+ * intended reading from {@link LenientPropertiesParser}, and the literal reading that Apache's
+ * servers use. Also collects warnings for the operator. {@link LiteralConfigFallbackResolver}
+ * decides where the literal reading must be kept.
  */
 final class ConfigFile {
   private static final int MAX_HINTS = 3;
 
   private final Path path;
-  private final ConfigTextFile text;
+  private final ConfigFileCharsetDecoder text;
   private final List<Entry> entries;
   private final Map<String, Entry> byKey = new LinkedHashMap<>();
   private final Map<String, String> values = new TreeMap<>();
@@ -39,13 +39,13 @@ final class ConfigFile {
 
   private ConfigFile(Path path, Function<String, ConfigValueSyntax> syntaxOfKey) {
     this.path = path;
-    this.text = ConfigTextFile.read(path);
+    this.text = ConfigFileCharsetDecoder.read(path);
     try {
-      this.entries = ConfigParser.parse(text, syntaxOfKey);
+      this.entries = LenientPropertiesParser.parse(text, syntaxOfKey);
     } catch (ConfigException e) {
       throw new ConfigException(path + ": " + e.getMessage());
     }
-    this.literal = PropertiesFile.parseOrEmpty(text.bytes());
+    this.literal = StrictPropertiesParser.parseOrEmpty(text.bytes());
     for (Entry entry : entries) {
       values.put(entry.key(), entry.value());
       Entry earlier = byKey.put(entry.key(), entry);
@@ -152,7 +152,7 @@ final class ConfigFile {
       // Correcting a line whose literal reading is in effect would hide existing data.
       boolean caution = usesLiteralValue || chrootUndecided;
       warnings.add(
-          ConfigTextFile.differenceWarning(path, product, differences)
+          ConfigFileCharsetDecoder.differenceWarning(path, product, differences)
               + (caution ? ", but first read any further warning about these lines" : ""));
     }
     warnings.addAll(otherWarnings);
@@ -223,7 +223,7 @@ final class ConfigFile {
   private void checkPath(Entry entry) {
     String key = entry.key();
     String literalValue = literal.get(key);
-    if (ExistingDataResolver.isDataDirectory(key) || exists(entry.value())) {
+    if (LiteralConfigFallbackResolver.isDataDirectory(key) || exists(entry.value())) {
       return;
     }
     String ambiguity = ambiguity(key);
@@ -257,7 +257,7 @@ final class ConfigFile {
       if (element.trim().startsWith("~")) {
         return "starts with ~, which is not expanded to a home directory. Write the full path";
       }
-      if (ConfigParser.startsWithQuote(element.trim())) {
+      if (LenientPropertiesParser.startsWithQuote(element.trim())) {
         return "has a quote that does not enclose the whole path. Remove the quotes";
       }
     }

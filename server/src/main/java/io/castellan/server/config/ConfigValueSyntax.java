@@ -4,7 +4,10 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Defines, per kind of key, what {@link ConfigParser} may strip from or normalize in a value. */
+/**
+ * Defines, per kind of key, what {@link LenientPropertiesParser} may strip from or normalize in a
+ * value.
+ */
 enum ConfigValueSyntax {
   /**
    * Numbers, names, addresses and lists of them. Comments and quotes are stripped, and whitespace
@@ -53,7 +56,7 @@ enum ConfigValueSyntax {
   /** Returns the syntax for a key of server.properties or a client properties file. */
   static ConfigValueSyntax ofKafka(String key) {
     String name = Settings.withoutListener(key);
-    if (ConfigProviders.isProviderDefinitionKey(name)) {
+    if (ConfigProviderResolver.isProviderDefinitionKey(name)) {
       return name.endsWith(".class") ? PLAIN : FREE_TEXT;
     }
     if (OTHER_PLAIN_KEYS.contains(name) || name.equals(AUTHORIZER + "zookeeper.url")) {

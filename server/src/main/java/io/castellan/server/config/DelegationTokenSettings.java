@@ -30,6 +30,10 @@ public record DelegationTokenSettings(
   /** Omits the secret. */
   @Override
   public String toString() {
-    return "TokenSettings[maxLifetimeMs=" + maxLifetimeMs + ", expiryTimeMs=" + expiryTimeMs + "]";
+    return "DelegationTokenSettings[maxLifetimeMs="
+        + maxLifetimeMs
+        + ", expiryTimeMs="
+        + expiryTimeMs
+        + "]";
   }
 }

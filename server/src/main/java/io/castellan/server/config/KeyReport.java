@@ -49,7 +49,7 @@ public record KeyReport(
       } else if (key.effect() != KeyEffect.OBEYED) {
         add(withoutEffect, key.effect(), name);
       } else if (!name.equals(key.name())
-          && !DynamicBrokerKeys.takesEffect(name)
+          && !DynamicBrokerConfigKeys.takesEffect(name)
           && !ListenerConfigView.isPerListenerKey(plain)) {
         add(withoutEffect, KeyEffect.NOT_BY_LISTENER, name);
       }
@@ -90,7 +90,7 @@ public record KeyReport(
 
   private static boolean isOutsideTable(String name) {
     return AuthorizerSettings.AUTHORIZER_KEYS.contains(name)
-        || ConfigProviders.isProviderDefinitionKey(name);
+        || ConfigProviderResolver.isProviderDefinitionKey(name);
   }
 
   /**

@@ -73,7 +73,7 @@ public record ListenerSecurity(
         jaas.put(mechanism, mechanismJaas);
       }
       maxSessionMs.put(mechanism, Math.max(0, keys.number(mechanism, "connections.max.reauth.ms")));
-      UnsupportedSaslValidators.reject(keys, mechanism);
+      UnsupportedSaslConfigCheck.reject(keys, mechanism);
     }
     return new Sasl(
         mechanisms,

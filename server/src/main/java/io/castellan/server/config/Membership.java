@@ -57,7 +57,7 @@ public record Membership(
    * @throws ConfigException with a one-line message that names the key
    */
   public static Membership parse(String text) {
-    Map<String, String> entries = PropertiesFile.parse(text);
+    Map<String, String> entries = StrictPropertiesParser.parse(text);
     requireMembershipKeys(entries.keySet());
     return of(entries).at(version(entries.getOrDefault(VERSION, "0").trim()));
   }

@@ -26,7 +26,7 @@ final class MyIdFile {
       throw new ConfigException(
           file + " is missing or unreadable. It must contain this server's id, one of " + ids);
     }
-    ConfigTextFile text = ConfigTextFile.read(file);
+    ConfigFileCharsetDecoder text = ConfigFileCharsetDecoder.read(file);
     List<String> values = text.lines().stream().map(line -> value(line.text())).toList();
     int first = firstNonEmpty(values);
     String value = first < values.size() ? values.get(first) : "";
@@ -46,7 +46,8 @@ final class MyIdFile {
     }
     if (cause != null) {
       warnings.accept(
-          ConfigTextFile.differenceWarning(file, ZooCfg.PRODUCT, List.of("line 1: " + cause)));
+          ConfigFileCharsetDecoder.differenceWarning(
+              file, ZooCfg.PRODUCT, List.of("line 1: " + cause)));
     }
     for (int i = first + 1; i < values.size(); i++) {
       Long other = number(values.get(i));
@@ -66,7 +67,7 @@ final class MyIdFile {
    * @throws ConfigException if the file cannot be read
    */
   static String text(Path dataDir) {
-    ConfigTextFile text = ConfigTextFile.read(dataDir.resolve("myid"));
+    ConfigFileCharsetDecoder text = ConfigFileCharsetDecoder.read(dataDir.resolve("myid"));
     List<String> values = text.lines().stream().map(line -> value(line.text())).toList();
     return values.stream().skip(firstNonEmpty(values)).findFirst().orElse("");
   }
@@ -84,7 +85,8 @@ final class MyIdFile {
     StringBuilder spaced = new StringBuilder(" ");
     for (int i = 0; i < line.length(); i++) {
       char c = line.charAt(i);
-      spaced.append(ConfigTextFile.isBlank(c) ? ' ' : ConfigTextFile.toHalfWidth(c));
+      spaced.append(
+          ConfigFileCharsetDecoder.isBlank(c) ? ' ' : ConfigFileCharsetDecoder.toHalfWidth(c));
     }
     int comment = spaced.indexOf(" #");
     String value = spaced.substring(0, comment < 0 ? spaced.length() : comment).trim();

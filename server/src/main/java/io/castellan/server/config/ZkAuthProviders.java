@@ -17,7 +17,7 @@ record ZkAuthProviders(Set<String> schemes, Set<String> superUsers) {
   static final String ENSEMBLE = "ensemble";
   static final String SASL_CLASS = "org.apache.zookeeper.server.auth.SASLAuthenticationProvider";
 
-  /** The prefix under which {@link ZooConfigMerger} stores the provider keys. */
+  /** The prefix under which {@link ZooCfgSystemPropertyMerger} stores the provider keys. */
   static final String PREFIX = "zookeeper.authProvider.";
 
   private static final String SUPER_USER = "zookeeper.superUser";

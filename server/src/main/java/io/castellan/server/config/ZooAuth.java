@@ -98,7 +98,7 @@ public record ZooAuth(
   }
 
   private static String algorithm(Settings settings) {
-    return DigestAlgorithms.requireAvailable(
+    return DigestAlgorithmValidator.requireAvailable(
         DIGEST + "digestAlg", settings.getText(DIGEST + "digestAlg"));
   }
 

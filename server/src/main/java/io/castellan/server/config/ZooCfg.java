@@ -51,12 +51,12 @@ public record ZooCfg(
   public static ZooCfg load(Path file, Map<String, String> systemProperties) {
     ConfigFile source = ConfigFile.ofZooKeeper(file);
     try {
-      ExistingDataResolver.resolveZooKeeper(source);
-      DynamicConfigFile.Contents found = DynamicConfigFile.load(file, source);
+      LiteralConfigFallbackResolver.resolveZooKeeper(source);
+      ZkDynamicConfigFile.Contents found = ZkDynamicConfigFile.load(file, source);
       ConfigFileDiagnostics notes = source.notes(PRODUCT, null);
       return of(source.values(), found, systemProperties, file, source.textWithoutSecrets(), notes);
     } catch (ConfigException e) {
-      throw source.failure(String.valueOf(e.getMessage()), ZooConfigMerger::suggestKey);
+      throw source.failure(String.valueOf(e.getMessage()), ZooCfgSystemPropertyMerger::suggestKey);
     } catch (InvalidPathException e) {
       throw new ConfigException(file + ": " + ConfigException.describe(e));
     }
@@ -68,18 +68,20 @@ public record ZooCfg(
    * @throws ConfigException with a one-line message that names the key
    */
   public static ZooCfg of(Map<String, String> entries, Map<String, String> systemProperties) {
-    DynamicConfigFile.Contents found = new DynamicConfigFile.Contents(Membership.of(entries), null);
+    ZkDynamicConfigFile.Contents found =
+        new ZkDynamicConfigFile.Contents(Membership.of(entries), null);
     return of(entries, found, systemProperties, null, "", ConfigFileDiagnostics.NONE);
   }
 
   private static ZooCfg of(
       Map<String, String> entries,
-      DynamicConfigFile.Contents found,
+      ZkDynamicConfigFile.Contents found,
       Map<String, String> systemProperties,
       @Nullable Path file,
       String text,
       ConfigFileDiagnostics notes) {
-    ZooConfigMerger keys = new ZooConfigMerger(entries, systemProperties, notes);
+    ZooCfgSystemPropertyMerger keys =
+        new ZooCfgSystemPropertyMerger(entries, systemProperties, notes);
     List<String> warnings = new ArrayList<>(notes.warnings());
     Settings settings = Settings.of(ConfigTable.zoo(), keys.values());
     List<ServerLine> servers = found.membership().servers();
@@ -88,7 +90,7 @@ public record ZooCfg(
         ZooEnsemble.of(
             settings,
             found.membership(),
-            FallbackProposalFile.latestProposal(found, disk.dataDir()),
+            PendingReconfigFallbackFile.latestProposal(found, disk.dataDir()),
             disk.dataDir(),
             warnings::add);
     ZooTls tls = ZooTls.of(settings);

@@ -7,7 +7,8 @@
  *
  * <p>MapDB and its dependencies are loaded when the first store is opened, because loading them
  * takes longer than the rest of startup. Call {@link
- * io.castellan.server.derived.DerivedStores#exists} first if the store may not exist.
+ * io.castellan.server.derived.RebuildableKeyValueStoreFactory#exists} first if the store may not
+ * exist.
  */
 @NullMarked
 package io.castellan.server.derived;

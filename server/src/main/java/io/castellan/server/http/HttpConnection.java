@@ -1,7 +1,7 @@
 package io.castellan.server.http;
 
+import io.castellan.server.net.InboundBackpressureHandler;
 import io.castellan.server.net.InputShutdownEvent;
-import io.castellan.server.net.RequestGate;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -59,9 +59,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final int HEAD_CHUNK_BYTES = 512;
 
   private final Channel channel;
-  private final RequestGate gate;
-  private final HttpService service;
-  private @Nullable HttpCall current;
+  private final InboundBackpressureHandler gate;
+  private final HttpRequestHandler service;
+  private @Nullable HttpRequestContext current;
   private @Nullable HttpBodyConsumer body;
   private boolean bodyEnded;
   private boolean storing;
@@ -73,13 +73,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private final Deque<Object> pendingMessages = new ArrayDeque<>();
 
-  HttpConnection(Channel channel, HttpService service) {
+  HttpConnection(Channel channel, HttpRequestHandler service) {
     this.channel = channel;
     this.service = service;
-    this.gate = new RequestGate(channel, this::nextChunkBytes);
+    this.gate = new InboundBackpressureHandler(channel, this::nextChunkBytes);
   }
 
-  RequestGate gate() {
+  InboundBackpressureHandler gate() {
     return gate;
   }
 
@@ -148,9 +148,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       reject(HttpResponseStatus.BAD_REQUEST);
       return;
     }
-    HttpCall call;
+    HttpRequestContext call;
     try {
-      call = new HttpCall(this, request);
+      call = new HttpRequestContext(this, request);
     } catch (IllegalArgumentException malformedUri) {
       reject(HttpResponseStatus.BAD_REQUEST);
       return;
@@ -201,7 +201,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     processPending();
   }
 
-  void receive(HttpCall call, HttpBodyConsumer consumer) {
+  void receive(HttpRequestContext call, HttpBodyConsumer consumer) {
     runOnEventLoop(
         call,
         () -> {
@@ -220,7 +220,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   void respond(
-      HttpCall call,
+      HttpRequestContext call,
       int status,
       @Nullable String contentType,
       Map<String, String> headers,
@@ -238,7 +238,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         content::release);
   }
 
-  void respondWithFile(HttpCall call, String contentType, Map<String, String> headers, Path file) {
+  void respondWithFile(
+      HttpRequestContext call, String contentType, Map<String, String> headers, Path file) {
     runOnEventLoop(
         call,
         () -> {
@@ -269,7 +270,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /** Sets the response headers and returns whether the connection stays open. */
   private boolean setHeaders(
-      HttpCall call,
+      HttpRequestContext call,
       HttpResponse response,
       @Nullable String contentType,
       Map<String, String> headers,
@@ -287,7 +288,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     return keepAlive;
   }
 
-  private void afterWrite(HttpCall call, ChannelFuture written, boolean keepAlive) {
+  private void afterWrite(HttpRequestContext call, ChannelFuture written, boolean keepAlive) {
     writingResponse = true;
     written.addListener(
         done -> {
@@ -308,7 +309,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
    * Runs a step of the current call on the event loop, or the fallback if the call has already
    * ended.
    */
-  private void runOnEventLoop(HttpCall call, Runnable step, Runnable ifCallEnded) {
+  private void runOnEventLoop(HttpRequestContext call, Runnable step, Runnable ifCallEnded) {
     Runnable checked =
         () -> {
           if (current == call && channel.isActive()) {
@@ -339,7 +340,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    HttpCall abandoned = current;
+    HttpRequestContext abandoned = current;
     current = null;
     if (abandoned != null) {
       abandoned.end();

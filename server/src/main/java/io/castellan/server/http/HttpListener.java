@@ -1,9 +1,9 @@
 package io.castellan.server.http;
 
-import io.castellan.server.net.Listener;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.net.ServerSocketListener;
+import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsHandshakeListener;
-import io.castellan.server.tls.TlsPort;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.handler.codec.http.HttpServerCodec;
@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A listening port that serves HTTP or HTTPS. */
 public final class HttpListener implements AutoCloseable {
-  private final Listener listener;
+  private final ServerSocketListener listener;
 
-  private HttpListener(Listener listener) {
+  private HttpListener(ServerSocketListener listener) {
     this.listener = listener;
   }
 
@@ -30,7 +30,7 @@ public final class HttpListener implements AutoCloseable {
    * @throws IOException naming the address, if the port cannot be bound
    */
   public static HttpListener bind(
-      NetworkTransport transport, InetSocketAddress address, long idleMs, HttpService service)
+      NettyTransport transport, InetSocketAddress address, long idleMs, HttpRequestHandler service)
       throws IOException {
     return bind(transport, address, idleMs, null, service);
   }
@@ -44,17 +44,17 @@ public final class HttpListener implements AutoCloseable {
    * @throws IOException naming the address, if the port cannot be bound
    */
   public static HttpListener bind(
-      NetworkTransport transport,
+      NettyTransport transport,
       InetSocketAddress address,
       long idleMs,
-      @Nullable TlsPort tls,
-      HttpService service)
+      @Nullable ListenerTlsMode tls,
+      HttpRequestHandler service)
       throws IOException {
     return new HttpListener(
-        Listener.bind(
+        ServerSocketListener.bind(
             transport,
             address,
-            Listener.SocketOptions.DEFAULT,
+            ServerSocketListener.SocketOptions.DEFAULT,
             new ChannelInitializer<Channel>() {
               @Override
               protected void initChannel(Channel channel) {

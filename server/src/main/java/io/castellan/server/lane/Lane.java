@@ -57,7 +57,7 @@ public final class Lane implements Executor, AutoCloseable {
   private final BiConsumer<Lane, Throwable> onFailure;
   private final MpscUnboundedArrayQueue<Runnable> queue =
       new MpscUnboundedArrayQueue<>(QUEUE_CHUNK_SIZE);
-  private final PriorityQueue<Timer> timers = new PriorityQueue<>();
+  private final PriorityQueue<ScheduledTaskHandle> timers = new PriorityQueue<>();
   private final List<Runnable> drainedHooks = new ArrayList<>();
   private final LongAdder rejected = new LongAdder();
   private final CountDownLatch stopped = new CountDownLatch(1);
@@ -71,7 +71,7 @@ public final class Lane implements Executor, AutoCloseable {
   // Owned by the thread that holds the lane.
   private long timerSequence;
   private @Nullable Executor inlineCallerExecutor;
-  private @Nullable Timer wakeUpTimer;
+  private @Nullable ScheduledTaskHandle wakeUpTimer;
 
   /**
    * Creates a lane without starting it.
@@ -272,10 +272,10 @@ public final class Lane implements Executor, AutoCloseable {
    *
    * @param delayMs the delay; 0 or less runs the task as soon as possible
    */
-  public Timer schedule(long delayMs, Runnable task) {
+  public ScheduledTaskHandle schedule(long delayMs, Runnable task) {
     assertOwner();
     long deadline = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.max(0, delayMs));
-    Timer timer = new Timer(deadline, timerSequence++, task);
+    ScheduledTaskHandle timer = new ScheduledTaskHandle(deadline, timerSequence++, task);
     timers.add(timer);
     return timer;
   }
@@ -444,7 +444,7 @@ public final class Lane implements Executor, AutoCloseable {
    * seen by the check. An inline caller that schedules an earlier timer also unparks it.
    */
   private void releaseAndPark() {
-    Timer next = timers.peek();
+    ScheduledTaskHandle next = timers.peek();
     wakeUpTimer = next;
     holder.set(null);
     if (!queue.isEmpty() || closing) {
@@ -473,7 +473,7 @@ public final class Lane implements Executor, AutoCloseable {
 
   private int runDueTimers() {
     int ran = 0;
-    Timer next;
+    ScheduledTaskHandle next;
     while ((next = timers.peek()) != null) {
       if (!next.isCancelled() && next.deadlineNanos - clock.nanoTime() > 0) {
         return ran;

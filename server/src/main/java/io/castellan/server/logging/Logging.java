@@ -39,7 +39,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
 
   @Override
   public ExecutionStatus configure(LoggerContext context) {
-    LogSafetyFilter.install(context, rateLimiter(context));
+    LogMessageSanitizingFilter.install(context, rateLimiter(context));
     if (System.getProperty("logback.configurationFile") != null) {
       return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }
@@ -59,12 +59,12 @@ public final class Logging extends ContextAwareBase implements Configurator {
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 
-  private static @Nullable LogRateLimiter rateLimiter(LoggerContext context) {
+  private static @Nullable LogMessageRateLimiter rateLimiter(LoggerContext context) {
     int burst = Integer.getInteger("castellan.log.burst", DEFAULT_BURST);
     if (burst <= 0) {
       return null;
     }
-    return new LogRateLimiter(
+    return new LogMessageRateLimiter(
         burst,
         System::nanoTime,
         report -> {

@@ -3,7 +3,7 @@
  *
  * <p>Logback is configured in code, through the service loader, because parsing its XML slows every
  * startup. An operator can replace this configuration with {@code -Dlogback.configurationFile}. The
- * escaping and rate limiting of {@code LogSafetyFilter} still apply.
+ * escaping and rate limiting of {@code LogMessageSanitizingFilter} still apply.
  */
 @NullMarked
 package io.castellan.server.logging;

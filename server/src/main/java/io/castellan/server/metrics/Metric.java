@@ -1,7 +1,7 @@
 package io.castellan.server.metrics;
 
 /** A named metric that any thread can read at any time. */
-sealed interface Metric permits CounterMetric, CounterSet, Summary, SummarySet {
+sealed interface Metric permits CounterMetric, KeyedCounters, SummaryMetric, KeyedSummaryMetrics {
   /** Returns the name under which the metric is exported. */
   String name();
 

@@ -41,22 +41,22 @@ public final class MetricRegistry {
   }
 
   /** Registers a counter that one thread owns. */
-  public Counter counter(String name) {
-    Counter counter = new Counter(requireUnique(name));
+  public SingleWriterCounter counter(String name) {
+    SingleWriterCounter counter = new SingleWriterCounter(requireUnique(name));
     add(counter.metric());
     return counter;
   }
 
   /** Creates a single-writer counter that is reset with the others but reported elsewhere. */
-  public Counter unlistedCounter() {
-    Counter counter = new Counter("unlisted");
+  public SingleWriterCounter unlistedCounter() {
+    SingleWriterCounter counter = new SingleWriterCounter("unlisted");
     unlisted.add(counter.metric());
     return counter;
   }
 
   /** Registers a counter that any thread may update. */
-  public SharedCounter sharedCounter(String name) {
-    SharedCounter counter = new SharedCounter(requireUnique(name));
+  public ConcurrentCounter sharedCounter(String name) {
+    ConcurrentCounter counter = new ConcurrentCounter(requireUnique(name));
     add(counter.metric());
     return counter;
   }
@@ -67,18 +67,18 @@ public final class MetricRegistry {
   }
 
   /** Registers a counter per key, which one thread owns. */
-  public CounterSet counterSet(String name, int maxKeys) {
-    return register(new CounterSet(requireUnique(name), maxKeys));
+  public KeyedCounters counterSet(String name, int maxKeys) {
+    return register(new KeyedCounters(requireUnique(name), maxKeys));
   }
 
   /** Registers a summary that one thread owns. */
-  public Summary summary(String name, Summary.Detail detail) {
-    return register(new Summary(requireUnique(name), detail));
+  public SummaryMetric summary(String name, SummaryMetric.Detail detail) {
+    return register(new SummaryMetric(requireUnique(name), detail));
   }
 
   /** Registers a summary per key, which one thread owns. */
-  public SummarySet summarySet(String name, Summary.Detail detail, int maxKeys) {
-    return register(new SummarySet(requireUnique(name), detail, maxKeys));
+  public KeyedSummaryMetrics summarySet(String name, SummaryMetric.Detail detail, int maxKeys) {
+    return register(new KeyedSummaryMetrics(requireUnique(name), detail, maxKeys));
   }
 
   /** Resets all metrics except gauges. Call on the thread that may call {@link #read}. */

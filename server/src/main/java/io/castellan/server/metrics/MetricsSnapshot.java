@@ -38,10 +38,11 @@ public record MetricsSnapshot(List<Value> values) {
   public record CounterSetValue(String name, Map<String, Long> values) implements Value {}
 
   /** The statistics of a summary. */
-  public record SummaryValue(String name, Summary.Detail detail, SummarySnapshot reading)
-      implements Value {}
+  public record SummaryValue(
+      String name, SummaryMetric.Detail detail, SummaryMetricSnapshot reading) implements Value {}
 
   /** The statistics of a summary per key. */
   public record SummarySetValue(
-      String name, Summary.Detail detail, Map<String, SummarySnapshot> readings) implements Value {}
+      String name, SummaryMetric.Detail detail, Map<String, SummaryMetricSnapshot> readings)
+      implements Value {}
 }

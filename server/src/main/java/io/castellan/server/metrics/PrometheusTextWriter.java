@@ -41,7 +41,7 @@ public final class PrometheusTextWriter {
         summary(summary.name(), "", quantiles(summary.detail()), summary.reading());
       } else if (value instanceof MetricsSnapshot.SummarySetValue set) {
         header(set.name(), set.name(), "summary");
-        for (Map.Entry<String, SummarySnapshot> entry : set.readings().entrySet()) {
+        for (Map.Entry<String, SummaryMetricSnapshot> entry : set.readings().entrySet()) {
           String label = label("key", entry.getKey());
           summary(set.name(), label, quantiles(set.detail()), entry.getValue());
         }
@@ -90,7 +90,8 @@ public final class PrometheusTextWriter {
     text.append("# TYPE ").append(name).append(' ').append(type).append('\n');
   }
 
-  private void summary(String name, String labels, double[] quantiles, SummarySnapshot reading) {
+  private void summary(
+      String name, String labels, double[] quantiles, SummaryMetricSnapshot reading) {
     for (double quantile : quantiles) {
       double value = reading.count() == 0 ? Double.NaN : (double) reading.percentile(quantile);
       sample(name, labels + label("quantile", Double.toString(quantile)), value);
@@ -99,7 +100,7 @@ public final class PrometheusTextWriter {
     sample(name + "_sum", labels, (double) reading.sum());
   }
 
-  private static double[] quantiles(Summary.Detail detail) {
+  private static double[] quantiles(SummaryMetric.Detail detail) {
     return switch (detail) {
       case BASIC -> BASIC;
       case ADVANCED -> ADVANCED;

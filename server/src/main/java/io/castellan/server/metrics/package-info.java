@@ -2,11 +2,12 @@
  * Counters, summaries and gauges, and the formats in which they are exported.
  *
  * <p>Recording a metric must be too cheap to show in a profile, so a metric belongs to one thread.
- * {@link io.castellan.server.metrics.Counter} and {@link io.castellan.server.metrics.Summary} are
- * written only by their owner, with plain loads and opaque stores, and readers may see slightly
- * stale values. {@link io.castellan.server.metrics.SharedCounter} is for counts that several event
- * loops update. A metric is a field of the object that updates it; the registry maps names to
- * metrics and is used only for reading.
+ * {@link io.castellan.server.metrics.SingleWriterCounter} and {@link
+ * io.castellan.server.metrics.SummaryMetric} are written only by their owner, with plain loads and
+ * opaque stores, and readers may see slightly stale values. {@link
+ * io.castellan.server.metrics.ConcurrentCounter} is for counts that several event loops update. A
+ * metric is a field of the object that updates it; the registry maps names to metrics and is used
+ * only for reading.
  *
  * <p>{@code reset} deliberately does not write to a counter, because that would race with the
  * owner. It records the current value as a baseline instead.

@@ -12,22 +12,24 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Admits a listener's connections. It closes those that exceed the {@link FileDescriptorBudget},
- * and pauses accepting when its {@link AcceptGate} says so or accept fails. Netty checks the
- * listening channel's auto-read flag after every connection. Owned by that channel's event loop.
+ * and pauses accepting when its {@link ConnectionAcceptThrottle} says so or accept fails. Netty
+ * checks the listening channel's auto-read flag after every connection. Owned by that channel's
+ * event loop.
  */
 final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
   static final long RETRY_MS = 200;
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final Logger log = LoggerFactory.getLogger(ConnectionAdmissionHandler.class);
 
-  private final AcceptGate gate;
+  private final ConnectionAcceptThrottle gate;
   private final Supplier<FileDescriptorBudget> descriptors;
   private final AtomicInteger open = new AtomicInteger();
   private long rejected;
   private boolean warned;
   private long warnedNanos;
 
-  ConnectionAdmissionHandler(AcceptGate gate, Supplier<FileDescriptorBudget> descriptors) {
+  ConnectionAdmissionHandler(
+      ConnectionAcceptThrottle gate, Supplier<FileDescriptorBudget> descriptors) {
     this.gate = gate;
     this.descriptors = descriptors;
   }
@@ -54,7 +56,7 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
     long waitMs = gate.onAccepted(connection);
     if (waitMs <= 0) {
       ctx.channel().config().setAutoRead(true);
-    } else if (waitMs != AcceptGate.UNTIL_OPENED) {
+    } else if (waitMs != ConnectionAcceptThrottle.UNTIL_OPENED) {
       acceptAgainAfter(ctx, waitMs);
     }
     ctx.fireChannelRead(accepted);

@@ -161,7 +161,7 @@ final class ConnectionBufferBudget {
           measuredBytes,
           maxBytes);
       releasing.incrementAndGet();
-      RequestGate.abort(channel);
+      InboundBackpressureHandler.abort(channel);
       channel.eventLoop().execute(releasing::decrementAndGet); // runs after channelInactive
     }
   }

@@ -48,7 +48,9 @@ public final class InProcessListener implements AutoCloseable {
             .group(loops)
             .channel(LocalServerChannel.class)
             .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
-            .childHandler(new ConnectionTracker(connections, ChannelSecurity.NONE, initializer))
+            .childHandler(
+                new AcceptedChannelInitializer(
+                    connections, ChannelSecurityInitializer.NONE, initializer))
             .bind(LocalAddress.ANY)
             .awaitUninterruptibly();
     if (!bound.isSuccess()) {

@@ -1,9 +1,9 @@
 package io.castellan.server.net;
 
 /**
- * User events that a {@link RequestGate} fires when the peer stops sending, each once and in this
- * order. TCP cannot distinguish a half-closed peer from one that is gone, so both are treated
- * alike. A peer that is gone resets the connection when a response reaches it.
+ * User events that a {@link InboundBackpressureHandler} fires when the peer stops sending, each
+ * once and in this order. TCP cannot distinguish a half-closed peer from one that is gone, so both
+ * are treated alike. A peer that is gone resets the connection when a response reaches it.
  */
 public enum InputShutdownEvent {
   /**

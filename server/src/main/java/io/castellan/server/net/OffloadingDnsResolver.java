@@ -24,7 +24,7 @@ public final class OffloadingDnsResolver extends AddressResolverGroup<InetSocket
       new OffloadingDnsResolver(InetAddress::getAllByName);
 
   private final HostResolver resolver;
-  private final Executor threads = BlockingTaskPools.dns();
+  private final Executor threads = BlockingTaskThreadPools.dns();
 
   /** A blocking host name lookup. */
   @FunctionalInterface

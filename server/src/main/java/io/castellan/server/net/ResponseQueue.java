@@ -20,12 +20,13 @@ import org.jspecify.annotations.Nullable;
  * threads, or on the event loop outside a read from this connection, are queued and handed over in
  * a single event loop task per burst, followed by one flush.
  *
- * <p>The queue also pauses the connection's {@link RequestGate} while too many requests or request
- * bytes are outstanding, while completed responses pile up behind an earlier one, and while the
- * peer does not read. In the last case completed responses stay in the queue, so the channel never
- * holds more than its high water mark plus one response. Only pushed messages can exceed that: once
- * {@link #MAX_HELD} messages or {@link #MAX_HELD_BYTES} are waiting, they are written to the
- * channel regardless, and a byte-counting handler in the pipeline enforces the limit.
+ * <p>The queue also pauses the connection's {@link InboundBackpressureHandler} while too many
+ * requests or request bytes are outstanding, while completed responses pile up behind an earlier
+ * one, and while the peer does not read. In the last case completed responses stay in the queue, so
+ * the channel never holds more than its high water mark plus one response. Only pushed messages can
+ * exceed that: once {@link #MAX_HELD} messages or {@link #MAX_HELD_BYTES} are waiting, they are
+ * written to the channel regardless, and a byte-counting handler in the pipeline enforces the
+ * limit.
  */
 public final class ResponseQueue {
   /** The maximum number of responses and pushed messages held for a peer that does not read. */
@@ -43,7 +44,7 @@ public final class ResponseQueue {
   private static final int CHUNK = 16;
 
   private final Channel channel;
-  private final RequestGate gate;
+  private final InboundBackpressureHandler gate;
   private final ToIntFunction<Object> memoryBytes;
   private final AtomicLong queuedBytes = new AtomicLong();
   private final int maxOutstanding;
@@ -76,7 +77,7 @@ public final class ResponseQueue {
    * @param pushExecutor runs the tasks that hand pushed messages to the connection's event loop
    */
   public ResponseQueue(
-      RequestGate gate,
+      InboundBackpressureHandler gate,
       int maxOutstanding,
       long maxOutstandingBytes,
       ToIntFunction<Object> memoryBytes,

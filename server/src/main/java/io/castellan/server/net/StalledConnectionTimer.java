@@ -62,7 +62,7 @@ final class StalledConnectionTimer implements Runnable {
               : "the client has closed its side and no response is ready",
           channel.remoteAddress(),
           stalledPeriods * PERIOD_MS);
-      RequestGate.abort(channel);
+      InboundBackpressureHandler.abort(channel);
     }
   }
 

@@ -6,10 +6,10 @@
  * and on any lane. {@link io.castellan.server.net.ResponseQueue} reserves a slot for each request,
  * and the handler gets a one-shot {@link io.castellan.server.net.ResponseSlot}.
  *
- * <p>{@link io.castellan.server.net.RequestGate} gives every client listener backpressure, fairness
- * between connections and half-close support. {@code ConnectionBufferBudget} and {@link
- * io.castellan.server.net.FileDescriptorBudget} bound the total memory and file descriptors of all
- * connections.
+ * <p>{@link io.castellan.server.net.InboundBackpressureHandler} gives every client listener
+ * backpressure, fairness between connections and half-close support. {@code ConnectionBufferBudget}
+ * and {@link io.castellan.server.net.FileDescriptorBudget} bound the total memory and file
+ * descriptors of all connections.
  *
  * <p>io_uring was rejected because it used more CPU than epoll for both produce and fetch traffic.
  */

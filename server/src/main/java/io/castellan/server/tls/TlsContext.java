@@ -2,8 +2,8 @@ package io.castellan.server.tls;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.TlsSettings;
-import io.castellan.server.net.BlockingTaskPools;
-import io.castellan.server.net.ChannelSecurity;
+import io.castellan.server.net.BlockingTaskThreadPools;
+import io.castellan.server.net.ChannelSecurityInitializer;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
@@ -84,7 +84,7 @@ public final class TlsContext {
       case NEEDED -> parameters.setNeedClientAuth(true);
     }
     engine.setSSLParameters(parameters);
-    return new SslHandler(engine, BlockingTaskPools.cpu());
+    return new SslHandler(engine, BlockingTaskThreadPools.cpu());
   }
 
   /**
@@ -96,7 +96,7 @@ public final class TlsContext {
     SSLEngine engine = current().createSSLEngine(host, port);
     engine.setUseClientMode(true);
     engine.setSSLParameters(configured(engine.getSSLParameters(), settings.names().ofServers()));
-    return new SslHandler(engine, BlockingTaskPools.cpu());
+    return new SslHandler(engine, BlockingTaskThreadPools.cpu());
   }
 
   /** Opens a blocking TLS socket. */
@@ -107,8 +107,8 @@ public final class TlsContext {
   }
 
   /** Returns the channel security for a client's outgoing connections. */
-  public ChannelSecurity clientSecurity() {
-    return new ChannelSecurity() {
+  public ChannelSecurityInitializer clientSecurity() {
+    return new ChannelSecurityInitializer() {
       @Override
       public void onAccepted(Channel channel) {}
 

@@ -32,7 +32,7 @@ final class TlsHandshakeMonitor extends ChannelInboundHandlerAdapter {
     if (!(event instanceof SslHandshakeCompletionEvent completion)) {
       context.fireUserEventTriggered(event);
     } else if (completion.isSuccess()) {
-      RenegotiationGuard.install(context);
+      TlsRenegotiationGuard.install(context);
       listener.onSuccess(certificate(context));
       context.pipeline().remove(this);
     } else {

@@ -4,8 +4,8 @@ import io.castellan.server.config.Membership;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooEnsemble;
 import io.castellan.server.zk.quorum.QuorumPeerConfig;
-import io.castellan.server.zk.quorum.election.ElectionAddresses;
-import io.castellan.server.zk.store.DynamicConfigWriter;
+import io.castellan.server.zk.quorum.election.QuorumElectionAddresses;
+import io.castellan.server.zk.store.ZkDynamicConfigFileWriter;
 import io.castellan.server.zk.zab.ObserverSyncLimits;
 import io.castellan.server.zk.zab.QuorumTimeouts;
 import io.castellan.server.zk.zab.ZabLeaderConfig;
@@ -42,7 +42,7 @@ final class QuorumPeerConfigFactory {
             ensemble.severalAddresses(),
             config.roles().epochLimitMs(),
             new ObserverSyncLimits(config.roles().mostSnapshots(), config.roles().mostDiffs())),
-        new ElectionAddresses(
+        new QuorumElectionAddresses(
             ensemble.own(),
             ensemble.connectTimeoutMs(),
             ensemble.severalAddresses() ? ensemble.addressTimeoutMs() : 0,
@@ -63,12 +63,12 @@ final class QuorumPeerConfigFactory {
             Math.max(MIN_LEARNER_PACKET_BYTES, 2L * maxRequestBytes));
   }
 
-  private static @Nullable DynamicConfigWriter membershipFiles(ZooCfg config) {
+  private static @Nullable ZkDynamicConfigFileWriter membershipFiles(ZooCfg config) {
     Path file = config.file();
     if (file == null) {
       return null;
     }
-    DynamicConfigWriter files = new DynamicConfigWriter(file, config.disk().dataDir());
+    ZkDynamicConfigFileWriter files = new ZkDynamicConfigFileWriter(file, config.disk().dataDir());
     if (config.settings().text("dynamicConfigFile") == null) {
       // back up the operator's static config file before it is first rewritten
       files.backUp();

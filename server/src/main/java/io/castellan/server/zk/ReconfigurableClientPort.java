@@ -1,7 +1,7 @@
 package io.castellan.server.zk;
 
-import io.castellan.server.net.Listener;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.net.ServerSocketListener;
 import io.netty.channel.ChannelHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -18,20 +18,20 @@ import org.slf4j.LoggerFactory;
 final class ReconfigurableClientPort implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ReconfigurableClientPort.class);
 
-  private final NetworkTransport transport;
-  private final Listener.SocketOptions settings;
+  private final NettyTransport transport;
+  private final ServerSocketListener.SocketOptions settings;
   private final ChannelHandler channelInitializer;
 
   /** Every listener bound so far. Only the last one accepts connections. */
-  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+  private final List<ServerSocketListener> listeners = new CopyOnWriteArrayList<>();
 
   private volatile InetSocketAddress address;
   private volatile boolean closed;
 
   ReconfigurableClientPort(
-      NetworkTransport transport,
+      NettyTransport transport,
       InetSocketAddress address,
-      Listener.SocketOptions settings,
+      ServerSocketListener.SocketOptions settings,
       ChannelHandler channelInitializer)
       throws IOException {
     this.transport = transport;
@@ -42,13 +42,13 @@ final class ReconfigurableClientPort implements AutoCloseable {
   }
 
   private void open(InetSocketAddress bindAddress) throws IOException {
-    listeners.add(Listener.bind(transport, bindAddress, settings, channelInitializer));
+    listeners.add(ServerSocketListener.bind(transport, bindAddress, settings, channelInitializer));
     if (closed) {
       close(); // close() was called while the port was being bound
     }
   }
 
-  private Listener currentListener() {
+  private ServerSocketListener currentListener() {
     return listeners.get(listeners.size() - 1);
   }
 
@@ -89,6 +89,6 @@ final class ReconfigurableClientPort implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    listeners.forEach(Listener::close);
+    listeners.forEach(ServerSocketListener::close);
   }
 }

@@ -1,18 +1,18 @@
 package io.castellan.server.zk;
 
+import io.castellan.server.net.InboundBackpressureHandler;
 import io.castellan.server.net.InputShutdownEvent;
-import io.castellan.server.net.RequestGate;
 import io.castellan.server.net.ResponseQueue;
 import io.castellan.server.net.ResponseSlot;
 import io.castellan.server.tls.TlsHandshakeListener;
-import io.castellan.server.zk.request.OutgoingFrame;
-import io.castellan.server.zk.request.RejectedRequestHandler;
 import io.castellan.server.zk.request.SaslStepResult;
-import io.castellan.server.zk.request.ZkClientChannel;
 import io.castellan.server.zk.request.ZkClientRequest;
-import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.request.ZkOutgoingFrame;
+import io.castellan.server.zk.request.ZkRejectedRequestHandler;
 import io.castellan.server.zk.request.ZkRequestHandler;
-import io.castellan.server.zk.txn.WriteRequest.NoBody;
+import io.castellan.server.zk.request.ZkServerConnectionHandle;
+import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.txn.ZkWriteRequest.NoBody;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.jute.JuteReader;
@@ -44,13 +44,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A ZooKeeper client connection, which decodes frames into requests. Owned by its event loop,
- * except for the {@link ZkClientChannel} methods, which the ensemble lane calls.
+ * except for the {@link ZkServerConnectionHandle} methods, which the ensemble lane calls.
  *
  * <p>A connection is NEW until its first frame arrives, then OPEN, and finally CLOSED. All requests
  * from one socket read are passed to the ensemble lane as a single task.
  */
 final class ZkConnection extends ChannelInboundHandlerAdapter
-    implements ZkClientChannel, TlsHandshakeListener {
+    implements ZkServerConnectionHandle, TlsHandshakeListener {
   private static final Logger log = LoggerFactory.getLogger(ZkConnection.class);
 
   /**
@@ -68,12 +68,12 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
     CLOSED
   }
 
-  private final ZkConnectionContext serverContext;
+  private final ZkServerConnectionContext serverContext;
   private final Channel channel;
   private final String ip;
   private final String remoteAddress;
   private final ResponseQueue replies;
-  private final ZkClientState client;
+  private final ZkServerConnectionState client;
   private final ZkSaslAuthenticator.Exchange sasl;
   private State state = State.NEW;
   private boolean counted;
@@ -83,7 +83,8 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   private long batchStartNanos;
   private long batchBytes;
 
-  ZkConnection(Channel channel, RequestGate gate, ZkConnectionContext serverContext) {
+  ZkConnection(
+      Channel channel, InboundBackpressureHandler gate, ZkServerConnectionContext serverContext) {
     this.serverContext = serverContext;
     this.channel = channel;
     SocketAddress remote = channel.remoteAddress();
@@ -103,12 +104,12 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
             ZkConnection::memoryBytes,
             ReferenceCountUtil::release,
             serverContext.watchEventExecutors(channel.eventLoop()));
-    client = new ZkClientState(this, remoteAddress, ip, serverContext.clients());
+    client = new ZkServerConnectionState(this, remoteAddress, ip, serverContext.clients());
     sasl = serverContext.sasl().begin();
   }
 
   private static int memoryBytes(Object message) {
-    return message instanceof OutgoingFrame frame
+    return message instanceof ZkOutgoingFrame frame
         ? frame.retainedBytes()
         : ((ByteBuf) message).readableBytes();
   }
@@ -269,7 +270,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
           "Closing connection after a request with an unknown opcode type={} client={}",
           type,
           remoteAddress);
-      reject(xid, OpCode.ERROR, RejectedRequestHandler.UNKNOWN_OPCODE, reply, bytes);
+      reject(xid, OpCode.ERROR, ZkRejectedRequestHandler.UNKNOWN_OPCODE, reply, bytes);
       submitBatch();
       state = State.CLOSED;
       return;
@@ -283,14 +284,14 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
           e.getMessage(),
           op,
           remoteAddress);
-      reject(xid, op, RejectedRequestHandler.UNDECODABLE, reply, bytes);
+      reject(xid, op, ZkRejectedRequestHandler.UNDECODABLE, reply, bytes);
       return;
     }
     batch.add(new ZkClientRequest(xid, op, handler, body, reply, bytes, batchStartNanos));
   }
 
   private void reject(
-      int xid, OpCode op, RejectedRequestHandler rejection, ResponseSlot reply, int bytes) {
+      int xid, OpCode op, ZkRejectedRequestHandler rejection, ResponseSlot reply, int bytes) {
     batch.add(
         new ZkClientRequest(xid, op, rejection, NoBody.INSTANCE, reply, bytes, batchStartNanos));
   }
@@ -330,7 +331,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   }
 
   /** The requests from one socket read, processed as a single task on the ensemble lane. */
-  private record RequestBatch(ZkClientState client, List<ZkClientRequest> requests)
+  private record RequestBatch(ZkServerConnectionState client, List<ZkClientRequest> requests)
       implements Runnable {
     @Override
     public void run() {
@@ -395,7 +396,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   }
 
   @Override
-  public void push(OutgoingFrame event) {
+  public void push(ZkOutgoingFrame event) {
     replies.push(event);
   }
 

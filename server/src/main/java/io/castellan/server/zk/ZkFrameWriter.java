@@ -1,7 +1,7 @@
 package io.castellan.server.zk;
 
 import io.castellan.server.zk.metrics.ZkConnectionMetrics;
-import io.castellan.server.zk.request.OutgoingFrame;
+import io.castellan.server.zk.request.ZkOutgoingFrame;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -27,17 +27,17 @@ final class ZkFrameWriter extends ChannelOutboundHandlerAdapter {
    */
   private static final long MAX_UNREAD_BYTES = 32L * 1024 * 1024;
 
-  private final SentFrameStats sentStats;
+  private final ZkResponseSizeRecorder sentStats;
   private @Nullable ByteBuf buffer;
   private boolean closing;
 
   ZkFrameWriter(ZkConnectionMetrics metrics) {
-    this.sentStats = new SentFrameStats(metrics);
+    this.sentStats = new ZkResponseSizeRecorder(metrics);
   }
 
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-    if (!(message instanceof OutgoingFrame frame)) {
+    if (!(message instanceof ZkOutgoingFrame frame)) {
       writeBuffer(context);
       context.write(message, promise);
       return;

@@ -5,8 +5,8 @@ import io.castellan.server.auth.GssapiSaslMechanism;
 import io.castellan.server.auth.JaasSection;
 import io.castellan.server.auth.KerberosName;
 import io.castellan.server.auth.KerberosShortNamer;
-import io.castellan.server.auth.SaslMechanism;
 import io.castellan.server.auth.SaslServerExchange;
+import io.castellan.server.auth.SaslServerMechanism;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ZooAuth;
 import io.castellan.server.config.ZooSasl;
@@ -50,12 +50,12 @@ final class ZkSaslAuthenticator {
 
   private static final String SUPER_USER = "super";
 
-  private final @Nullable SaslMechanism mechanism;
+  private final @Nullable SaslServerMechanism mechanism;
   private final Set<String> superUsers;
   private final boolean allowFailedClients;
   private final boolean required;
 
-  private ZkSaslAuthenticator(@Nullable SaslMechanism mechanism, ZooAuth auth) {
+  private ZkSaslAuthenticator(@Nullable SaslServerMechanism mechanism, ZooAuth auth) {
     this.mechanism = mechanism;
     this.superUsers = auth.superUsers();
     this.required = auth.required().enabled() && auth.required().schemes().contains("sasl");
@@ -87,7 +87,7 @@ final class ZkSaslAuthenticator {
       }
       return new ZkSaslAuthenticator(null, auth);
     }
-    SaslMechanism mechanism = mechanism(section, sasl);
+    SaslServerMechanism mechanism = mechanism(section, sasl);
     log.info(
         "Configured SASL authentication for ZooKeeper clients mechanism={} jaasSection={}",
         mechanism.name(),
@@ -95,7 +95,8 @@ final class ZkSaslAuthenticator {
     return new ZkSaslAuthenticator(mechanism, auth);
   }
 
-  private static SaslMechanism mechanism(JaasSection section, ZooSasl sasl) throws IOException {
+  private static SaslServerMechanism mechanism(JaasSection section, ZooSasl sasl)
+      throws IOException {
     UnaryOperator<String> nameMapper = nameMapper(sasl);
     if (section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {
       return GssapiSaslMechanism.login(section, nameMapper);
@@ -160,7 +161,7 @@ final class ZkSaslAuthenticator {
   }
 
   /** Replaces DIGEST-MD5 in FIPS mode. Every exchange fails, as in Apache ZooKeeper. */
-  private record FipsDisabledMechanism() implements SaslMechanism {
+  private record FipsDisabledMechanism() implements SaslServerMechanism {
     @Override
     public String name() {
       return "none (DIGEST-MD5 is disabled by zookeeper.fips-mode)";

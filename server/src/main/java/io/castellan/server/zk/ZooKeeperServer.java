@@ -1,58 +1,58 @@
 package io.castellan.server.zk;
 
 import io.castellan.server.config.LocalSessions;
+import io.castellan.server.config.ZkRequestLimits;
 import io.castellan.server.config.ZooAuth;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooEnsemble;
 import io.castellan.server.config.ZooLimits;
 import io.castellan.server.config.ZooNodeKinds;
-import io.castellan.server.config.ZooRequestLimits;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lifecycle.CloseStack;
-import io.castellan.server.net.Listener;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.lifecycle.ResourceStack;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.PacedEventLoopExecutor;
-import io.castellan.server.zk.admin.AdminContext;
+import io.castellan.server.net.ServerSocketListener;
 import io.castellan.server.zk.admin.EnsembleConfigSummary;
 import io.castellan.server.zk.admin.FourLetterCommands;
-import io.castellan.server.zk.admin.ZkAdminServices;
+import io.castellan.server.zk.admin.ZkAdminCommandContext;
+import io.castellan.server.zk.admin.ZkAdminServicesLifecycle;
 import io.castellan.server.zk.admin.ZkConfigSummary;
-import io.castellan.server.zk.audit.AuditLog;
+import io.castellan.server.zk.audit.ZkAuditLogger;
 import io.castellan.server.zk.auth.ZkAclChecker;
 import io.castellan.server.zk.metrics.QuorumMetrics;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.metrics.jmx.QuorumPeerJmxConfig;
 import io.castellan.server.zk.metrics.jmx.ZkMBeanRegistrar;
 import io.castellan.server.zk.pipeline.ContainerManager;
-import io.castellan.server.zk.pipeline.ContainerManagerConfig;
-import io.castellan.server.zk.pipeline.EnsembleDriver;
+import io.castellan.server.zk.pipeline.ContainerZnodeCleanupConfig;
 import io.castellan.server.zk.pipeline.GroupCommitPolicy;
 import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
 import io.castellan.server.zk.pipeline.QuorumChannelSecurity;
-import io.castellan.server.zk.pipeline.SnapshotScheduler;
-import io.castellan.server.zk.pipeline.SnapshotTrigger;
 import io.castellan.server.zk.pipeline.TxnLogAppender;
-import io.castellan.server.zk.quorum.PeerDiskStateManager;
+import io.castellan.server.zk.pipeline.ZkSnapshotScheduler;
+import io.castellan.server.zk.pipeline.ZkSnapshotThresholdPolicy;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.quorum.QuorumPeer;
 import io.castellan.server.zk.quorum.QuorumPeerConfig;
+import io.castellan.server.zk.quorum.QuorumPeerDiskStateManager;
 import io.castellan.server.zk.quorum.RoleFactory;
 import io.castellan.server.zk.request.IdleConnectionReaper;
-import io.castellan.server.zk.request.ZkClientPolicy;
-import io.castellan.server.zk.request.ZkClientRegistry;
-import io.castellan.server.zk.request.handler.ZkHandlerRegistry;
+import io.castellan.server.zk.request.ZkServerConnectionRegistry;
+import io.castellan.server.zk.request.ZkSessionAuthThrottleConfig;
+import io.castellan.server.zk.request.handler.ZkRequestHandlerRegistry;
 import io.castellan.server.zk.session.SessionIdGenerator;
 import io.castellan.server.zk.session.SessionTracker;
-import io.castellan.server.zk.store.DeletedFileMonitor;
+import io.castellan.server.zk.store.DeletedZkDataFileMonitor;
 import io.castellan.server.zk.store.QuorumPeerStore;
 import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
-import io.castellan.server.zk.txn.SessionValidator;
-import io.castellan.server.zk.txn.TxnPlanner;
-import io.castellan.server.zk.txn.TxnPlannerConfig;
-import io.castellan.server.zk.zab.CommittedLog;
-import io.castellan.server.zk.zab.StandaloneRole;
+import io.castellan.server.zk.txn.ZkSessionValidator;
+import io.castellan.server.zk.txn.ZkTxnPreparer;
+import io.castellan.server.zk.txn.ZkTxnPreparerConfig;
+import io.castellan.server.zk.zab.CommittedProposalCache;
+import io.castellan.server.zk.zab.ZkStandaloneRole;
 import io.castellan.zk.protocol.jute.JuteLimits;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -89,22 +89,22 @@ public final class ZooKeeperServer implements AutoCloseable {
   private static final int KIB = 1024;
 
   private final ZooCfg config;
-  private final NetworkTransport transport;
+  private final NettyTransport transport;
   private final Clock clock;
   private final BiConsumer<Lane, Throwable> onFailure;
   private final ZooKeeperMetrics metrics = new ZooKeeperMetrics();
 
   /** The client listener and JMX. Closed first, so that no request reaches a closed component. */
-  private final CloseStack endpoints = new CloseStack();
+  private final ResourceStack endpoints = new ResourceStack();
 
-  private final CloseStack resources = new CloseStack();
+  private final ResourceStack resources = new ResourceStack();
 
   /** The lanes that use the data directories. */
   private final List<Lane> storageLanes = new ArrayList<>();
 
-  private @Nullable ZkListener listener;
-  private @Nullable ZkAdminServices adminServices;
-  private @Nullable AuditLog audit;
+  private @Nullable ZkClientPortListener listener;
+  private @Nullable ZkAdminServicesLifecycle adminServices;
+  private @Nullable ZkAuditLogger audit;
 
   /**
    * The recovered data.
@@ -112,7 +112,7 @@ public final class ZooKeeperServer implements AutoCloseable {
    * @param committedLog the last transactions replayed; empty on a standalone server
    */
   private record Storage(
-      ZkDataDirectories directories, ZnodeTree tree, CommittedLog committedLog) {}
+      ZkDataDirectories directories, ZnodeTree tree, CommittedProposalCache committedLog) {}
 
   /** The lanes that every server runs. */
   private record Lanes(Lane snapshot, Lane txnLog, Lane ensemble, Lane admin) {
@@ -130,17 +130,14 @@ public final class ZooKeeperServer implements AutoCloseable {
    * @param planners creates a transaction planner, given a role's session check
    */
   private record Pipeline(
-      EnsembleDriver ensemble,
-      ZkClientRegistry clients,
-      SnapshotScheduler snapshots,
+      ZkWritePipeline ensemble,
+      ZkServerConnectionRegistry clients,
+      ZkSnapshotScheduler snapshots,
       ZkAclChecker acls,
-      Function<SessionValidator, TxnPlanner> planners) {}
+      Function<ZkSessionValidator, ZkTxnPreparer> planners) {}
 
   private ZooKeeperServer(
-      ZooCfg config,
-      NetworkTransport transport,
-      Clock clock,
-      BiConsumer<Lane, Throwable> onFailure) {
+      ZooCfg config, NettyTransport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
     this.config = config;
     this.transport = transport;
     this.clock = clock;
@@ -158,7 +155,7 @@ public final class ZooKeeperServer implements AutoCloseable {
    *     written
    */
   public static ZooKeeperServer start(
-      ZooCfg config, NetworkTransport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure)
+      ZooCfg config, NettyTransport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure)
       throws IOException {
     ZooKeeperServer server = new ZooKeeperServer(config, transport, clock, onFailure);
     try {
@@ -176,8 +173,8 @@ public final class ZooKeeperServer implements AutoCloseable {
   private void startComponents() throws IOException {
     openAudit();
     ZkSaslAuthenticator sasl = ZkSaslAuthenticator.open(config.auth());
-    ZooRequestLimits requestLimits =
-        ZooRequestLimits.of(config.limits().maxRequestBytes(), System::getProperty);
+    ZkRequestLimits requestLimits =
+        ZkRequestLimits.of(config.limits().maxRequestBytes(), System::getProperty);
     bindClientPorts();
 
     // Storage and the request pipeline.
@@ -196,8 +193,9 @@ public final class ZooKeeperServer implements AutoCloseable {
 
     // Background work: session expiry, maintenance and the pause monitor.
     scheduleMaintenance(storage.directories(), lanes, pipeline);
-    AdminContext admin = createAdminContext(storage.directories(), lanes, pipeline);
-    ZkAdminServices services = resources.add(new ZkAdminServices(admin, transport));
+    ZkAdminCommandContext admin = createAdminContext(storage.directories(), lanes, pipeline);
+    ZkAdminServicesLifecycle services =
+        resources.add(new ZkAdminServicesLifecycle(admin, transport));
     services.startPauseMonitor(config.monitoring(), clock, onFailure);
     DataTreeOptions treeOptions = storage.tree().image().rules();
     lanes.start();
@@ -228,8 +226,8 @@ public final class ZooKeeperServer implements AutoCloseable {
         resources.addUnlessInUse(
             ZkDataDirectories.open(config.disk(), clock, metrics), this::hasRunningLane);
     ZooEnsemble ensembleConfig = config.ensemble();
-    CommittedLog committedLog =
-        new CommittedLog(ensembleConfig == null ? 0 : ensembleConfig.commitLogCount());
+    CommittedProposalCache committedLog =
+        new CommittedProposalCache(ensembleConfig == null ? 0 : ensembleConfig.commitLogCount());
     if (ensembleConfig == null) {
       directories.recover(tree);
       tree.deleteOrphanedEphemerals();
@@ -253,40 +251,40 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   /** Creates the pipeline in the standalone role, which a quorum peer replaces. */
-  private Pipeline createPipeline(Storage storage, Lanes lanes, ZooRequestLimits requestLimits) {
+  private Pipeline createPipeline(Storage storage, Lanes lanes, ZkRequestLimits requestLimits) {
     SessionTracker sessions = new SessionTracker(config.sessions().tickTimeMs());
     ZkAclChecker acls =
-        new ZkAclChecker(config.auth().skipAcl(), AuthSchemeFactory.of(config.auth()));
-    TxnPlannerConfig plannerConfig =
-        new TxnPlannerConfig(
+        new ZkAclChecker(config.auth().skipAcl(), ZkAuthSchemeFactory.of(config.auth()));
+    ZkTxnPreparerConfig plannerConfig =
+        new ZkTxnPreparerConfig(
             config.disk().closeSessionTxn(),
             config.writes().reconfigEnabled(),
             config.writes().enforceQuota(),
             requestLimits);
-    Function<SessionValidator, TxnPlanner> planners =
-        check -> new TxnPlanner(acls, check, plannerConfig);
-    StandaloneRole role =
-        new StandaloneRole(
-            planners.apply(session -> EnsembleDriver.check(sessions, session)),
+    Function<ZkSessionValidator, ZkTxnPreparer> planners =
+        check -> new ZkTxnPreparer(acls, check, plannerConfig);
+    ZkStandaloneRole role =
+        new ZkStandaloneRole(
+            planners.apply(session -> ZkWritePipeline.check(sessions, session)),
             storage.tree(),
             new LeaderSessionTrackerAdapter(sessions, clock));
-    SnapshotScheduler snapshots =
-        new SnapshotScheduler(
+    ZkSnapshotScheduler snapshots =
+        new ZkSnapshotScheduler(
             lanes.snapshot(),
             image -> storage.directories().writeSnapshot(image, lanes.snapshot()::hasPendingWork),
             metrics.store());
     TxnLogAppender appender = createAppender(storage.directories(), lanes.txnLog());
-    EnsembleDriver ensemble =
-        new EnsembleDriver(
+    ZkWritePipeline ensemble =
+        new ZkWritePipeline(
             lanes.ensemble(), storage.tree(), sessions, role, appender, snapshots, metrics);
-    ZkClientRegistry clients = createClientRegistry(ensemble, acls, requestLimits);
+    ZkServerConnectionRegistry clients = createClientRegistry(ensemble, acls, requestLimits);
     ensemble.setClients(clients);
     return new Pipeline(ensemble, clients, snapshots, acls, planners);
   }
 
   private TxnLogAppender createAppender(ZkDataDirectories directories, Lane txnLogLane) {
-    SnapshotTrigger trigger =
-        new SnapshotTrigger(
+    ZkSnapshotThresholdPolicy trigger =
+        new ZkSnapshotThresholdPolicy(
             config.disk().snapCount(),
             config.disk().snapSizeLimitKib() * KIB,
             limit -> ThreadLocalRandom.current().nextLong(limit));
@@ -298,12 +296,12 @@ public final class ZooKeeperServer implements AutoCloseable {
         metrics.log());
   }
 
-  private ZkClientRegistry createClientRegistry(
-      EnsembleDriver ensemble, ZkAclChecker acls, ZooRequestLimits requestLimits) {
+  private ZkServerConnectionRegistry createClientRegistry(
+      ZkWritePipeline ensemble, ZkAclChecker acls, ZkRequestLimits requestLimits) {
     ZooEnsemble ensembleConfig = config.ensemble();
     ZooAuth.Required required = config.auth().required();
-    ZkClientPolicy policy =
-        new ZkClientPolicy(
+    ZkSessionAuthThrottleConfig policy =
+        new ZkSessionAuthThrottleConfig(
             config.sessions().minTimeoutMs(),
             config.sessions().maxTimeoutMs(),
             config.limits().sessionlessTimeoutMs(),
@@ -313,8 +311,8 @@ public final class ZooKeeperServer implements AutoCloseable {
             ensembleConfig == null ? LocalSessions.OFF : config.roles().localSessions(),
             requestLimits);
     long serverId = ensembleConfig == null ? STANDALONE_SERVER_ID : ensembleConfig.own().id();
-    ZkClientRegistry clients =
-        new ZkClientRegistry(
+    ZkServerConnectionRegistry clients =
+        new ZkServerConnectionRegistry(
             ensemble, policy, new SessionIdGenerator(serverId, clock.wallClockMs()));
     if (audit != null) {
       clients.audit(audit);
@@ -332,20 +330,20 @@ public final class ZooKeeperServer implements AutoCloseable {
     QuorumPeerConfig peerConfig = QuorumPeerConfigFactory.of(config, ensembleConfig);
     QuorumPeerStore store = storage.directories().quorumPeerStore();
     QuorumMetrics quorumMetrics = new QuorumMetrics(metrics.registry());
-    NetworkTransport quorumTransport =
+    NettyTransport quorumTransport =
         resources
-            .add(NetworkTransport.open("zk-quorum", 1))
+            .add(NettyTransport.open("zk-quorum", 1))
             .withSecurity(
                 QuorumChannelSecurity.of(
                     config.tls().quorum(),
                     config.auth().betweenServers(),
                     ensembleConfig.membership()));
-    EnsembleDriver ensemble = pipeline.ensemble();
+    ZkWritePipeline ensemble = pipeline.ensemble();
     return resources.add(
         new QuorumPeer(
             ensemble,
             peerConfig,
-            new PeerDiskStateManager(ensemble, lanes.snapshot(), store),
+            new QuorumPeerDiskStateManager(ensemble, lanes.snapshot(), store),
             historyLane,
             new RoleFactory(ensemble, peerConfig, storage.committedLog(), pipeline.planners()),
             quorumMetrics,
@@ -354,12 +352,12 @@ public final class ZooKeeperServer implements AutoCloseable {
 
   /** Queues the periodic tasks, which begin when the lanes start. */
   private void scheduleMaintenance(ZkDataDirectories directories, Lanes lanes, Pipeline pipeline) {
-    EnsembleDriver ensemble = pipeline.ensemble();
+    ZkWritePipeline ensemble = pipeline.ensemble();
     Lane lane = lanes.ensemble();
     lane.execute(ensemble::start);
     ZooNodeKinds kinds = config.nodeKinds();
-    ContainerManagerConfig containerConfig =
-        new ContainerManagerConfig(
+    ContainerZnodeCleanupConfig containerConfig =
+        new ContainerZnodeCleanupConfig(
             kinds.checkIntervalMs(), kinds.maxPerMinute(), kinds.maxNeverUsedMs());
     lane.execute(new ContainerManager(ensemble, containerConfig)::start);
     if (!ensemble.isStandalone()) {
@@ -368,15 +366,15 @@ public final class ZooKeeperServer implements AutoCloseable {
     }
     directories.schedulePurge(lanes.snapshot(), config.purge());
     directories.enableLogPreallocation(lanes.snapshot());
-    DeletedFileMonitor deletedFiles =
-        new DeletedFileMonitor(
+    DeletedZkDataFileMonitor deletedFiles =
+        new DeletedZkDataFileMonitor(
             directories, lanes.txnLog(), () -> lane.execute(ensemble::takeSnapshotIfIdle));
     lanes.txnLog().execute(deletedFiles::start);
   }
 
-  private AdminContext createAdminContext(
+  private ZkAdminCommandContext createAdminContext(
       ZkDataDirectories directories, Lanes lanes, Pipeline pipeline) {
-    return AdminContext.of(
+    return ZkAdminCommandContext.of(
         lanes.admin(),
         pipeline.clients(),
         pipeline.ensemble(),
@@ -385,7 +383,7 @@ public final class ZooKeeperServer implements AutoCloseable {
         configSummary(directories));
   }
 
-  private void registerMBeans(AdminContext admin, Lane adminLane) {
+  private void registerMBeans(ZkAdminCommandContext admin, Lane adminLane) {
     ZooEnsemble ensembleConfig = config.ensemble();
     QuorumPeerJmxConfig peerConfig =
         ensembleConfig == null ? null : QuorumPeerJmxConfig.of(config, ensembleConfig.own().id());
@@ -400,7 +398,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private void joinEnsemble(QuorumPeer peer, ZooEnsemble ensembleConfig, Lanes lanes)
       throws IOException {
     peer.open(ensembleConfig.own(), ensembleConfig.bindRetries());
-    ZkListener ports = boundListener();
+    ZkClientPortListener ports = boundListener();
     Lane lane = lanes.ensemble();
     Lane adminLane = lanes.admin();
     lane.execute(
@@ -423,7 +421,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private void openAudit() {
     if (config.audit().enabled()) {
       Lane writer = resources.add(new Lane("zk-audit", LANE_CAPACITY, clock, onFailure));
-      audit = new AuditLog(writer, System.getProperty("user.name", ""));
+      audit = new ZkAuditLogger(writer, System.getProperty("user.name", ""));
       writer.start();
     }
   }
@@ -439,21 +437,24 @@ public final class ZooKeeperServer implements AutoCloseable {
    * that still holds the port may still be writing to the log.
    */
   private void bindClientPorts() throws IOException {
-    Listener.SocketOptions socket =
-        new Listener.SocketOptions(
+    ServerSocketListener.SocketOptions socket =
+        new ServerSocketListener.SocketOptions(
             config.listener().backlog(), -1, -1, config.listener().tcpKeepAlive());
     listener =
         endpoints.add(
-            ZkListener.bind(
-                transport, ClientPortConfig.of(config), socket, config.limits().maxRequestBytes()));
+            ZkClientPortListener.bind(
+                transport,
+                ZkClientPortConfig.of(config),
+                socket,
+                config.limits().maxRequestBytes()));
   }
 
-  private void serveClients(AdminContext admin, ZkSaslAuthenticator sasl) {
-    ZkClientRegistry clients = admin.clients();
-    EnsembleDriver ensemble = admin.ensemble();
+  private void serveClients(ZkAdminCommandContext admin, ZkSaslAuthenticator sasl) {
+    ZkServerConnectionRegistry clients = admin.clients();
+    ZkWritePipeline ensemble = admin.ensemble();
     ZooLimits limits = config.limits();
-    OutstandingRequestLimiter requestLimiter =
-        new OutstandingRequestLimiter(clients.outstanding(), limits.maxOutstanding());
+    ZkOutstandingRequestLimiter requestLimiter =
+        new ZkOutstandingRequestLimiter(clients.outstanding(), limits.maxOutstanding());
     ConcurrentMap<EventLoop, PacedEventLoopExecutor> watchEventExecutors =
         new ConcurrentHashMap<>();
     ensemble
@@ -467,12 +468,12 @@ public final class ZooKeeperServer implements AutoCloseable {
                       () -> watchEventExecutors.values().forEach(PacedEventLoopExecutor::flush));
             });
     FourLetterWordResponder fourLetterWordResponder = new FourLetterWordResponder();
-    ZkConnectionContext serverContext =
-        new ZkConnectionContext(
+    ZkServerConnectionContext serverContext =
+        new ZkServerConnectionContext(
             ensemble.lane(),
             clients,
             watchEventExecutors,
-            new ZkHandlerRegistry(),
+            new ZkRequestHandlerRegistry(),
             fourLetterWordResponder,
             new ZkConnectionLimits(limits.maxConnectionsPerIp(), limits.maxConnections()),
             requestLimiter,
@@ -483,7 +484,7 @@ public final class ZooKeeperServer implements AutoCloseable {
             config.tls().isServed(),
             config.tls().maxHandshakes());
     fourLetterWordResponder.setCommands(new FourLetterCommands(admin, config.fourLetterWords()));
-    ZkListener listener = boundListener();
+    ZkClientPortListener listener = boundListener();
 
     listener.serve(serverContext);
     log.info(
@@ -557,7 +558,7 @@ public final class ZooKeeperServer implements AutoCloseable {
     return adminServices == null ? null : adminServices.prometheusAddress();
   }
 
-  private ZkListener boundListener() {
+  private ZkClientPortListener boundListener() {
     if (listener == null) {
       throw new IllegalStateException("The ZooKeeper server has not been started");
     }

@@ -42,19 +42,19 @@ record Chroot(String prefix) {
   }
 
   /** Converts a write to its wire form, with an absolute path. */
-  Multi.Part toMultiPart(ZkWrite write) {
+  Multi.Part toMultiPart(ZkMultiOperation write) {
     String path = absolute(write.path());
-    if (write instanceof ZkWrite.CreateNode create) {
+    if (write instanceof ZkMultiOperation.CreateNode create) {
       return new Multi.Part(
           OpCode.CREATE,
           new Create.Request(path, create.data(), create.acl(), create.mode().flags()));
-    } else if (write instanceof ZkWrite.SetNode set) {
+    } else if (write instanceof ZkMultiOperation.SetNode set) {
       return new Multi.Part(OpCode.SET_DATA, new SetData.Request(path, set.data(), set.version()));
-    } else if (write instanceof ZkWrite.DeleteNode delete) {
+    } else if (write instanceof ZkMultiOperation.DeleteNode delete) {
       return new Multi.Part(OpCode.DELETE, new Delete.Request(path, delete.version()));
     }
     return new Multi.Part(
-        OpCode.CHECK, new Check.Request(path, ((ZkWrite.CheckVersion) write).version()));
+        OpCode.CHECK, new Check.Request(path, ((ZkMultiOperation.CheckVersion) write).version()));
   }
 
   Create.Response readCreateResponse(JuteReader reader) {

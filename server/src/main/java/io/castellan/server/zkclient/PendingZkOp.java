@@ -21,7 +21,7 @@ final class PendingZkOp<T> {
   int xid;
 
   /** The watch that the operation sets if it succeeds or, for exists, if the node is missing. */
-  record Watch(ClientWatchRegistry.Kind kind, String path) {}
+  record Watch(ZkClientWatchRegistry.Kind kind, String path) {}
 
   PendingZkOp(
       OpCode type,
@@ -42,7 +42,7 @@ final class PendingZkOp<T> {
 
   /** Decodes the response body. */
   ZkResult<T> read(JuteReader body) {
-    return MultiErrorExtractor.toResult(reader.apply(body));
+    return ZkMultiErrorExtractor.toResult(reader.apply(body));
   }
 
   void complete(ZkResult<T> result) {

@@ -52,7 +52,10 @@ public final class ZkClient implements AutoCloseable {
    * @param listener receives session state changes and watch events
    */
   public static ZkClient start(
-      ZkEndpoints servers, ZkClientSettings settings, Executor executor, SessionListener listener) {
+      ZkEndpoints servers,
+      ZkClientSettings settings,
+      Executor executor,
+      ZkSessionEventListener listener) {
     Chroot chroot = new Chroot(settings.chroot());
     ZkClientSession session = new ZkClientSession(servers, settings, chroot, executor, listener);
     session.start();
@@ -94,7 +97,7 @@ public final class ZkClient implements AutoCloseable {
         OpCode.EXISTS,
         request::write,
         Exists.Response::read,
-        watch(watch, ClientWatchRegistry.Kind.EXISTS, request.path()),
+        watch(watch, ZkClientWatchRegistry.Kind.EXISTS, request.path()),
         callback);
   }
 
@@ -105,7 +108,7 @@ public final class ZkClient implements AutoCloseable {
         OpCode.GET_DATA,
         request::write,
         GetData.Response::read,
-        watch(watch, ClientWatchRegistry.Kind.DATA, request.path()),
+        watch(watch, ZkClientWatchRegistry.Kind.DATA, request.path()),
         callback);
   }
 
@@ -164,7 +167,7 @@ public final class ZkClient implements AutoCloseable {
         OpCode.GET_CHILDREN,
         request::write,
         GetChildren.Response::read,
-        watch(watch, ClientWatchRegistry.Kind.CHILD, request.path()),
+        watch(watch, ZkClientWatchRegistry.Kind.CHILD, request.path()),
         callback);
   }
 
@@ -186,7 +189,7 @@ public final class ZkClient implements AutoCloseable {
   }
 
   /** Applies several writes atomically. */
-  public void multi(List<ZkWrite> writes, Consumer<ZkResult<Multi.Response>> callback) {
+  public void multi(List<ZkMultiOperation> writes, Consumer<ZkResult<Multi.Response>> callback) {
     Multi.Request request = new Multi.Request(writes.stream().map(chroot::toMultiPart).toList());
     submit(OpCode.MULTI, request::write, chroot::readMultiResponse, null, callback);
   }
@@ -251,7 +254,7 @@ public final class ZkClient implements AutoCloseable {
   }
 
   private static PendingZkOp.@Nullable Watch watch(
-      boolean watch, ClientWatchRegistry.Kind kind, String absolutePath) {
+      boolean watch, ZkClientWatchRegistry.Kind kind, String absolutePath) {
     return watch ? new PendingZkOp.Watch(kind, absolutePath) : null;
   }
 

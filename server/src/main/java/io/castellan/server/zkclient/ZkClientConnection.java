@@ -1,6 +1,6 @@
 package io.castellan.server.zkclient;
 
-import io.castellan.server.auth.SaslLogin;
+import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.jute.JuteReader;
@@ -49,7 +49,7 @@ final class ZkClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private @Nullable ChannelHandlerContext context;
   private @Nullable ScheduledFuture<?> ticks;
   private String reason = "closed by the server";
-  private SaslLogin.@Nullable ClientExchange saslExchange;
+  private SaslClientLogin.@Nullable ClientExchange saslExchange;
   private Runnable onLoggedIn = () -> {};
   private boolean established;
   private boolean closingSession;
@@ -97,9 +97,9 @@ final class ZkClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
    *
    * @param done runs when authentication has succeeded
    */
-  void login(SaslLogin login, Runnable done) {
+  void login(SaslClientLogin login, Runnable done) {
     try {
-      SaslLogin.ClientExchange exchange = login.newExchange(host());
+      SaslClientLogin.ClientExchange exchange = login.newExchange(host());
       saslExchange = exchange;
       onLoggedIn = done;
       sendSaslToken(exchange.evaluateChallenge(new byte[0]));
@@ -120,7 +120,7 @@ final class ZkClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
     flush();
   }
 
-  private void onToken(SaslLogin.ClientExchange exchange, ByteBuf frame) {
+  private void onToken(SaslClientLogin.ClientExchange exchange, ByteBuf frame) {
     JuteReader reader = new JuteReader(frame);
     ReplyHeader header = ReplyHeader.read(reader);
     try {

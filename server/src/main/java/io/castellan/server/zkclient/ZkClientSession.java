@@ -1,6 +1,6 @@
 package io.castellan.server.zkclient;
 
-import io.castellan.server.auth.SaslLogin;
+import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteException;
@@ -44,7 +44,7 @@ final class ZkClientSession {
   private final ZkClientSettings settings;
   private final ZkEndpoints servers;
   private final Executor executor;
-  private final SessionListener listener;
+  private final ZkSessionEventListener listener;
   private final Chroot chroot;
   private final EventLoop loop;
   private final ZkConnector connector;
@@ -57,10 +57,10 @@ final class ZkClientSession {
 
   private final ArrayDeque<PendingZkOp<?>> unsent = new ArrayDeque<>();
   private final ArrayDeque<PendingZkOp<?>> sent = new ArrayDeque<>();
-  private final ClientWatchRegistry watches = new ClientWatchRegistry();
+  private final ZkClientWatchRegistry watches = new ZkClientWatchRegistry();
   private @Nullable ZkClientConnection connection;
   private @Nullable KeeperError finalError;
-  private @Nullable SessionCredentials abandoned;
+  private @Nullable ZkSessionCredentials abandoned;
   private byte[] password = NO_PASSWORD;
   private boolean everEstablished;
   private int generation;
@@ -78,7 +78,7 @@ final class ZkClientSession {
       ZkClientSettings settings,
       Chroot chroot,
       Executor executor,
-      SessionListener listener) {
+      ZkSessionEventListener listener) {
     this.servers = servers;
     this.settings = settings;
     this.chroot = chroot;
@@ -197,7 +197,7 @@ final class ZkClientSession {
       return;
     }
     connection = opened;
-    SessionCredentials old = abandoned;
+    ZkSessionCredentials old = abandoned;
     if (old != null) {
       opened.handshake(
           new Connect.Request(0, 0, timeoutMs, old.sessionId(), old.password(), false));
@@ -221,7 +221,7 @@ final class ZkClientSession {
     password = response.password();
     sessionId = response.sessionId();
     lastConnectedNanos = System.nanoTime();
-    SaslLogin login = settings.login();
+    SaslClientLogin login = settings.login();
     if (login == null) {
       establish(source, isNew);
     } else {
@@ -240,7 +240,7 @@ final class ZkClientSession {
         source.peer(),
         Long.toHexString(sessionId),
         timeoutMs);
-    SessionCredentials key = new SessionCredentials(sessionId, password);
+    ZkSessionCredentials key = new ZkSessionCredentials(sessionId, password);
     executor.execute(() -> listener.onConnected(key));
     sendPending();
   }
@@ -332,7 +332,7 @@ final class ZkClientSession {
     if (watch != null) {
       if (result.isOk()) {
         watches.add(watch.kind(), watch.path(), true);
-      } else if (watch.kind() == ClientWatchRegistry.Kind.EXISTS
+      } else if (watch.kind() == ZkClientWatchRegistry.Kind.EXISTS
           && result.error() == KeeperError.NO_NODE) {
         watches.add(watch.kind(), watch.path(), false);
       }

@@ -1,6 +1,6 @@
 package io.castellan.server.zkclient;
 
-import io.castellan.server.auth.SaslLogin;
+import io.castellan.server.auth.SaslClientLogin;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +28,8 @@ public record ZkClientSettings(
     int maxOutstanding,
     int maxSentBytes,
     int maxReceivedBytes,
-    @Nullable SessionCredentials abandoned,
-    @Nullable SaslLogin login) {
+    @Nullable ZkSessionCredentials abandoned,
+    @Nullable SaslClientLogin login) {
 
   /** The default {@code jute.maxbuffer} of Apache's server. */
   public static final int DEFAULT_MAX_SENT_BYTES = 0xfffff;
@@ -92,7 +92,7 @@ public record ZkClientSettings(
   }
 
   /** Returns a copy that first closes a previous process's session. */
-  public ZkClientSettings withAbandoned(@Nullable SessionCredentials session) {
+  public ZkClientSettings withAbandoned(@Nullable ZkSessionCredentials session) {
     return new ZkClientSettings(
         chroot,
         sessionTimeoutMs,
@@ -106,7 +106,7 @@ public record ZkClientSettings(
   }
 
   /** Returns a copy with the given SASL login. */
-  public ZkClientSettings withLogin(@Nullable SaslLogin newLogin) {
+  public ZkClientSettings withLogin(@Nullable SaslClientLogin newLogin) {
     return new ZkClientSettings(
         chroot,
         sessionTimeoutMs,

@@ -1,7 +1,7 @@
 package io.castellan.server.zkclient;
 
-import io.castellan.server.net.ChannelSecurity;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.ChannelSecurityInitializer;
+import io.castellan.server.net.NettyTransport;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.local.LocalAddress;
@@ -26,7 +26,7 @@ public record ZkEndpoints(
     Class<? extends Channel> channel,
     List<SocketAddress> addresses,
     String description,
-    ChannelSecurity security) {
+    ChannelSecurityInitializer security) {
 
   /** Makes a defensive copy of the addresses. */
   public ZkEndpoints {
@@ -37,7 +37,7 @@ public record ZkEndpoints(
    * Returns TCP endpoints in random order, so that clients spread over the ensemble. Unresolved
    * names are resolved again for every connection.
    */
-  public static ZkEndpoints tcp(NetworkTransport transport, List<InetSocketAddress> servers) {
+  public static ZkEndpoints tcp(NettyTransport transport, List<InetSocketAddress> servers) {
     List<SocketAddress> addresses = new ArrayList<>(servers);
     Collections.shuffle(addresses);
     StringBuilder description = new StringBuilder();
@@ -61,6 +61,10 @@ public record ZkEndpoints(
    */
   public static ZkEndpoints inProcess(EventLoopGroup eventLoops, LocalAddress address) {
     return new ZkEndpoints(
-        eventLoops, LocalChannel.class, List.of(address), address.toString(), ChannelSecurity.NONE);
+        eventLoops,
+        LocalChannel.class,
+        List.of(address),
+        address.toString(),
+        ChannelSecurityInitializer.NONE);
   }
 }

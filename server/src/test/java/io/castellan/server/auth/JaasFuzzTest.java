@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.config.ConfigTextFile;
+import io.castellan.server.config.ConfigFileCharsetDecoder;
 import io.castellan.server.fuzz.FuzzTarget;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -53,7 +53,7 @@ class JaasFuzzTest implements FuzzTarget {
     boolean isValue = parseValue(new String(input, ISO_8859_1));
     Map<String, List<AppConfigurationEntry>> sections;
     try {
-      sections = JaasParser.ofFile(ConfigTextFile.of(input)).sections();
+      sections = JaasParser.ofFile(ConfigFileCharsetDecoder.of(input)).sections();
     } catch (IllegalArgumentException rejected) {
       sections = null;
     }
@@ -76,8 +76,8 @@ class JaasFuzzTest implements FuzzTarget {
    */
   private static boolean isReinterpreted(char c) {
     return c == '\ufffd'
-        || (c >= 0x80 && ConfigTextFile.isBlank(c))
-        || ConfigTextFile.toHalfWidth(c) != c;
+        || (c >= 0x80 && ConfigFileCharsetDecoder.isBlank(c))
+        || ConfigFileCharsetDecoder.toHalfWidth(c) != c;
   }
 
   private static boolean parseValue(String value) {

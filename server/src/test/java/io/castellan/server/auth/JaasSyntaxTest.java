@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.config.ConfigTextFile;
+import io.castellan.server.config.ConfigFileCharsetDecoder;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -37,7 +37,7 @@ class JaasSyntaxTest {
 
   @Test
   void fileVariantsParseLikeCleanFileInJdk() throws IOException {
-    JaasParser parser = JaasParser.ofFile(ConfigTextFile.of(CLEAN.getBytes(UTF_8)));
+    JaasParser parser = JaasParser.ofFile(ConfigFileCharsetDecoder.of(CLEAN.getBytes(UTF_8)));
     parser.sections();
     assertEquals(
         List.of(), parser.extensions(), "the clean file uses no extensions, so the JDK parses it");
@@ -103,7 +103,7 @@ class JaasSyntaxTest {
   @Test
   void reportsDuplicateOptionWithLineNumber() {
     String text = "S {\n a.M required user_a=\"x\"\n user_a=\"y\";\n};";
-    JaasParser parser = JaasParser.ofFile(ConfigTextFile.of(text.getBytes(UTF_8)));
+    JaasParser parser = JaasParser.ofFile(ConfigFileCharsetDecoder.of(text.getBytes(UTF_8)));
 
     parser.sections();
 

@@ -64,15 +64,16 @@ class ScramSaslMechanismTest {
   @Test
   void authenticatesCastellanScramLogin() throws SaslException {
     for (ScramHash hash : ScramHash.values()) {
-      SaslLogin.ClientExchange attempt =
-          new ScramLogin(hash, "al,i=ce", "secret").newExchange("host");
+      SaslClientLogin.ClientExchange attempt =
+          new ScramClientLogin(hash, "al,i=ce", "secret").newExchange("host");
       SaslServerExchange server = exchange(hash);
       byte[] challenge = evaluate(server, attempt.evaluateChallenge(new byte[0]));
       challenge = evaluate(server, attempt.evaluateChallenge(challenge));
       assertEquals(0, attempt.evaluateChallenge(challenge).length);
       assertTrue(attempt.isComplete() && server.isComplete());
 
-      SaslLogin.ClientExchange wrong = new ScramLogin(hash, "al,i=ce", "guess").newExchange("host");
+      SaslClientLogin.ClientExchange wrong =
+          new ScramClientLogin(hash, "al,i=ce", "guess").newExchange("host");
       SaslServerExchange asked = exchange(hash);
       byte[] proof = wrong.evaluateChallenge(evaluate(asked, wrong.evaluateChallenge(new byte[0])));
       assertThrows(SaslException.class, () -> asked.evaluateResponse(proof));

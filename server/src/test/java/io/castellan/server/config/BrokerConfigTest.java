@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.TlsSettings.ClientCertificates;
 import io.castellan.server.config.dynamic.AllowedCertificateChanges;
-import io.castellan.server.config.dynamic.DynamicConfigPasswords;
+import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -558,10 +558,10 @@ class BrokerConfigTest {
         inheritedByGroups(c.settings()),
         boundsOfShareGroups(c.settings()),
         c.shareState(),
-        DeadLetterSettings.of(c.settings()),
+        ShareGroupDeadLetterSettings.of(c.settings()),
         c.clients(),
         DelegationTokenSettings.of(c.settings()),
-        DynamicConfigPasswords.of(c.settings()));
+        DynamicConfigPasswordCipher.of(c.settings()));
   }
 
   private static Map<String, String> inheritedByGroups(Settings broker) {

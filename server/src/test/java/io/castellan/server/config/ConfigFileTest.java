@@ -149,7 +149,7 @@ class ConfigFileTest {
       Path file = Files.write(dir.resolve("free.properties"), free.getBytes(charset));
       ConfigFile read = ConfigFile.ofKafka(file);
 
-      assertEquals(PropertiesFile.read(file), read.values());
+      assertEquals(StrictPropertiesParser.read(file), read.values());
       assertEquals(6, read.values().size());
       assertEquals(List.of(), read.warnings("Apache Kafka"));
     }
@@ -182,12 +182,12 @@ class ConfigFileTest {
       StringBuilder text = new StringBuilder("k");
       random.ints(12, 0, alphabet.length()).forEach(i -> text.append(alphabet.charAt(i)));
       byte[] bytes = text.toString().getBytes(UTF_8);
-      Map<String, String> expected = PropertiesFile.parseOrEmpty(bytes);
+      Map<String, String> expected = StrictPropertiesParser.parseOrEmpty(bytes);
       expected.remove(""); // a lone backslash yields an empty key
       for (ConfigValueSyntax syntax :
           List.of(ConfigValueSyntax.PLAIN, ConfigValueSyntax.PATH, ConfigValueSyntax.SECRET)) {
         Map<String, String> actual = new TreeMap<>();
-        ConfigParser.parse(ConfigTextFile.of(bytes), key -> syntax)
+        LenientPropertiesParser.parse(ConfigFileCharsetDecoder.of(bytes), key -> syntax)
             .forEach(entry -> actual.put(entry.key(), entry.value()));
         actual.remove("");
         assertEquals(expected, actual, text::toString);
@@ -290,7 +290,7 @@ class ConfigFileTest {
     String text = "server.1=a:1:2\nclientPort=2181\ndataDir=/srv/zk\nserver.2=b:1:2\ntickTime=7\n";
 
     for (Map.Entry<String, byte[]> variant : variants(text).entrySet()) {
-      ZooCfg config = zoo(DynamicConfigFile.pointTo(dynamic, variant.getValue(), true));
+      ZooCfg config = zoo(ZkDynamicConfigFile.pointTo(dynamic, variant.getValue(), true));
 
       assertEquals(
           Map.of("dataDir", "/srv/zk", "tickTime", "7", "dynamicConfigFile", dynamic.toString()),
@@ -300,7 +300,7 @@ class ConfigFileTest {
     }
     assertArrayEquals(
         "# 注释\ndataDir=/数据 # 盘\ndynamicConfigFile=/z\n".getBytes(GBK),
-        DynamicConfigFile.pointTo(
+        ZkDynamicConfigFile.pointTo(
             Path.of("/z"), "# 注释\nserver.1=a:1:2\ndataDir=/数据 # 盘\n".getBytes(GBK), false));
   }
 
@@ -333,8 +333,8 @@ class ConfigFileTest {
         sasl.jaas.config=a.M required password="a #b";
         """;
 
-    ClientSecurityConfig security =
-        ClientSecurityConfig.read(Files.writeString(dir.resolve("client"), text));
+    KafkaClientSecurityConfig security =
+        KafkaClientSecurityConfig.read(Files.writeString(dir.resolve("client"), text));
 
     assertEquals("PLAIN", security.mechanism());
     assertEquals("a.M required password=\"a #b\";", security.jaas());
@@ -345,7 +345,7 @@ class ConfigFileTest {
     Path file = Files.writeString(dir.resolve("client"), "acks=all\nSecurity.Protocol=SSL\n");
     List<String> warnings = new ArrayList<>();
 
-    ClientSecurityConfig.read(file, warnings::add);
+    KafkaClientSecurityConfig.read(file, warnings::add);
 
     assertEquals(
         List.of(
@@ -356,7 +356,8 @@ class ConfigFileTest {
   }
 
   private static String value(byte[] line) {
-    return ConfigParser.parse(ConfigTextFile.of(line), ConfigValueSyntax::ofZooKeeper)
+    return LenientPropertiesParser.parse(
+            ConfigFileCharsetDecoder.of(line), ConfigValueSyntax::ofZooKeeper)
         .get(0)
         .value();
   }

@@ -115,9 +115,9 @@ class ConfigFuzzTest implements FuzzTarget {
         MyIdFile.read(directory, List.of(1L, 2L), warning -> {});
         return true;
       }
-      List<ConfigParser.Entry> entries =
-          ConfigParser.parse(ConfigTextFile.of(content), syntax(kind));
-      Map<String, String> literal = PropertiesFile.parseOrEmpty(content);
+      List<LenientPropertiesParser.Entry> entries =
+          LenientPropertiesParser.parse(ConfigFileCharsetDecoder.of(content), syntax(kind));
+      Map<String, String> literal = StrictPropertiesParser.parseOrEmpty(content);
       Map<String, String> values = new TreeMap<>();
       entries.forEach(entry -> values.put(entry.key(), entry.value()));
       if (!staysIn(scratch, values, kind) || !staysIn(scratch, literal, kind)) {

@@ -63,7 +63,7 @@ class ConfigSyntaxFuzzTest implements FuzzTarget {
       return false;
     }
     if (isAscii(input)) {
-      byte[] rewritten = DynamicConfigFile.pointTo(Path.of("zoo.cfg.dynamic"), input, false);
+      byte[] rewritten = ZkDynamicConfigFile.pointTo(Path.of("zoo.cfg.dynamic"), input, false);
       before.keySet().removeIf(key -> Membership.isMembershipKey(key) || key.equals("peerType"));
       before.put("dynamicConfigFile", "zoo.cfg.dynamic");
       assertEquals(before, parse(rewritten, ConfigValueSyntax::ofZooKeeper));
@@ -73,13 +73,14 @@ class ConfigSyntaxFuzzTest implements FuzzTarget {
 
   private static Map<String, String> parse(
       byte[] file, Function<String, ConfigValueSyntax> syntax) {
-    List<ConfigParser.Entry> entries = ConfigParser.parse(ConfigTextFile.of(file), syntax);
+    List<LenientPropertiesParser.Entry> entries =
+        LenientPropertiesParser.parse(ConfigFileCharsetDecoder.of(file), syntax);
     Map<String, String> values = new TreeMap<>();
     entries.forEach(entry -> values.put(entry.key(), entry.value()));
     // Properties turns a lone backslash into an empty key, which is never used
     values.remove("");
     if (isAscii(file) && entries.stream().allMatch(entry -> entry.extensions().isEmpty())) {
-      Map<String, String> expected = PropertiesFile.parseOrEmpty(file);
+      Map<String, String> expected = StrictPropertiesParser.parseOrEmpty(file);
       expected.remove("");
       assertEquals(expected, values);
     }

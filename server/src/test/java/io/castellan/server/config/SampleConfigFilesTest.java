@@ -21,7 +21,7 @@ class SampleConfigFilesTest {
   void zooKeeperSamplesEnableAutopurgeAndUseOnlyEffectiveKeys() throws IOException {
     Files.writeString(dataDir.resolve("myid"), "1");
     for (Path file : samples(".cfg")) {
-      Map<String, String> entries = PropertiesFile.read(file);
+      Map<String, String> entries = StrictPropertiesParser.read(file);
       entries.put("dataDir", dataDir.toString());
 
       ZooCfg config = ZooCfg.of(entries, Map.of());

@@ -58,7 +58,7 @@ class LaneTest {
     List<String> ran = new ArrayList<>();
     lane.schedule(20, () -> ran.add("late"));
     lane.schedule(10, () -> ran.add("early"));
-    Timer cancelled = lane.schedule(5, () -> ran.add("cancelled"));
+    ScheduledTaskHandle cancelled = lane.schedule(5, () -> ran.add("cancelled"));
     cancelled.cancel();
 
     lane.runOnce();

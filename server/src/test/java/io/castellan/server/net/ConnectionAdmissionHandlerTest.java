@@ -43,16 +43,19 @@ class ConnectionAdmissionHandlerTest {
 
   @Test
   void rejectsClientsFirstThenQuietListenersThenQuorum() {
-    assertEquals(CLIENTS, connect(listener(AcceptGate.OPEN), 1000));
-    assertEquals(FileDescriptorBudget.QUIET_CONNECTIONS, connect(listener(AcceptGate.OPEN), 100));
+    assertEquals(CLIENTS, connect(listener(ConnectionAcceptThrottle.OPEN), 1000));
     assertEquals(
-        3 * 16 - FileDescriptorBudget.QUIET_CONNECTIONS, connect(listener(AcceptGate.QUORUM), 100));
-    assertEquals(0, connect(listener(AcceptGate.OPEN), 1));
+        FileDescriptorBudget.QUIET_CONNECTIONS,
+        connect(listener(ConnectionAcceptThrottle.OPEN), 100));
+    assertEquals(
+        3 * 16 - FileDescriptorBudget.QUIET_CONNECTIONS,
+        connect(listener(ConnectionAcceptThrottle.QUORUM), 100));
+    assertEquals(0, connect(listener(ConnectionAcceptThrottle.OPEN), 1));
   }
 
   @Test
   void closedConnectionFreesItsDescriptor() {
-    EmbeddedChannel listener = listener(AcceptGate.OPEN);
+    EmbeddedChannel listener = listener(ConnectionAcceptThrottle.OPEN);
     connect(listener, 1000);
     admitted.get(0).close();
     assertEquals(1, connect(listener, 5));
@@ -61,7 +64,7 @@ class ConnectionAdmissionHandlerTest {
   @Test
   void openLogFilesReduceConnectionLimitAndCanExhaustBudget() {
     budget.addLogFiles(300);
-    assertEquals(CLIENTS - 300, connect(listener(AcceptGate.OPEN), 1000));
+    assertEquals(CLIENTS - 300, connect(listener(ConnectionAcceptThrottle.OPEN), 1000));
     budget.addLogFiles(128 + 3 * 16);
     assertFalse(budget.isExhausted());
     budget.addLogFiles(1);
@@ -70,7 +73,7 @@ class ConnectionAdmissionHandlerTest {
 
   @Test
   void logsRejectionsEveryTenSecondsWithLimitAndRemedy() {
-    EmbeddedChannel listener = listener(AcceptGate.OPEN);
+    EmbeddedChannel listener = listener(ConnectionAcceptThrottle.OPEN);
     connect(listener, CLIENTS + 50);
     assertEquals(1, lines.list.size());
     time.advance(10, TimeUnit.SECONDS);
@@ -82,7 +85,7 @@ class ConnectionAdmissionHandlerTest {
 
   @Test
   void retriesFailedAcceptAfterPauseAndLogsOnce() {
-    EmbeddedChannel listener = listener(AcceptGate.OPEN);
+    EmbeddedChannel listener = listener(ConnectionAcceptThrottle.OPEN);
     for (int i = 0; i < 5; i++) {
       listener.pipeline().fireExceptionCaught(new IOException("Too many open files"));
       listener.checkException();
@@ -94,7 +97,7 @@ class ConnectionAdmissionHandlerTest {
     assertEquals(1, lines.list.size());
   }
 
-  private EmbeddedChannel listener(AcceptGate gate) {
+  private EmbeddedChannel listener(ConnectionAcceptThrottle gate) {
     return EmbeddedChannel.builder()
         .ticker(time)
         .handlers(new ConnectionAdmissionHandler(gate, () -> budget))

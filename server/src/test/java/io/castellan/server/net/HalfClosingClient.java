@@ -2,7 +2,7 @@ package io.castellan.server.net;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.tls.Keytool;
+import io.castellan.server.tls.TestKeyStoreGenerator;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -46,7 +46,7 @@ public enum HalfClosingClient {
    * Returns everything that the server sends until it closes. With TLS 1.3 the requests are sent
    * together with the end of the handshake.
    *
-   * @param trustStore a store created by {@link Keytool}
+   * @param trustStore a store created by {@link TestKeyStoreGenerator}
    */
   public byte[] exchange(int port, Path trustStore, byte[] requests) throws Exception {
     try (Socket socket = new Socket()) {
@@ -84,7 +84,8 @@ public enum HalfClosingClient {
 
   private SSLEngine engine(Path trustStore) throws Exception {
     TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-    trust.init(KeyStore.getInstance(trustStore.toFile(), Keytool.PASSWORD.toCharArray()));
+    trust.init(
+        KeyStore.getInstance(trustStore.toFile(), TestKeyStoreGenerator.PASSWORD.toCharArray()));
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(null, trust.getTrustManagers(), null);
     SSLEngine engine = context.createSSLEngine();

@@ -32,7 +32,7 @@ class OffloadingDnsResolverTest {
 
   @Test
   void slowDnsLookupDoesNotBlockEventLoop() throws Exception {
-    try (NetworkTransport transport = NetworkTransport.open("test", 1);
+    try (NettyTransport transport = NettyTransport.open("test", 1);
         OffloadingDnsResolver lookup = new OffloadingDnsResolver(this::find)) {
       EventLoop loop = transport.eventLoops().next();
       Future<InetSocketAddress> known = startLookup(lookup, loop, "zoo1.example.org");

@@ -15,7 +15,7 @@ class PacedEventLoopExecutorTest {
 
   @Test
   void otherLoopTasksRunAheadOfLargeBurst() throws Exception {
-    try (NetworkTransport transport = NetworkTransport.open("paced", 1)) {
+    try (NettyTransport transport = NettyTransport.open("paced", 1)) {
       EventLoop loop = transport.eventLoops().next();
       PacedEventLoopExecutor paced = new PacedEventLoopExecutor(loop);
       List<Integer> ran = new ArrayList<>(); // owned by the loop
@@ -42,7 +42,7 @@ class PacedEventLoopExecutorTest {
 
   @Test
   void losesNoTaskSubmittedWhileBatchFinishes() throws Exception {
-    try (NetworkTransport transport = NetworkTransport.open("paced", 1)) {
+    try (NettyTransport transport = NettyTransport.open("paced", 1)) {
       PacedEventLoopExecutor paced = new PacedEventLoopExecutor(transport.eventLoops().next());
       for (int i = 0; i < TASKS; i++) {
         CompletableFuture<Boolean> ran = new CompletableFuture<>();

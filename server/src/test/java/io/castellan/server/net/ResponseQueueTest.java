@@ -31,7 +31,7 @@ class ResponseQueueTest {
 
   private static ResponseQueue queue(Channel channel, int maxOutstanding, long maxBytes) {
     return new ResponseQueue(
-        new RequestGate(channel, ByteBuf::readableBytes),
+        new InboundBackpressureHandler(channel, ByteBuf::readableBytes),
         maxOutstanding,
         maxBytes,
         message -> 0,

@@ -36,7 +36,7 @@ class TcpCorkHandlerTest {
   void corksOnlyWhileFlushingFileRegion(@TempDir Path directory) throws Exception {
     assumeTrue(Epoll.isAvailable());
     Path file = Files.writeString(directory.resolve("records"), "records");
-    try (NetworkTransport transport = NetworkTransport.open("cork", 1);
+    try (NettyTransport transport = NettyTransport.open("cork", 1);
         ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
       EpollSocketChannel channel =
           (EpollSocketChannel)

@@ -7,14 +7,14 @@ public final class FaultInjector {
   private static final long MAX_FAULT_INTERVAL_MS = 1500;
   private static final long MAX_PAUSE_MS = 3000;
 
-  private final Simulation simulation;
+  private final DiscreteEventSimulation simulation;
   private final List<SimulatedHost> hosts;
   private final SimulatedNetwork<?> network;
   private boolean stopped;
 
   /** Creates a fault injector for these hosts and their network. */
   public FaultInjector(
-      Simulation simulation, List<SimulatedHost> hosts, SimulatedNetwork<?> network) {
+      DiscreteEventSimulation simulation, List<SimulatedHost> hosts, SimulatedNetwork<?> network) {
     this.simulation = simulation;
     this.hosts = hosts;
     this.network = network;

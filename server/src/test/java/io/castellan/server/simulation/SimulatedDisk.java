@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param <E> the type of a log entry
  */
 public final class SimulatedDisk<E> {
-  private final Simulation simulation;
+  private final DiscreteEventSimulation simulation;
   private final Map<String, String> files = new HashMap<>();
   private final Map<String, String> syncedFiles = new HashMap<>();
   private final List<E> log = new ArrayList<>();
@@ -21,7 +21,7 @@ public final class SimulatedDisk<E> {
   private long maxLatencyMs;
 
   /** Creates an empty disk. */
-  public SimulatedDisk(Simulation simulation) {
+  public SimulatedDisk(DiscreteEventSimulation simulation) {
     this.simulation = simulation;
   }
 

@@ -8,7 +8,7 @@ import java.util.Deque;
  * incarnation that scheduled them and are dropped when it crashes.
  */
 public final class SimulatedHost {
-  private final Simulation simulation;
+  private final DiscreteEventSimulation simulation;
   private final int id;
   private final Program program;
   private int incarnation;
@@ -29,7 +29,7 @@ public final class SimulatedHost {
   }
 
   /** Creates a host that is down. */
-  public SimulatedHost(Simulation simulation, int id, Program program) {
+  public SimulatedHost(DiscreteEventSimulation simulation, int id, Program program) {
     this.simulation = simulation;
     this.id = id;
     this.program = program;

@@ -12,7 +12,7 @@ import java.util.Set;
  * @param <M> the message type
  */
 public final class SimulatedNetwork<M> {
-  private final Simulation simulation;
+  private final DiscreteEventSimulation simulation;
   private final Receiver<M> receiver;
   private final Map<Link, Long> lastArrivalMs = new HashMap<>();
   private final Map<Link, Integer> generations = new HashMap<>();
@@ -29,7 +29,7 @@ public final class SimulatedNetwork<M> {
   private record Link(int from, int to) {}
 
   /** Creates a network with no faults. */
-  public SimulatedNetwork(Simulation simulation, Receiver<M> receiver) {
+  public SimulatedNetwork(DiscreteEventSimulation simulation, Receiver<M> receiver) {
     this.simulation = simulation;
     this.receiver = receiver;
   }

@@ -2,7 +2,7 @@ package io.castellan.server.storage;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.simulation.files.CrashReplay;
+import io.castellan.server.simulation.files.DiskCrashStateReplayer;
 import io.castellan.server.simulation.files.FaultyDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ class DurableFileOpsTest {
 
     DurableFileOps.createDirectory(disk.root().resolve("data/zookeeper/version-2"));
 
-    CrashReplay replay = new CrashReplay(disk.journal());
+    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
     replay.advanceTo(replay.end());
     replay.afterPowerLoss(recovered);
     assertTrue(Files.isDirectory(recovered.resolve("data/zookeeper/version-2")));

@@ -33,9 +33,14 @@ class PemFuzzTest implements FuzzTarget {
 
   @Override
   public List<byte[]> seeds(Path directory) throws Exception {
-    KeyStore store = Keytool.open(Keytool.make(directory.resolve("p12"), "CN=a", "dns:localhost"));
-    byte[] certificate = store.getCertificate(Keytool.ALIAS).getEncoded();
-    byte[] key = store.getKey(Keytool.ALIAS, Keytool.PASSWORD.toCharArray()).getEncoded();
+    KeyStore store =
+        TestKeyStoreGenerator.open(
+            TestKeyStoreGenerator.make(directory.resolve("p12"), "CN=a", "dns:localhost"));
+    byte[] certificate = store.getCertificate(TestKeyStoreGenerator.ALIAS).getEncoded();
+    byte[] key =
+        store
+            .getKey(TestKeyStoreGenerator.ALIAS, TestKeyStoreGenerator.PASSWORD.toCharArray())
+            .getEncoded();
     List<byte[]> seeds = new ArrayList<>();
     add(seeds, 0, certificate);
     add(seeds, 1, key);
@@ -61,7 +66,7 @@ class PemFuzzTest implements FuzzTarget {
     cipher.init(
         Cipher.ENCRYPT_MODE,
         SecretKeyFactory.getInstance(scheme)
-            .generateSecret(new PBEKeySpec(Keytool.PASSWORD.toCharArray())),
+            .generateSecret(new PBEKeySpec(TestKeyStoreGenerator.PASSWORD.toCharArray())),
         new PBEParameterSpec(new byte[8], 1));
     return new EncryptedPrivateKeyInfo(cipher.getParameters(), cipher.doFinal(key)).getEncoded();
   }
@@ -105,7 +110,7 @@ class PemFuzzTest implements FuzzTarget {
   private static boolean checkKey(String text) throws GeneralSecurityException, IOException {
     PrivateKey key;
     try {
-      key = PemParser.privateKey(text, Keytool.PASSWORD);
+      key = PemParser.privateKey(text, TestKeyStoreGenerator.PASSWORD);
     } catch (IOException | GeneralSecurityException rejected) {
       return false;
     }

@@ -40,7 +40,7 @@ class TlsContextTest {
   @BeforeAll
   static void makeKeys() throws Exception {
     p12 =
-        Keytool.make(
+        TestKeyStoreGenerator.make(
             directory.resolve("own.p12"),
             "CN=own.example.org",
             "dns:*.example.org,dns:a.example.com,ip:10.0.0.1");
@@ -65,13 +65,13 @@ class TlsContextTest {
   private static Path jks() throws Exception {
     KeyStore store = KeyStore.getInstance("JKS");
     store.load(null, null);
-    KeyStore own = Keytool.open(p12);
-    char[] password = Keytool.PASSWORD.toCharArray();
+    KeyStore own = TestKeyStoreGenerator.open(p12);
+    char[] password = TestKeyStoreGenerator.PASSWORD.toCharArray();
     store.setKeyEntry(
-        Keytool.ALIAS,
-        own.getKey(Keytool.ALIAS, password),
+        TestKeyStoreGenerator.ALIAS,
+        own.getKey(TestKeyStoreGenerator.ALIAS, password),
         password,
-        own.getCertificateChain(Keytool.ALIAS));
+        own.getCertificateChain(TestKeyStoreGenerator.ALIAS));
     Path file = directory.resolve("own.jks");
     try (OutputStream out = Files.newOutputStream(file)) {
       store.store(out, password);
@@ -85,8 +85,10 @@ class TlsContextTest {
   }
 
   private static Path pem(String password) throws Exception {
-    KeyStore own = Keytool.open(p12);
-    byte[] key = own.getKey(Keytool.ALIAS, Keytool.PASSWORD.toCharArray()).getEncoded();
+    KeyStore own = TestKeyStoreGenerator.open(p12);
+    byte[] key =
+        own.getKey(TestKeyStoreGenerator.ALIAS, TestKeyStoreGenerator.PASSWORD.toCharArray())
+            .getEncoded();
     String text = block("PRIVATE KEY", key);
     if (!password.isEmpty()) {
       String scheme = "PBEWithSHA1AndDESede";
@@ -102,7 +104,7 @@ class TlsContextTest {
               new EncryptedPrivateKeyInfo(parameters, cipher.doFinal(key)).getEncoded());
     }
     text = "a word before\n" + text;
-    text += block("CERTIFICATE", own.getCertificate(Keytool.ALIAS).getEncoded());
+    text += block("CERTIFICATE", own.getCertificate(TestKeyStoreGenerator.ALIAS).getEncoded());
     return Files.writeString(directory.resolve("own" + password + ".pem"), text);
   }
 
@@ -121,9 +123,9 @@ class TlsContextTest {
 
     for (TlsStore keys :
         List.of(
-            keys(p12, "", Keytool.PASSWORD),
-            keys(p12, "PKCS12", Keytool.PASSWORD),
-            keys(jks(), "", Keytool.PASSWORD),
+            keys(p12, "", TestKeyStoreGenerator.PASSWORD),
+            keys(p12, "PKCS12", TestKeyStoreGenerator.PASSWORD),
+            keys(jks(), "", TestKeyStoreGenerator.PASSWORD),
             keys(pem(""), "", ""),
             keys(pem("secret"), "PEM", "secret"))) {
       assertTrue(
@@ -133,7 +135,7 @@ class TlsContextTest {
 
   @Test
   void rejectsCertificateOfAnotherHost() throws Exception {
-    TlsSettings server = settings(keys(p12, "", Keytool.PASSWORD), NONE);
+    TlsSettings server = settings(keys(p12, "", TestKeyStoreGenerator.PASSWORD), NONE);
     TlsSettings client = settings(NONE, new TlsStore("t", pem("").toString(), "", "", "", "", ""));
 
     assertTrue(handshakeSucceeds(server, client, "10.0.0.1"));
@@ -143,7 +145,9 @@ class TlsContextTest {
 
   @Test
   void matchesWildcardAndIpAlternativeNames() throws Exception {
-    X509Certificate named = (X509Certificate) Keytool.open(p12).getCertificate(Keytool.ALIAS);
+    X509Certificate named =
+        (X509Certificate)
+            TestKeyStoreGenerator.open(p12).getCertificate(TestKeyStoreGenerator.ALIAS);
 
     for (String host : List.of("a.example.org", "A.EXAMPLE.com", "a.example.com.", "10.0.0.1")) {
       assertTrue(ZkHostnameVerifier.matches(named, host, false), host);
@@ -176,7 +180,9 @@ class TlsContextTest {
     ConfigException unknown =
         assertThrows(
             ConfigException.class,
-            () -> TlsContext.open(settings(keys(p12, "", Keytool.PASSWORD), NONE, "TLSv9")));
+            () ->
+                TlsContext.open(
+                    settings(keys(p12, "", TestKeyStoreGenerator.PASSWORD), NONE, "TLSv9")));
     assertTrue(
         String.valueOf(unknown.getMessage())
             .startsWith("ssl.keyStore: unknown protocol TLSv9 (known: "));

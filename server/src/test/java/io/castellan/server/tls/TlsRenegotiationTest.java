@@ -28,14 +28,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests a second handshake on a connection to an echo server behind a {@link TlsPort}. */
+/** Tests a second handshake on a connection to an echo server behind a {@link ListenerTlsMode}. */
 class TlsRenegotiationTest {
   @TempDir private static Path directory;
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
 
   @BeforeAll
   static void makeCertificate() throws Exception {
-    Keytool.make(directory.resolve("own"), "CN=own", "ip:127.0.0.1");
+    TestKeyStoreGenerator.make(directory.resolve("own"), "CN=own", "ip:127.0.0.1");
   }
 
   @AfterEach
@@ -47,7 +47,7 @@ class TlsRenegotiationTest {
   @ValueSource(booleans = {false, true})
   void tls12RenegotiationIsRejected(boolean allowPlaintext) throws Exception {
     TlsContext tls = tls("TLSv1.2");
-    int port = serve(new TlsPort(tls, allowPlaintext));
+    int port = serve(new ListenerTlsMode(tls, allowPlaintext));
     // The second connection resumes the session of the first.
     for (int i = 0; i < 2; i++) {
       try (SSLSocket socket = (SSLSocket) tls.socket("127.0.0.1", port)) {
@@ -67,7 +67,8 @@ class TlsRenegotiationTest {
   @Test
   void tls13KeyUpdatesWork() throws Exception {
     TlsContext tls = tls("TLSv1.3");
-    try (SSLSocket socket = (SSLSocket) tls.socket("127.0.0.1", serve(new TlsPort(tls, false)))) {
+    try (SSLSocket socket =
+        (SSLSocket) tls.socket("127.0.0.1", serve(new ListenerTlsMode(tls, false)))) {
       assertEquals(7, echo(socket));
       socket.startHandshake();
       assertEquals(7, echo(socket));
@@ -88,12 +89,12 @@ class TlsRenegotiationTest {
             Map.of(
                 "zookeeper.ssl.protocol", protocol,
                 "zookeeper.ssl.keyStore.location", store,
-                "zookeeper.ssl.keyStore.password", Keytool.PASSWORD,
+                "zookeeper.ssl.keyStore.password", TestKeyStoreGenerator.PASSWORD,
                 "zookeeper.ssl.trustStore.location", store,
-                "zookeeper.ssl.trustStore.password", Keytool.PASSWORD)));
+                "zookeeper.ssl.trustStore.password", TestKeyStoreGenerator.PASSWORD)));
   }
 
-  private int serve(TlsPort port) throws InterruptedException {
+  private int serve(ListenerTlsMode port) throws InterruptedException {
     Channel listener =
         new ServerBootstrap()
             .group(loop)

@@ -149,7 +149,7 @@ class MisbehavingQuorumPeerTest {
   @Test
   void malformedForwardedWriteDoesNotDisconnectFollower() throws Exception {
     try (TestEnsemble ensemble = new TestEnsemble(directory, 2, 0);
-        ScriptedFollower follower = new ScriptedFollower(ensemble, 1, 2)) {
+        ScriptedZabFollower follower = new ScriptedZabFollower(ensemble, 1, 2)) {
       follower.follow();
       int cxid = 7;
       follower.send(

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.tls.Keytool;
+import io.castellan.server.tls.TestKeyStoreGenerator;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.message.Connect;
 import io.castellan.zk.protocol.message.RequestHeader;
@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MntrMetricsCoverageTest {
   private static final Set<String> NOT_EXERCISED =
       Set.of(
-          // Failure counters, covered by DataDirectoriesTest and AdminServerTest.
+          // Failure counters, covered by ZkDataDirectoriesTest and AdminServerTest.
           "digest_mismatches_count",
           "snapshot_error_count",
           "snapshot_rate_limited_count",
@@ -212,7 +212,7 @@ class MntrMetricsCoverageTest {
    * limit of two.
    */
   private void checkTlsMetrics(Path path) throws Exception {
-    Path keys = Keytool.make(path.resolve("server.p12"), "CN=server", "");
+    Path keys = TestKeyStoreGenerator.make(path.resolve("server.p12"), "CN=server", "");
     Map<String, String> settings = new TreeMap<>();
     settings.putAll(
         Map.of(
@@ -225,7 +225,7 @@ class MntrMetricsCoverageTest {
             "ssl.quorum.keyStore.location",
             keys.toString(),
             "ssl.quorum.keyStore.password",
-            Keytool.PASSWORD));
+            TestKeyStoreGenerator.PASSWORD));
     settings.putAll(
         Map.of(
             "secureClientPort",
@@ -237,11 +237,11 @@ class MntrMetricsCoverageTest {
             "ssl.keyStore.location",
             keys.toString(),
             "ssl.keyStore.password",
-            Keytool.PASSWORD,
+            TestKeyStoreGenerator.PASSWORD,
             "ssl.trustStore.location",
             keys.toString(),
             "ssl.trustStore.password",
-            Keytool.PASSWORD,
+            TestKeyStoreGenerator.PASSWORD,
             "netty.server.outstandingHandshake.limit",
             "2"));
     List<Socket> silent = new ArrayList<>();

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.tls.Keytool;
+import io.castellan.server.tls.TestKeyStoreGenerator;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -81,20 +81,21 @@ class QuorumOptionsTest {
   @Test
   void reloadsQuorumCertificatesWithoutRestart() throws Exception {
     Path keys = directory.resolve("keys.p12");
-    Keytool.make(keys, "CN=first", "ip:127.0.0.1");
+    TestKeyStoreGenerator.make(keys, "CN=first", "ip:127.0.0.1");
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 3, 0)
             .with("sslQuorum", "true")
             .with("sslQuorumReloadCertFiles", "true")
             .with("ssl.quorum.keyStore.location", keys.toString())
-            .with("ssl.quorum.keyStore.password", Keytool.PASSWORD)
+            .with("ssl.quorum.keyStore.password", TestKeyStoreGenerator.PASSWORD)
             .with("ssl.quorum.trustStore.location", keys.toString())
-            .with("ssl.quorum.trustStore.password", Keytool.PASSWORD)) {
+            .with("ssl.quorum.trustStore.password", TestKeyStoreGenerator.PASSWORD)) {
       ensemble.start(1);
       ensemble.start(2);
       assertEquals(2, ensemble.awaitLeader());
 
-      Path next = Keytool.make(directory.resolve("next.p12"), "CN=second", "ip:127.0.0.1");
+      Path next =
+          TestKeyStoreGenerator.make(directory.resolve("next.p12"), "CN=second", "ip:127.0.0.1");
       Files.move(next, keys, StandardCopyOption.REPLACE_EXISTING);
       ensemble.start(3);
       ensemble.awaitLeader();

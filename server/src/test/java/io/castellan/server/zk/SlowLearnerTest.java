@@ -31,7 +31,8 @@ class SlowLearnerTest {
   void slowSyncCompletesDespiteExceedingInitAndSyncLimits(boolean forceSnapshotSync)
       throws Exception {
     TestEnsemble unconfigured = new TestEnsemble(directory, 3, 0);
-    try (ThrottlingProxy proxy = new ThrottlingProxy(unconfigured.quorumPort(2), BYTES_PER_SECOND);
+    try (BandwidthLimitingProxy proxy =
+            new BandwidthLimitingProxy(unconfigured.quorumPort(2), BYTES_PER_SECOND);
         TestEnsemble ensemble =
             unconfigured
                 .with("initLimit", "10")
@@ -70,7 +71,7 @@ class SlowLearnerTest {
   @Test
   void leaderStopsWaitingForLearnerThatHangsAfterNewLeader() throws Exception {
     try (TestEnsemble ensemble = new TestEnsemble(directory, 2, 0);
-        ScriptedFollower follower = new ScriptedFollower(ensemble, 1, 2)) {
+        ScriptedZabFollower follower = new ScriptedZabFollower(ensemble, 1, 2)) {
       follower.syncUntilNewLeader();
       follower.awaitNextElection();
       assertNull(ensemble.failure.get());

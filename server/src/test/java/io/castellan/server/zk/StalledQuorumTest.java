@@ -31,7 +31,7 @@ class StalledQuorumTest {
             new TestEnsemble(directory, 2, 0)
                 .with("globalOutstandingLimit", String.valueOf(OUTSTANDING_LIMIT))
                 .with("syncLimit", "1000");
-        ScriptedFollower follower = new ScriptedFollower(ensemble, 1, 2)) {
+        ScriptedZabFollower follower = new ScriptedZabFollower(ensemble, 1, 2)) {
       follower.follow();
       ensemble.await("the leader to serve clients", () -> ensemble.mode(2).equals("leader"));
       try (RawZkClient busy = connect(ensemble, follower);
@@ -51,7 +51,7 @@ class StalledQuorumTest {
     }
   }
 
-  private static RawZkClient connect(TestEnsemble ensemble, ScriptedFollower follower)
+  private static RawZkClient connect(TestEnsemble ensemble, ScriptedZabFollower follower)
       throws IOException {
     RawZkClient client = new RawZkClient(ensemble.port(2));
     client.send(new Connect.Request(0, 0, 4000, 0, new byte[16], false)::write);

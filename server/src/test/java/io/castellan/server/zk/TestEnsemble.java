@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.castellan.server.FreePorts;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -41,7 +41,7 @@ final class TestEnsemble implements AutoCloseable {
   private final Map<String, String> properties = new HashMap<>();
   private boolean deadAddresses;
   private final Map<Long, Integer> proxyPorts = new HashMap<>();
-  private final Map<Long, NetworkTransport> transports = new TreeMap<>();
+  private final Map<Long, NettyTransport> transports = new TreeMap<>();
   private final Map<Long, ZooKeeperServer> servers = new TreeMap<>();
 
   /** Configures an ensemble without starting any server. */
@@ -160,7 +160,7 @@ final class TestEnsemble implements AutoCloseable {
             "maxClientCnxns", "0",
             "4lw.commands.whitelist", "*");
     defaults.forEach(config::putIfAbsent);
-    NetworkTransport transport = NetworkTransport.open("test-io-" + id, 1);
+    NettyTransport transport = NettyTransport.open("test-io-" + id, 1);
     transports.put(id, transport);
     servers.put(
         id,
@@ -185,7 +185,7 @@ final class TestEnsemble implements AutoCloseable {
     if (server != null) {
       server.close();
     }
-    NetworkTransport transport = transports.remove(id);
+    NettyTransport transport = transports.remove(id);
     if (transport != null) {
       transport.close();
     }

@@ -2,7 +2,7 @@ package io.castellan.server.zk;
 
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ final class TestZkServer implements AutoCloseable {
   static final int TICK_MS = 200;
 
   final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-  private final NetworkTransport transport = NetworkTransport.open("test-io", 2);
+  private final NettyTransport transport = NettyTransport.open("test-io", 2);
   private final ZooKeeperServer server;
 
   private TestZkServer(Path directory, Map<String, String> settings) throws IOException {

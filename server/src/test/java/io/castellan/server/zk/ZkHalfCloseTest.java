@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.net.HalfClosingClient;
-import io.castellan.server.tls.Keytool;
+import io.castellan.server.tls.TestKeyStoreGenerator;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.jute.JuteWriter;
@@ -41,11 +41,11 @@ class ZkHalfCloseTest {
 
   @BeforeAll
   static void start() throws Exception {
-    keys = Keytool.make(directory.resolve("server.p12"), "CN=server", "");
+    keys = TestKeyStoreGenerator.make(directory.resolve("server.p12"), "CN=server", "");
     Map<String, String> settings = new HashMap<>();
     for (String store : List.of("ssl.keyStore", "ssl.trustStore", "ssl.quorum.keyStore")) {
       settings.put(store + ".location", keys.toString());
-      settings.put(store + ".password", Keytool.PASSWORD);
+      settings.put(store + ".password", TestKeyStoreGenerator.PASSWORD);
     }
     settings.put("ssl.clientAuth", "none");
     settings.put("client.portUnification", "true");

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.config.ZooRequestLimits;
+import io.castellan.server.config.ZkRequestLimits;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.message.Auth;
@@ -99,7 +99,7 @@ class ZkRequestLimitsTest {
   void limitsAuthIdsPerConnection() throws Exception {
     try (RawZkClient raw = server.rawClient()) {
       raw.connect(0, new byte[16], 4_000);
-      for (int i = 1; i < ZooRequestLimits.DEFAULT.maxIdentities(); i++) {
+      for (int i = 1; i < ZkRequestLimits.DEFAULT.maxIdentities(); i++) {
         // the ip id counts as one
         assertEquals(KeeperError.OK.code(), addAuth(raw, "user" + i));
       }
@@ -171,12 +171,12 @@ class ZkRequestLimitsTest {
   void limitsComeFromSystemProperties() {
     assertEquals(
         7,
-        ZooRequestLimits.of(1, name -> name.equals(ZooRequestLimits.IDENTITIES) ? "7" : null)
+        ZkRequestLimits.of(1, name -> name.equals(ZkRequestLimits.IDENTITIES) ? "7" : null)
             .maxIdentities());
-    assertEquals(400 << 20, ZooRequestLimits.of(100 << 20, name -> null).maxMultiReadBytes());
+    assertEquals(400 << 20, ZkRequestLimits.of(100 << 20, name -> null).maxMultiReadBytes());
     ConfigException invalid =
-        assertThrows(ConfigException.class, () -> ZooRequestLimits.of(1, name -> "0"));
-    assertTrue(String.valueOf(invalid.getMessage()).contains(ZooRequestLimits.MULTI_OPS));
+        assertThrows(ConfigException.class, () -> ZkRequestLimits.of(1, name -> "0"));
+    assertTrue(String.valueOf(invalid.getMessage()).contains(ZkRequestLimits.MULTI_OPS));
   }
 
   private static Op create(String path) {

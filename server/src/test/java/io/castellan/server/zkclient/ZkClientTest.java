@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.auth.SaslLogin;
+import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
@@ -38,7 +38,7 @@ final class ZkClientTest {
 
   private final Lane lane =
       new Lane("test", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
-  private final NetworkTransport transport = NetworkTransport.open("test-io", 1);
+  private final NettyTransport transport = NettyTransport.open("test-io", 1);
   private final RecordingListener recorder = new RecordingListener();
   private EmbeddedApacheZooKeeper server;
   private ZkClient client;
@@ -82,17 +82,17 @@ final class ZkClientTest {
 
   @Test
   void multiIsAtomic() throws Exception {
-    List<ZkWrite> writes =
+    List<ZkMultiOperation> writes =
         List.of(
-            new ZkWrite.CreateNode("/m", null, Acl.OPEN, CreateMode.PERSISTENT),
-            new ZkWrite.SetNode("/m", bytes("1"), 0),
-            new ZkWrite.CheckVersion("/m", 1));
+            new ZkMultiOperation.CreateNode("/m", null, Acl.OPEN, CreateMode.PERSISTENT),
+            new ZkMultiOperation.SetNode("/m", bytes("1"), 0),
+            new ZkMultiOperation.CheckVersion("/m", 1));
     assertTrue(call(done -> client.multi(writes, done::accept)).isOk());
-    List<ZkWrite> failing =
+    List<ZkMultiOperation> failing =
         List.of(
-            new ZkWrite.DeleteNode("/m", -1),
-            new ZkWrite.CheckVersion("/missing", 0),
-            new ZkWrite.CreateNode("/n", null, Acl.OPEN, CreateMode.PERSISTENT));
+            new ZkMultiOperation.DeleteNode("/m", -1),
+            new ZkMultiOperation.CheckVersion("/missing", 0),
+            new ZkMultiOperation.CreateNode("/n", null, Acl.OPEN, CreateMode.PERSISTENT));
     assertEquals(KeeperError.NO_NODE, call(done -> client.multi(failing, done::accept)).error());
     assertTrue(call(done -> client.exists("/m", false, done::accept)).isOk());
   }
@@ -271,7 +271,7 @@ final class ZkClientTest {
   }
 
   /** A login for a server without SASL, which succeeds only if it is complete immediately. */
-  private static final class ScriptedSaslLogin implements SaslLogin {
+  private static final class ScriptedSaslLogin implements SaslClientLogin {
     final AtomicInteger remainingFailures = new AtomicInteger();
 
     @Override
@@ -303,7 +303,8 @@ final class ZkClientTest {
   void closesPreviousProcessSessionFirst() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     recorder.next("CONNECTED");
-    SessionCredentials key = requireNonNull(SessionCredentials.fromLine(recorder.lastKey.toLine()));
+    ZkSessionCredentials key =
+        requireNonNull(ZkSessionCredentials.fromLine(recorder.lastKey.toLine()));
     ZkClientSettings settings = new ZkClientSettings("", SESSION_MS).withAbandoned(key);
     try (ZkClient successor =
         ZkClient.start(
@@ -311,7 +312,7 @@ final class ZkClientTest {
       assertEquals(
           KeeperError.NO_NODE, call(done -> successor.exists("/e", false, done::accept)).error());
     }
-    SessionCredentials wrong = new SessionCredentials(key.sessionId() + 1, key.password());
+    ZkSessionCredentials wrong = new ZkSessionCredentials(key.sessionId() + 1, key.password());
     try (ZkClient successor =
         ZkClient.start(
             ZkEndpoints.tcp(transport, List.of(server.address())),
@@ -338,7 +339,7 @@ final class ZkClientTest {
   @Test
   void rejectsMalformedSessionCredentials() {
     for (String bad : List.of("", "x y", "1234 00", "00000000000000000 " + "00".repeat(16))) {
-      assertNull(SessionCredentials.fromLine(bad), bad);
+      assertNull(ZkSessionCredentials.fromLine(bad), bad);
     }
   }
 
@@ -393,8 +394,8 @@ final class ZkClientTest {
   }
 
   /** Records the client's notifications in order. */
-  private final class RecordingListener implements SessionListener {
-    volatile SessionCredentials lastKey = new SessionCredentials(0, new byte[16]);
+  private final class RecordingListener implements ZkSessionEventListener {
+    volatile ZkSessionCredentials lastKey = new ZkSessionCredentials(0, new byte[16]);
     private final BlockingQueue<String> events = new ArrayBlockingQueue<>(1000);
 
     /** Returns the next notification that starts with a prefix. */
@@ -409,7 +410,7 @@ final class ZkClientTest {
     }
 
     @Override
-    public void onConnected(SessionCredentials session) {
+    public void onConnected(ZkSessionCredentials session) {
       lastKey = session;
       record("CONNECTED");
     }

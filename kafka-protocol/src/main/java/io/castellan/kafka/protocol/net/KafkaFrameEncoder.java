@@ -12,7 +12,8 @@ import java.util.List;
 /**
  * Writes the parts of an {@link OutboundFrame} to the channel in order. File regions are passed
  * through so that the transport can send them with zero copy. Streams are sent by a {@link
- * RecordsStreamWriter}, which this encoder adds to the pipeline when it sees the first stream.
+ * ChunkedRecordsResponseWriter}, which this encoder adds to the pipeline when it sees the first
+ * stream.
  */
 public final class KafkaFrameEncoder extends MessageToMessageEncoder<OutboundFrame> {
   private final boolean readsFiles;
@@ -56,7 +57,7 @@ public final class KafkaFrameEncoder extends MessageToMessageEncoder<OutboundFra
       // Added lazily, because only old consumers, consumers catching up on a backlog and TLS
       // connections need a stream writer.
       streamWriterAdded = true;
-      ctx.pipeline().addBefore(ctx.name(), null, new RecordsStreamWriter());
+      ctx.pipeline().addBefore(ctx.name(), null, new ChunkedRecordsResponseWriter());
     }
   }
 

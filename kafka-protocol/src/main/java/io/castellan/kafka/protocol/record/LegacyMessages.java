@@ -145,7 +145,7 @@ public final class LegacyMessages {
               + Records.smallestEntry(magic())
               + ")");
     }
-    int computed = Crc.crc32(b, start + CRC_OFFSET + 4, end - start - CRC_OFFSET - 4);
+    int computed = RecordChecksums.crc32(b, start + CRC_OFFSET + 4, end - start - CRC_OFFSET - 4);
     int stored = b.getInt(start + CRC_OFFSET);
     if (computed != stored) {
       throw InvalidRecordException.corrupt(

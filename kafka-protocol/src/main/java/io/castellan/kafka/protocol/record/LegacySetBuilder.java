@@ -164,7 +164,7 @@ public final class LegacySetBuilder {
 
   private static void writeCrc(ByteBuf to, int at, int end) {
     int from = at + LegacyMessages.CRC_OFFSET + 4;
-    to.setInt(at + LegacyMessages.CRC_OFFSET, Crc.crc32(to, from, end - from));
+    to.setInt(at + LegacyMessages.CRC_OFFSET, RecordChecksums.crc32(to, from, end - from));
   }
 
   private ByteBuf staging() {

@@ -5,7 +5,7 @@ import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Factory;
 
 /** Writes an LZ4 frame of independent blocks of 64 KiB without checksums, as Java clients do. */
-final class Lz4OutputStream extends BlockOutputStream {
+final class Lz4OutputStream extends BlockCompressionOutputStream {
   private static final int BLOCK_BYTES = 64 * 1024;
   private static final int BLOCK_SIZE_CODE = 4;
 

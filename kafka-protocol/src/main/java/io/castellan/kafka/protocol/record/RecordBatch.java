@@ -263,7 +263,8 @@ public final class RecordBatch {
 
   /** Computes the CRC-32C of the batch, which must be fully contained in the buffer. */
   public int computeCrc() {
-    return Crc.crc32c(buffer(), start + ATTRIBUTES_OFFSET, sizeInBytes() - ATTRIBUTES_OFFSET);
+    return RecordChecksums.crc32c(
+        buffer(), start + ATTRIBUTES_OFFSET, sizeInBytes() - ATTRIBUTES_OFFSET);
   }
 
   /**

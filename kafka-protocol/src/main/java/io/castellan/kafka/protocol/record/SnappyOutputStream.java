@@ -5,7 +5,7 @@ import java.io.IOException;
 import org.xerial.snappy.Snappy;
 
 /** Writes framed Snappy data in 32 KiB blocks, as the Java client does. */
-final class SnappyOutputStream extends BlockOutputStream {
+final class SnappyOutputStream extends BlockCompressionOutputStream {
   private static final int BLOCK_BYTES = 32 * 1024;
 
   private final ByteBuf out;

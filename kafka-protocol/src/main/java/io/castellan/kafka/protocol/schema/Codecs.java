@@ -60,11 +60,11 @@ public final class Codecs {
 
   private <T extends Record> Codec<?> build(Class<T> type, int version) {
     MessageSchema schema = MessageSchema.of(type, version);
-    InterpretedCodec<T> interpreted = new InterpretedCodec<>(type, schema);
+    InterpretedMessageCodec<T> interpreted = new InterpretedMessageCodec<>(type, schema);
     Codec<T> built =
         compiler == null
             ? interpreted
-            : new LazilyCompiledCodec<>(type, interpreted, compiler, hotAfter);
+            : new LazilyCompiledMessageCodec<>(type, interpreted, compiler, hotAfter);
     // The array is copy-on-write, so readers never see a partial update. Two threads may build the
     // same codec, which is harmless.
     byType.merge(

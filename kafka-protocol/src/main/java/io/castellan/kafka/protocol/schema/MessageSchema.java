@@ -6,8 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The immutable schema of a message or nested struct at one version. {@link SchemaReader} derives
- * it from a record's declaration, and both the interpreted and the compiled codec use it.
+ * The immutable schema of a message or nested struct at one version. {@link
+ * ReflectiveMessageSchemaBuilder} derives it from a record's declaration, and both the interpreted
+ * and the compiled codec use it.
  */
 public final class MessageSchema {
 
@@ -57,7 +58,7 @@ public final class MessageSchema {
    *     invalid
    */
   public static MessageSchema of(Class<? extends Record> type, int version) {
-    return SchemaReader.read(type, version);
+    return ReflectiveMessageSchemaBuilder.read(type, version);
   }
 
   /** Returns the record class that represents the message. */

@@ -57,8 +57,8 @@ public final class OutboundFrame {
    *
    * @param maxBytes the maximum size, excluding record batches and shared buffers; checked after
    *     each array element
-   * @throws LimitExceededException if the response is too large, in which case the caller still
-   *     owns its record batches
+   * @throws MessageLimitExceededException if the response is too large, in which case the caller
+   *     still owns its record batches
    */
   public static <T extends Record> OutboundFrame response(
       ByteBufAllocator allocator,

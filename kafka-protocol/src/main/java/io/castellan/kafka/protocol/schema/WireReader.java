@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Lengths from the sender are validated before any allocation: every length against the
  * remaining bytes, and array lengths also against {@link #MAX_ELEMENTS} for the whole message. A
  * frame therefore causes at most a small multiple of its size to be allocated. A server can set
- * tighter bounds with {@link ReadLimits}.
+ * tighter bounds with {@link MessageDecodeLimits}.
  */
 public final class WireReader {
 
@@ -32,7 +32,7 @@ public final class WireReader {
   private static final int MAX_SAFE_STRING_BYTES = Short.MAX_VALUE / 3;
 
   private final ByteBuf in;
-  private final ReadLimits limits;
+  private final MessageDecodeLimits limits;
   private int elementsLeft = MAX_ELEMENTS;
   private int entries;
   private int copiedBytes;
@@ -41,21 +41,21 @@ public final class WireReader {
    * Creates a reader that starts at the buffer's reader index. The caller still owns the buffer.
    */
   public WireReader(ByteBuf in) {
-    this(in, ReadLimits.NONE);
+    this(in, MessageDecodeLimits.NONE);
   }
 
   /** Creates a reader that enforces the given limits; see {@link #WireReader(ByteBuf)}. */
-  public WireReader(ByteBuf in, ReadLimits limits) {
+  public WireReader(ByteBuf in, MessageDecodeLimits limits) {
     this.in = in;
     this.limits = limits;
   }
 
-  /** Returns the number of entries counted against {@link ReadLimits#maxEntries}. */
+  /** Returns the number of entries counted against {@link MessageDecodeLimits#maxEntries}. */
   public int entries() {
     return entries;
   }
 
-  /** Returns the number of bytes counted against {@link ReadLimits#maxCopiedBytes}. */
+  /** Returns the number of bytes counted against {@link MessageDecodeLimits#maxCopiedBytes}. */
   public int copiedBytes() {
     return copiedBytes;
   }
@@ -272,15 +272,16 @@ public final class WireReader {
 
   private void addEntries(int count) {
     if (count > limits.maxEntries() - entries) {
-      throw new LimitExceededException(LimitExceededException.Limit.ENTRIES, limits.maxEntries());
+      throw new MessageLimitExceededException(
+          MessageLimitExceededException.Limit.ENTRIES, limits.maxEntries());
     }
     entries += count;
   }
 
   private void addCopiedBytes(int count) {
     if (count > limits.maxCopiedBytes() - copiedBytes) {
-      throw new LimitExceededException(
-          LimitExceededException.Limit.COPIED_BYTES, limits.maxCopiedBytes());
+      throw new MessageLimitExceededException(
+          MessageLimitExceededException.Limit.COPIED_BYTES, limits.maxCopiedBytes());
     }
     copiedBytes += count;
   }

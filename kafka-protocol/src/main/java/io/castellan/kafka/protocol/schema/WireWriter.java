@@ -59,12 +59,13 @@ public final class WireWriter {
    * Enforces the size limit. Called after each array element, so that writing stops soon after the
    * limit is reached.
    *
-   * @throws LimitExceededException if the buffer exceeds the limit
+   * @throws MessageLimitExceededException if the buffer exceeds the limit
    */
   void checkSize() {
     int size = out.writerIndex();
     if (size > maxBytes) {
-      throw new LimitExceededException(LimitExceededException.Limit.WRITTEN_BYTES, maxBytes);
+      throw new MessageLimitExceededException(
+          MessageLimitExceededException.Limit.WRITTEN_BYTES, maxBytes);
     }
     if (size > GROWTH_STEP_BYTES
         && framed

@@ -16,8 +16,8 @@
  * is written before its size is known, and is shifted if the size needs more than one byte. This is
  * cheaper than a sizing pass over every message.
  *
- * <p>{@code CodecBenchmark}, in the test sources, compares these codecs with Apache Kafka's
- * generated classes.
+ * <p>{@code KafkaMessageCodecBenchmark}, in the test sources, compares these codecs with Apache
+ * Kafka's generated classes.
  *
  * <p>Rejected alternatives: generated sources (a build step and 180 codec classes) and hand-written
  * codecs (1,500 fields, each in several versions).

@@ -34,8 +34,9 @@ class ApacheRecordConformanceTest {
   void readsBatchesWrittenByApacheKafka(Compression codec) throws InvalidRecordException {
     long seed = System.nanoTime();
     for (int round = 0; round < 20; round++) {
-      SimpleRecord[] expected = ApacheKafkaRecords.random(new Random(seed + round), 1 + round * 7);
-      ByteBuf buf = ApacheKafkaRecords.magic2(1000, codec, expected);
+      SimpleRecord[] expected =
+          ApacheRecordBatchFixtures.random(new Random(seed + round), 1 + round * 7);
+      ByteBuf buf = ApacheRecordBatchFixtures.magic2(1000, codec, expected);
       Records records = new Records().wrap(buf);
       assertTrue(records.next());
       records.ensureValid();
@@ -56,7 +57,8 @@ class ApacheRecordConformanceTest {
   void apacheKafkaReadsBatchesWrittenByCastellan(Compression codec) {
     long seed = System.nanoTime();
     for (int round = 0; round < 20; round++) {
-      SimpleRecord[] expected = ApacheKafkaRecords.random(new Random(seed + round), 1 + round * 7);
+      SimpleRecord[] expected =
+          ApacheRecordBatchFixtures.random(new Random(seed + round), 1 + round * 7);
       ByteBuf buf = Unpooled.buffer();
       RecordBatchBuilder builder =
           new RecordBatchBuilder(buf)
@@ -72,7 +74,7 @@ class ApacheRecordConformanceTest {
             headersOf(record.headers()));
       }
       builder.finish();
-      MutableRecordBatch batch = onlyBatch(ApacheKafkaRecords.parse(buf));
+      MutableRecordBatch batch = onlyBatch(ApacheRecordBatchFixtures.parse(buf));
       batch.ensureValid();
       assertEquals(42, batch.baseOffset());
       assertEquals(3, batch.partitionLeaderEpoch());
@@ -88,8 +90,8 @@ class ApacheRecordConformanceTest {
 
   @Test
   void uncompressedBatchBytesMatchApacheKafka() {
-    SimpleRecord[] records = ApacheKafkaRecords.random(new Random(1), 50);
-    ByteBuf apache = ApacheKafkaRecords.magic2(5, Compression.NONE, records);
+    SimpleRecord[] records = ApacheRecordBatchFixtures.random(new Random(1), 50);
+    ByteBuf apache = ApacheRecordBatchFixtures.magic2(5, Compression.NONE, records);
     ByteBuf castellan = Unpooled.buffer();
     RecordBatchBuilder builder = new RecordBatchBuilder(castellan).baseOffset(5);
     for (SimpleRecord record : records) {
@@ -106,8 +108,8 @@ class ApacheRecordConformanceTest {
   @ParameterizedTest
   @EnumSource
   void recompressesRecordsWithAnotherCodec(Compression codec) throws InvalidRecordException {
-    SimpleRecord[] expected = ApacheKafkaRecords.random(new Random(3), 60);
-    ByteBuf from = ApacheKafkaRecords.magic2(0, Compression.GZIP, expected);
+    SimpleRecord[] expected = ApacheRecordBatchFixtures.random(new Random(3), 60);
+    ByteBuf from = ApacheRecordBatchFixtures.magic2(0, Compression.GZIP, expected);
     ByteBuf to = Unpooled.buffer();
     RecordBatchBuilder builder = new RecordBatchBuilder(to).compression(codec);
     try (RecordReader reader = new RecordReader(RecordReader.Depth.WHOLE, MAX_RECORD_BYTES)) {
@@ -135,7 +137,8 @@ class ApacheRecordConformanceTest {
             .finish();
     assertEquals(78, castellan.readableBytes());
     assertEquals(
-        ByteBufUtil.hexDump(ApacheKafkaRecords.buffer(apache)), ByteBufUtil.hexDump(castellan));
+        ByteBufUtil.hexDump(ApacheRecordBatchFixtures.buffer(apache)),
+        ByteBufUtil.hexDump(castellan));
     assertTrue(batch.isControl());
     try (RecordReader reader = new RecordReader(RecordReader.Depth.WHOLE, 1000)) {
       reader.open(batch);
@@ -147,14 +150,15 @@ class ApacheRecordConformanceTest {
   @Test
   void setsOffsetEpochAndTimestampInPlace() throws InvalidRecordException {
     ByteBuf buf =
-        ApacheKafkaRecords.magic2(0, Compression.NONE, ApacheKafkaRecords.random(new Random(4), 5));
+        ApacheRecordBatchFixtures.magic2(
+            0, Compression.NONE, ApacheRecordBatchFixtures.random(new Random(4), 5));
     RecordBatch batch = new RecordBatch().wrap(buf, 0);
     batch.setBaseOffset(1L << 40);
     batch.setPartitionLeaderEpoch(12);
     batch.ensureValid();
     batch.setMaxTimestamp(TimestampType.LOG_APPEND_TIME, 999);
     batch.ensureValid();
-    MutableRecordBatch apache = onlyBatch(ApacheKafkaRecords.parse(buf));
+    MutableRecordBatch apache = onlyBatch(ApacheRecordBatchFixtures.parse(buf));
     apache.ensureValid();
     assertEquals(1L << 40, apache.baseOffset());
     assertEquals(12, apache.partitionLeaderEpoch());
@@ -178,9 +182,10 @@ class ApacheRecordConformanceTest {
           new SimpleRecord(10, "k".getBytes(UTF_8), "v".getBytes(UTF_8)),
           new SimpleRecord(20, null, new byte[300])
         };
-        ByteBuf buf = ApacheKafkaRecords.legacy(magic, codec, written);
+        ByteBuf buf = ApacheRecordBatchFixtures.legacy(magic, codec, written);
         Records records = new Records().wrap(buf);
-        Iterator<MutableRecordBatch> apache = ApacheKafkaRecords.parse(buf).batches().iterator();
+        Iterator<MutableRecordBatch> apache =
+            ApacheRecordBatchFixtures.parse(buf).batches().iterator();
         while (records.next()) {
           MutableRecordBatch expected = apache.next();
           records.ensureValid();

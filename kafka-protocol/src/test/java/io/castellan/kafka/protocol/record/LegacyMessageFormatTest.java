@@ -45,7 +45,7 @@ class LegacyMessageFormatTest {
     long seed = System.nanoTime();
     for (int round = 0; round < 20; round++) {
       SimpleRecord[] expected = withoutHeaders(new Random(seed + round), 1 + round * 5);
-      ByteBuf set = ApacheKafkaRecords.legacy(magic, codec, expected);
+      ByteBuf set = ApacheRecordBatchFixtures.legacy(magic, codec, expected);
       assertRecords(expected, magic, 7, set, "seed " + (seed + round));
     }
   }
@@ -67,10 +67,10 @@ class LegacyMessageFormatTest {
       SimpleRecord[] records = withoutHeaders(new Random(seed + round), 1 + round * 5);
       ByteBuf out = Unpooled.buffer();
       copy(
-          ApacheKafkaRecords.magic2(7, Compression.NONE, records),
+          ApacheRecordBatchFixtures.magic2(7, Compression.NONE, records),
           new LegacySetBuilder(out, magic, codec, TimestampType.CREATE_TIME, -1));
       assertEquals(
-          ByteBufUtil.hexDump(ApacheKafkaRecords.legacy(magic, codec, records)),
+          ByteBufUtil.hexDump(ApacheRecordBatchFixtures.legacy(magic, codec, records)),
           ByteBufUtil.hexDump(out),
           "seed " + (seed + round));
     }
@@ -81,14 +81,14 @@ class LegacyMessageFormatTest {
   void downConvertsMagic1ToMagic0(Compression codec) throws InvalidRecordException {
     SimpleRecord[] records = withoutHeaders(new Random(9), 12);
     ByteBuf out = Unpooled.buffer();
-    Records entries = new Records().wrap(ApacheKafkaRecords.legacy(1, codec, records));
+    Records entries = new Records().wrap(ApacheRecordBatchFixtures.legacy(1, codec, records));
     try (DownConverter converter = new DownConverter(0, 0, MAX_RECORD_BYTES)) {
       while (entries.next()) {
         assertEquals(DownConverter.Outcome.CONVERTED, converter.convert(entries, out));
       }
     }
     assertEquals(
-        ByteBufUtil.hexDump(ApacheKafkaRecords.legacy(0, codec, records)),
+        ByteBufUtil.hexDump(ApacheRecordBatchFixtures.legacy(0, codec, records)),
         ByteBufUtil.hexDump(out));
   }
 
@@ -99,7 +99,7 @@ class LegacyMessageFormatTest {
       ByteBuf out = Unpooled.buffer();
       convert(
           converter,
-          ApacheKafkaRecords.magic2(0, Compression.NONE, records),
+          ApacheRecordBatchFixtures.magic2(0, Compression.NONE, records),
           out,
           DownConverter.Outcome.CONVERTED);
       List<Long> offsets = new ArrayList<>();
@@ -107,11 +107,12 @@ class LegacyMessageFormatTest {
       assertEquals(
           List.of(10L, 11L), offsets, "only records at or after the fetch offset are converted");
       out.clear();
-      ByteBuf below = ApacheKafkaRecords.magic2(0, Compression.NONE, Arrays.copyOf(records, 5));
+      ByteBuf below =
+          ApacheRecordBatchFixtures.magic2(0, Compression.NONE, Arrays.copyOf(records, 5));
       convert(converter, below, out, DownConverter.Outcome.NOTHING);
-      ByteBuf zstd = ApacheKafkaRecords.magic2(0, Compression.ZSTD, records);
+      ByteBuf zstd = ApacheRecordBatchFixtures.magic2(0, Compression.ZSTD, records);
       convert(converter, zstd, out, DownConverter.Outcome.UNKNOWN_CODEC);
-      ByteBuf same = ApacheKafkaRecords.legacy(1, Compression.NONE, records[0]);
+      ByteBuf same = ApacheRecordBatchFixtures.legacy(1, Compression.NONE, records[0]);
       assertEquals(0, out.readableBytes());
       convert(converter, same, out, DownConverter.Outcome.CONVERTED);
       assertEquals(ByteBufUtil.hexDump(same), ByteBufUtil.hexDump(out));
@@ -133,10 +134,10 @@ class LegacyMessageFormatTest {
     SimpleRecord[] records = withoutHeaders(new Random(5), 9);
     ByteBuf out = Unpooled.buffer();
     copy(
-        ApacheKafkaRecords.magic2(7, Compression.NONE, records),
+        ApacheRecordBatchFixtures.magic2(7, Compression.NONE, records),
         new LegacySetBuilder(out, magic, codec, TimestampType.LOG_APPEND_TIME, 1234));
     for (org.apache.kafka.common.record.internal.Record record :
-        ApacheKafkaRecords.parse(out).records()) {
+        ApacheRecordBatchFixtures.parse(out).records()) {
       assertEquals(magic == 0 ? -1 : 1234, record.timestamp());
     }
     List<Long> castellan = new ArrayList<>();
@@ -147,7 +148,7 @@ class LegacyMessageFormatTest {
   @Test
   void innerOffsetsAreResolvedRelativeToWrapperOffset() throws InvalidRecordException {
     SimpleRecord[] records = withoutHeaders(new Random(6), 4);
-    ByteBuf set = ApacheKafkaRecords.legacy(1, Compression.GZIP, records);
+    ByteBuf set = ApacheRecordBatchFixtures.legacy(1, Compression.GZIP, records);
     set.setLong(0, 1003); // as the leader does on append; the inner offsets stay 0 to 3
     assertRecords(records, 1, 1000, set, "wrapper offset assigned by the leader");
     set.setLong(0, 0); // as some librdkafka releases send it
@@ -184,7 +185,7 @@ class LegacyMessageFormatTest {
   @Test
   void rejectsNestedCompressedWrappers() throws InvalidRecordException {
     ByteBuf inner =
-        ApacheKafkaRecords.legacy(1, Compression.GZIP, withoutHeaders(new Random(7), 3));
+        ApacheRecordBatchFixtures.legacy(1, Compression.GZIP, withoutHeaders(new Random(7), 3));
     ByteBuf set = wrapper(inner);
     InvalidRecordException error =
         assertThrows(InvalidRecordException.class, () -> read(set, record -> {}));
@@ -194,7 +195,7 @@ class LegacyMessageFormatTest {
   @Test
   void detectsCorruptInnerMessage() throws InvalidRecordException {
     ByteBuf inner =
-        ApacheKafkaRecords.legacy(1, Compression.NONE, withoutHeaders(new Random(8), 3));
+        ApacheRecordBatchFixtures.legacy(1, Compression.NONE, withoutHeaders(new Random(8), 3));
     inner.setByte(30, inner.getByte(30) ^ 1);
     ByteBuf set = wrapper(inner);
     InvalidRecordException error =
@@ -220,7 +221,7 @@ class LegacyMessageFormatTest {
     ByteBuf inner = Unpooled.buffer();
     while (inner.readableBytes() < 3 << 20) {
       inner.writeBytes(
-          ApacheKafkaRecords.legacy(
+          ApacheRecordBatchFixtures.legacy(
               1, Compression.NONE, new SimpleRecord(1L, null, new byte[100_000])));
     }
     ByteBuf set = wrapper(inner);
@@ -279,7 +280,7 @@ class LegacyMessageFormatTest {
   }
 
   private static SimpleRecord[] withoutHeaders(Random random, int count) {
-    SimpleRecord[] records = ApacheKafkaRecords.random(random, count);
+    SimpleRecord[] records = ApacheRecordBatchFixtures.random(random, count);
     for (int i = 0; i < count; i++) {
       ByteBuffer key = records[i].key();
       ByteBuffer value = records[i].value();
@@ -305,7 +306,7 @@ class LegacyMessageFormatTest {
     }
     out.setInt(valueLength, out.writerIndex() - valueLength - 4);
     out.setInt(8, out.writerIndex() - 12);
-    out.setInt(12, Crc.crc32(out, 16, out.writerIndex() - 16));
+    out.setInt(12, RecordChecksums.crc32(out, 16, out.writerIndex() - 16));
     return out;
   }
 

@@ -24,7 +24,8 @@ class MalformedRecordsTest {
   @Test
   void truncatedEntryEndsIteration() throws InvalidRecordException {
     ByteBuf whole =
-        ApacheKafkaRecords.magic2(0, Compression.NONE, ApacheKafkaRecords.random(new Random(5), 3));
+        ApacheRecordBatchFixtures.magic2(
+            0, Compression.NONE, ApacheRecordBatchFixtures.random(new Random(5), 3));
     for (int length = 0; length < whole.readableBytes(); length++) {
       Records records = new Records().wrap(whole, 0, length);
       assertFalse(records.next());
@@ -35,7 +36,8 @@ class MalformedRecordsTest {
   @Test
   void invalidSizeOrMagicIsReportedAsCorrupt() {
     ByteBuf buf =
-        ApacheKafkaRecords.magic2(0, Compression.NONE, ApacheKafkaRecords.random(new Random(6), 3));
+        ApacheRecordBatchFixtures.magic2(
+            0, Compression.NONE, ApacheRecordBatchFixtures.random(new Random(6), 3));
     for (int length : new int[] {Integer.MIN_VALUE, -1, 0, 13, 48}) {
       ByteBuf copy = buf.copy().setInt(8, length);
       assertEquals(InvalidRecordException.Kind.CORRUPT, iterationFailure(copy).kind());
@@ -50,7 +52,8 @@ class MalformedRecordsTest {
   @Test
   void checksumDetectsBitFlipInEveryCoveredByte() {
     ByteBuf buf =
-        ApacheKafkaRecords.magic2(0, Compression.NONE, ApacheKafkaRecords.random(new Random(7), 3));
+        ApacheRecordBatchFixtures.magic2(
+            0, Compression.NONE, ApacheRecordBatchFixtures.random(new Random(7), 3));
     for (int i = RecordBatch.CRC_OFFSET; i < buf.readableBytes(); i++) {
       ByteBuf copy = buf.copy();
       copy.setByte(i, copy.getByte(i) ^ 0x10);
@@ -68,7 +71,8 @@ class MalformedRecordsTest {
   void corruptBatchBodyThrowsOnlyInvalidRecordException(Compression codec) {
     long seed = System.nanoTime();
     Random random = new Random(seed);
-    ByteBuf good = ApacheKafkaRecords.magic2(0, codec, ApacheKafkaRecords.random(random, 20));
+    ByteBuf good =
+        ApacheRecordBatchFixtures.magic2(0, codec, ApacheRecordBatchFixtures.random(random, 20));
     int failures = 0;
     for (int round = 0; round < 3000; round++) {
       ByteBuf bad = good.copy();
@@ -93,7 +97,9 @@ class MalformedRecordsTest {
   @ParameterizedTest
   @EnumSource
   void truncatedBatchBodyIsRejected(Compression codec) {
-    ByteBuf good = ApacheKafkaRecords.magic2(0, codec, ApacheKafkaRecords.random(new Random(8), 4));
+    ByteBuf good =
+        ApacheRecordBatchFixtures.magic2(
+            0, codec, ApacheRecordBatchFixtures.random(new Random(8), 4));
     // Stop short of the end: a gzip or zstd stream ends with a trailer that is not needed to read
     // all records.
     int all = good.readableBytes() - RecordBatch.HEADER_SIZE;
@@ -110,7 +116,8 @@ class MalformedRecordsTest {
   @Test
   void wrongRecordCountIsRejected() {
     ByteBuf good =
-        ApacheKafkaRecords.magic2(0, Compression.ZSTD, ApacheKafkaRecords.random(new Random(9), 4));
+        ApacheRecordBatchFixtures.magic2(
+            0, Compression.ZSTD, ApacheRecordBatchFixtures.random(new Random(9), 4));
     for (int count : new int[] {-1, 0, 3, 5, Integer.MAX_VALUE}) {
       ByteBuf bad = good.copy().setInt(57, count);
       assertThrows(InvalidRecordException.class, () -> readAll(bad, RecordReader.Depth.SHAPE));
@@ -198,8 +205,8 @@ class MalformedRecordsTest {
   @Test
   void unknownCompressionCodecIsRejected() {
     ByteBuf buf =
-        ApacheKafkaRecords.magic2(
-            0, Compression.NONE, ApacheKafkaRecords.random(new Random(10), 1));
+        ApacheRecordBatchFixtures.magic2(
+            0, Compression.NONE, ApacheRecordBatchFixtures.random(new Random(10), 1));
     buf.setShort(21, 5);
     InvalidRecordException e =
         assertThrows(InvalidRecordException.class, () -> readAll(buf, RecordReader.Depth.SHAPE));

@@ -1,7 +1,7 @@
 package io.castellan.server.config.dynamic;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.config.ConfigProviders;
+import io.castellan.server.config.ConfigProviderResolver;
 import io.castellan.server.config.Settings;
 import java.util.List;
 import java.util.Map;
@@ -95,7 +95,7 @@ public final class BrokerConfigLayers {
   private static Map<String, String> withoutInvalid(
       Settings file, Map<String, String> stored, Consumer<String> onProblem) {
     Map<String, String> valid = new TreeMap<>();
-    ConfigProviders providers = ConfigProviders.forDynamicConfig(file, stored);
+    ConfigProviderResolver providers = ConfigProviderResolver.forDynamicConfig(file, stored);
     stored.forEach(
         (name, text) -> {
           try {
@@ -115,7 +115,7 @@ public final class BrokerConfigLayers {
    * @throws ConfigException with a one-line message that names the key
    */
   public static void check(Settings file, Map<String, String> stored, Set<String> names) {
-    ConfigProviders providers = ConfigProviders.forDynamicConfig(file, stored);
+    ConfigProviderResolver providers = ConfigProviderResolver.forDynamicConfig(file, stored);
     stored.forEach(
         (name, text) -> {
           if (names.contains(name)) {
@@ -150,7 +150,7 @@ public final class BrokerConfigLayers {
   public static void checkProviders(
       Settings file, Map<String, String> before, Map<String, String> after) {
     if (Stream.concat(before.keySet().stream(), after.keySet().stream())
-        .filter(ConfigProviders::isProviderKey)
+        .filter(ConfigProviderResolver::isProviderKey)
         .allMatch(name -> Objects.equals(before.get(name), after.get(name)))) {
       return;
     }
@@ -169,7 +169,7 @@ public final class BrokerConfigLayers {
 
   /** Returns the keys whose values contain a config provider reference. */
   private static Set<String> providerBackedKeys(Settings file, Map<String, String> stored) {
-    ConfigProviders providers = ConfigProviders.forDynamicConfig(file, stored);
+    ConfigProviderResolver providers = ConfigProviderResolver.forDynamicConfig(file, stored);
     return stored.entrySet().stream()
         .filter(entry -> providers.hasReference(entry.getKey(), entry.getValue()))
         .map(Map.Entry::getKey)

@@ -180,7 +180,7 @@ public record ConfigDescription(
 
   /** Describes a key that is set but is not in the broker's key table. */
   private static ConfigDescription describeUnlisted(String name, List<Synonym> synonyms) {
-    ConfigKey rate = ReplicationThrottleKeys.find(name);
+    ConfigKey rate = ReplicationThrottleConfigKeys.find(name);
     return rate == null
         ? unknown(name, synonyms)
         : describe(rate, synonyms.get(0).value(), synonyms, rate.isReadOnly());

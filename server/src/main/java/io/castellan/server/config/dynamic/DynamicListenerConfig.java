@@ -1,12 +1,12 @@
 package io.castellan.server.config.dynamic;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.config.ConfigProviders;
-import io.castellan.server.config.DynamicBrokerKeys;
+import io.castellan.server.config.ConfigProviderResolver;
+import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.ListenerSettings;
 import io.castellan.server.config.Settings;
-import io.castellan.server.config.UnsupportedPlugins;
+import io.castellan.server.config.UnsupportedPluginCheck;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -33,13 +33,13 @@ public final class DynamicListenerConfig {
    */
   public static ListenerSettings of(Settings file, Map<String, String> brokerConfig) {
     Settings merged = merged(file, brokerConfig);
-    UnsupportedPlugins.reject(merged);
+    UnsupportedPluginCheck.reject(merged);
     return ListenerSettings.of(merged);
   }
 
   private static Settings merged(Settings file, Map<String, String> brokerConfig) {
     Map<String, String> merged = new TreeMap<>(file.originals());
-    ConfigProviders providers = ConfigProviders.forDynamicConfig(file, brokerConfig);
+    ConfigProviderResolver providers = ConfigProviderResolver.forDynamicConfig(file, brokerConfig);
     listenerEntries(brokerConfig)
         .forEach((name, text) -> merged.put(name, providers.resolveAndValidate(file, name, text)));
     return Settings.of(file.table(), merged);
@@ -53,7 +53,9 @@ public final class DynamicListenerConfig {
     entries
         .keySet()
         .removeIf(
-            name -> !DynamicBrokerKeys.isListenerKey(name) && !ConfigProviders.isProviderKey(name));
+            name ->
+                !DynamicBrokerConfigKeys.isListenerKey(name)
+                    && !ConfigProviderResolver.isProviderKey(name));
     return entries;
   }
 
@@ -136,7 +138,7 @@ public final class DynamicListenerConfig {
     names.removeIf(
         name ->
             !name.startsWith(prefix)
-                || DynamicBrokerKeys.appliesToOpenListeners(name)
+                || DynamicBrokerConfigKeys.appliesToOpenListeners(name)
                 || Objects.equals(before.get(name), after.get(name)));
     if (!names.isEmpty()) {
       throw new ConfigException(

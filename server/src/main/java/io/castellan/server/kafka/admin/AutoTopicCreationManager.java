@@ -7,7 +7,7 @@ import io.castellan.server.config.ShareStateSettings;
 import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
-import io.castellan.server.kafka.network.RequestLimits;
+import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -52,10 +52,10 @@ public final class AutoTopicCreationManager {
         || (inFlight.size() >= maxConcurrentCreations() && !TopicNames.isInternal(topic))) {
       return ErrorCode.LEADER_NOT_AVAILABLE;
     }
-    ValidatedTopic validated;
+    ValidatedNewTopic validated;
     try {
-      validated = ValidatedTopic.validate(topicSpec(topic), metadataCache.image(), config);
-    } catch (AdminValidationException e) {
+      validated = ValidatedNewTopic.validate(topicSpec(topic), metadataCache.image(), config);
+    } catch (InvalidAdminRequestException e) {
       if (e.error().code() == ErrorCode.TOPIC_ALREADY_EXISTS) {
         // The topic was created since the caller checked.
         return ErrorCode.LEADER_NOT_AVAILABLE;
@@ -91,7 +91,8 @@ public final class AutoTopicCreationManager {
   /** Returns how many topics may be auto-created at the same time. */
   public int maxConcurrentCreations() {
     int partitions = Math.max(1, config.topicCreation().partitionCount());
-    return Math.max(1, Math.min(MAX_TOPICS, RequestLimits.get().maxNewPartitions() / partitions));
+    return Math.max(
+        1, Math.min(MAX_TOPICS, KafkaRequestResourceLimits.get().maxNewPartitions() / partitions));
   }
 
   private static String remedy(String topic) {
@@ -111,7 +112,7 @@ public final class AutoTopicCreationManager {
     };
   }
 
-  private ValidatedTopic.Spec topicSpec(String topic) {
+  private ValidatedNewTopic.Spec topicSpec(String topic) {
     if (topic.equals(TopicNames.TRANSACTION_STATE)) {
       return transactionStateTopicSpec();
     }
@@ -119,11 +120,11 @@ public final class AutoTopicCreationManager {
       return shareStateTopicSpec();
     }
     if (!topic.equals(TopicNames.CONSUMER_OFFSETS)) {
-      return new ValidatedTopic.Spec(
-          topic, ValidatedTopic.DEFAULT, ValidatedTopic.DEFAULT, Map.of(), Map.of());
+      return new ValidatedNewTopic.Spec(
+          topic, ValidatedNewTopic.DEFAULT, ValidatedNewTopic.DEFAULT, Map.of(), Map.of());
     }
     OffsetsSettings offsets = config.offsets();
-    return new ValidatedTopic.Spec(
+    return new ValidatedNewTopic.Spec(
         topic,
         offsets.partitionCount(),
         offsets.replicationFactor(),
@@ -142,9 +143,9 @@ public final class AutoTopicCreationManager {
    * Returns the spec of the share state topic. It is never compacted, because its records build on
    * earlier ones.
    */
-  private ValidatedTopic.Spec shareStateTopicSpec() {
+  private ValidatedNewTopic.Spec shareStateTopicSpec() {
     ShareStateSettings state = config.shareState();
-    return new ValidatedTopic.Spec(
+    return new ValidatedNewTopic.Spec(
         TopicNames.SHARE_GROUP_STATE,
         state.partitionCount(),
         state.replicationFactor(),
@@ -163,9 +164,9 @@ public final class AutoTopicCreationManager {
                 Integer.toString(state.segmentBytes()))));
   }
 
-  private ValidatedTopic.Spec transactionStateTopicSpec() {
+  private ValidatedNewTopic.Spec transactionStateTopicSpec() {
     TransactionSettings transactions = config.transactions();
-    return new ValidatedTopic.Spec(
+    return new ValidatedNewTopic.Spec(
         TopicNames.TRANSACTION_STATE,
         transactions.partitionCount(),
         transactions.replicationFactor(),

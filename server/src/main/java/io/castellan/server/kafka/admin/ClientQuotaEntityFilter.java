@@ -41,13 +41,13 @@ public final class ClientQuotaEntityFilter {
    * @param matchType 0 for the exact name, 1 for the default entity, 2 for any name
    */
   public void add(String type, byte matchType, @Nullable String name)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     if (type.isEmpty()) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST, "Unexpected empty filter component entity type");
     }
     if (!type.equals(USER) && !type.equals(CLIENT) && !type.equals(ADDRESS)) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.UNSUPPORTED_VERSION, "Custom entity type '" + type + "' not supported");
     }
     String match =
@@ -55,16 +55,16 @@ public final class ClientQuotaEntityFilter {
             ? name
             : matchType == DEFAULT ? QuotaEntity.DEFAULT : ANY;
     if (components.put(type, match) != null) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST,
           "Duplicate " + (type.equals(CLIENT) ? "client" : type) + " filter component entity type");
     }
   }
 
   /** Rejects a combination of components that no entity can have. */
-  public void validate() throws AdminValidationException {
+  public void validate() throws InvalidAdminRequestException {
     if (components.containsKey(ADDRESS) && components.size() > 1) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST,
           "Invalid entity filter component combination, IP filter component should not be used with"
               + " user or clientId filter component.");

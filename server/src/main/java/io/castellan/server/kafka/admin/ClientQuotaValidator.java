@@ -16,7 +16,7 @@ public final class ClientQuotaValidator {
    * @param parts the entity names by type; a null name means the default entity
    */
   public static QuotaEntity parseEntity(Map<String, @Nullable String> parts)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     if (parts.isEmpty()) {
       throw invalid("Invalid empty client quota entity");
     }
@@ -56,7 +56,7 @@ public final class ClientQuotaValidator {
    */
   public static Map<String, String> apply(
       QuotaEntity entity, Map<String, String> config, Map<String, @Nullable Double> changes)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     for (Map.Entry<String, @Nullable Double> change : changes.entrySet()) {
       String name = change.getKey();
       Double limit = change.getValue();
@@ -79,7 +79,7 @@ public final class ClientQuotaValidator {
     return config;
   }
 
-  private static AdminValidationException invalid(String message) {
-    return new AdminValidationException(ErrorCode.INVALID_REQUEST, message);
+  private static InvalidAdminRequestException invalid(String message) {
+    return new InvalidAdminRequestException(ErrorCode.INVALID_REQUEST, message);
   }
 }

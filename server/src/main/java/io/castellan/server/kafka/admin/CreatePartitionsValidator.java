@@ -26,15 +26,15 @@ public final class CreatePartitionsValidator {
    */
   public static SortedMap<Integer, List<Integer>> assignReplicas(
       String topic, int count, @Nullable List<List<Integer>> assignments, ClusterImage image)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     TopicImage existing = image.topic(topic);
     if (existing == null) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "The topic '" + topic + "' does not exist.");
     }
     int currentCount = existing.partitions().size();
     if (count < currentCount) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_PARTITIONS,
           "Topic currently has "
               + currentCount
@@ -43,7 +43,7 @@ public final class CreatePartitionsValidator {
               + ".");
     }
     if (count == currentCount) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_PARTITIONS, "Topic already has " + currentCount + " partitions.");
     }
     List<Integer> firstPartitionReplicas = existing.partitions().get(0).replicas();
@@ -71,7 +71,7 @@ public final class CreatePartitionsValidator {
    */
   private static SortedMap<Integer, List<Integer>> assignAutomatically(
       TopicImage existing, int count, List<Integer> firstPartitionReplicas, ClusterImage image)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     List<Integer> ids = new ArrayList<>(image.brokers().keySet());
     int start = 0;
     while (start < ids.size() - 1 && ids.get(start) < firstPartitionReplicas.get(0)) {
@@ -93,7 +93,7 @@ public final class CreatePartitionsValidator {
       int replicationFactor,
       List<List<Integer>> assignments,
       ClusterImage image)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     TreeSet<Integer> unknown = new TreeSet<>();
     assignments.forEach(unknown::addAll);
     unknown.removeAll(image.brokers().keySet());
@@ -132,7 +132,7 @@ public final class CreatePartitionsValidator {
 
   private static void checkReplicationFactor(
       SortedMap<Integer, List<Integer>> assigned, int replicationFactor)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     List<Integer> partitions = new ArrayList<>();
     List<Integer> factors = new ArrayList<>();
     assigned.forEach(
@@ -154,8 +154,8 @@ public final class CreatePartitionsValidator {
     }
   }
 
-  private static AdminValidationException invalidAssignment(String message) {
-    return new AdminValidationException(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
+  private static InvalidAdminRequestException invalidAssignment(String message) {
+    return new InvalidAdminRequestException(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
   }
 
   private static String joined(Iterable<Integer> ids) {

@@ -25,7 +25,7 @@ public record FinalizedFeatureUpdate(String feature, int level, int upgradeType)
    */
   public void validate(
       @Nullable Integer currentLevel, List<Map<String, BrokerZnode.FeatureRange>> brokers)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     if (feature.isEmpty()) {
       throw invalid("Feature name can not be empty.");
     }
@@ -48,9 +48,9 @@ public record FinalizedFeatureUpdate(String feature, int level, int upgradeType)
   }
 
   /** Accepts a request for the level that is already in effect, as Apache Kafka 4.x does. */
-  private void checkFixedLevel(int fixedLevel) throws AdminValidationException {
+  private void checkFixedLevel(int fixedLevel) throws InvalidAdminRequestException {
     if (level != fixedLevel) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_UPDATE_VERSION,
           "Invalid update version "
               + level
@@ -62,7 +62,7 @@ public record FinalizedFeatureUpdate(String feature, int level, int upgradeType)
     }
   }
 
-  private void checkRemoval(@Nullable Integer currentLevel) throws AdminValidationException {
+  private void checkRemoval(@Nullable Integer currentLevel) throws InvalidAdminRequestException {
     if (upgradeType == UPGRADE) {
       throw invalid(
           "Can not provide maxVersionLevel: "
@@ -74,7 +74,7 @@ public record FinalizedFeatureUpdate(String feature, int level, int upgradeType)
     }
   }
 
-  private void checkDirection(int currentLevel) throws AdminValidationException {
+  private void checkDirection(int currentLevel) throws InvalidAdminRequestException {
     if (level == currentLevel) {
       throw invalid(
           "Can not "
@@ -102,7 +102,7 @@ public record FinalizedFeatureUpdate(String feature, int level, int upgradeType)
   }
 
   private void checkSupport(List<Map<String, BrokerZnode.FeatureRange>> brokers)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     if (ClusterFeatures.MAX_LEVELS.getOrDefault(feature, 0) < level) {
       throw invalid(
           "Could not apply finalized feature update because the provided feature is not"
@@ -118,7 +118,7 @@ public record FinalizedFeatureUpdate(String feature, int level, int upgradeType)
     }
   }
 
-  private static AdminValidationException invalid(String message) {
-    return new AdminValidationException(ErrorCode.INVALID_REQUEST, message);
+  private static InvalidAdminRequestException invalid(String message) {
+    return new InvalidAdminRequestException(ErrorCode.INVALID_REQUEST, message);
   }
 }

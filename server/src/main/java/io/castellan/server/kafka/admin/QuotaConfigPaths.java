@@ -2,7 +2,7 @@ package io.castellan.server.kafka.admin;
 
 import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.QuotaEntity;
-import io.castellan.server.kafka.zk.data.EntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -44,17 +44,19 @@ public final class QuotaConfigPaths {
     if (path.startsWith(USERS)) {
       int slash = path.indexOf(USER_CLIENTS_SEGMENT, USERS.length());
       return slash < 0
-          ? QuotaEntity.of(EntityNameSanitizer.desanitize(path.substring(USERS.length())), null)
+          ? QuotaEntity.of(
+              ConfigEntityNameSanitizer.desanitize(path.substring(USERS.length())), null)
           : QuotaEntity.of(
-              EntityNameSanitizer.desanitize(path.substring(USERS.length(), slash)),
-              EntityNameSanitizer.desanitize(
+              ConfigEntityNameSanitizer.desanitize(path.substring(USERS.length(), slash)),
+              ConfigEntityNameSanitizer.desanitize(
                   path.substring(slash + USER_CLIENTS_SEGMENT.length())));
     }
     if (path.startsWith(CLIENTS)) {
-      return QuotaEntity.of(null, EntityNameSanitizer.desanitize(path.substring(CLIENTS.length())));
+      return QuotaEntity.of(
+          null, ConfigEntityNameSanitizer.desanitize(path.substring(CLIENTS.length())));
     }
     return path.startsWith(IPS)
-        ? QuotaEntity.ofAddress(EntityNameSanitizer.desanitize(path.substring(IPS.length())))
+        ? QuotaEntity.ofAddress(ConfigEntityNameSanitizer.desanitize(path.substring(IPS.length())))
         : null;
   }
 
@@ -62,15 +64,16 @@ public final class QuotaConfigPaths {
   public static String pathOf(QuotaEntity entity) {
     String address = entity.address();
     if (address != null) {
-      return IPS + EntityNameSanitizer.sanitize(address);
+      return IPS + ConfigEntityNameSanitizer.sanitize(address);
     }
     String user = entity.user();
     String client = entity.client();
     if (user == null) {
-      return CLIENTS + EntityNameSanitizer.sanitize(client == null ? QuotaEntity.DEFAULT : client);
+      return CLIENTS
+          + ConfigEntityNameSanitizer.sanitize(client == null ? QuotaEntity.DEFAULT : client);
     }
     return USERS
-        + EntityNameSanitizer.sanitize(user)
-        + (client == null ? "" : USER_CLIENTS_SEGMENT + EntityNameSanitizer.sanitize(client));
+        + ConfigEntityNameSanitizer.sanitize(user)
+        + (client == null ? "" : USER_CLIENTS_SEGMENT + ConfigEntityNameSanitizer.sanitize(client));
   }
 }

@@ -57,18 +57,18 @@ public final class ReplicaPlacement {
       int replicationFactor,
       int startIndex,
       int replicaShift)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     if (count <= 0) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_PARTITIONS, "Number of partitions must be larger than 0.");
     }
     checkPartitionCount(count);
     if (replicationFactor <= 0) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REPLICATION_FACTOR, "Replication factor must be larger than 0.");
     }
     if (replicationFactor > brokers.size()) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REPLICATION_FACTOR,
           "Replication factor: "
               + replicationFactor
@@ -85,9 +85,9 @@ public final class ReplicaPlacement {
    *
    * @param count the number of partitions requested so far
    */
-  public static void checkPartitionCount(int count) throws AdminValidationException {
+  public static void checkPartitionCount(int count) throws InvalidAdminRequestException {
     if (count > MAX_PARTITIONS) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_PARTITIONS,
           "Number of partitions: " + count + " (the maximum is " + MAX_PARTITIONS + ").");
     }

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
-import io.castellan.server.kafka.network.RequestLimits;
+import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -40,19 +40,19 @@ public final class StreamsInternalTopicCreator {
   }
 
   /** Starts creating the topics, except those that are in flight or failed recently. */
-  public void create(Collection<ValidatedTopic.Spec> specs, int retryBackoffMs) {
+  public void create(Collection<ValidatedNewTopic.Spec> specs, int retryBackoffMs) {
     long nowMs = clock.monotonicMs();
     attempts.values().removeIf(attempt -> attempt.retryAtMs <= nowMs);
     long partitions = 0;
-    for (ValidatedTopic.Spec spec : specs) {
+    for (ValidatedNewTopic.Spec spec : specs) {
       if (partitions > 0
-          && partitions + spec.partitions() > RequestLimits.get().maxNewPartitions()) {
+          && partitions + spec.partitions() > KafkaRequestResourceLimits.get().maxNewPartitions()) {
         return; // The next heartbeat requests the remaining topics.
       }
       if (attempts.putIfAbsent(spec.name(), new Attempt(IN_FLIGHT, "")) != null) {
         continue;
       }
-      String limitError = RequestLimits.get().checkNewPartitions(spec.partitions());
+      String limitError = KafkaRequestResourceLimits.get().checkNewPartitions(spec.partitions());
       if (limitError == null) {
         partitions += Math.max(1, spec.partitions());
         create(spec, retryBackoffMs);
@@ -62,9 +62,9 @@ public final class StreamsInternalTopicCreator {
     }
   }
 
-  private void create(ValidatedTopic.Spec spec, int retryBackoffMs) {
+  private void create(ValidatedNewTopic.Spec spec, int retryBackoffMs) {
     try {
-      ValidatedTopic validated = ValidatedTopic.validate(spec, metadataCache.image(), config);
+      ValidatedNewTopic validated = ValidatedNewTopic.validate(spec, metadataCache.image(), config);
       zkStores
           .topicAdmin()
           .createTopic(
@@ -72,7 +72,7 @@ public final class StreamsInternalTopicCreator {
               validated.replicas(),
               validated.config(),
               error -> onCompleted(spec.name(), error, error.toString(), retryBackoffMs));
-    } catch (AdminValidationException e) {
+    } catch (InvalidAdminRequestException e) {
       String message = e.error().message();
       onCompleted(
           spec.name(),

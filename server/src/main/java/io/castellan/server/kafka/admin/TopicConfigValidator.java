@@ -42,19 +42,20 @@ public final class TopicConfigValidator {
 
   /** Validates the config of a new topic. */
   public static void validate(Map<String, String> config, Settings broker)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     try {
       checkCompactionLags(TopicConfig.settings(config, broker));
     } catch (ConfigException e) {
-      throw new AdminValidationException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
     }
   }
 
-  private static void checkCompactionLags(Settings settings) throws AdminValidationException {
+  private static void checkCompactionLags(Settings settings) throws InvalidAdminRequestException {
     long minLagMs = settings.getLong("min.compaction.lag.ms");
     long maxLagMs = settings.getLong("max.compaction.lag.ms");
     if (minLagMs > maxLagMs) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_CONFIG,
           "conflict topic config setting min.compaction.lag.ms ("
               + minLagMs
@@ -66,17 +67,17 @@ public final class TopicConfigValidator {
 
   /** Validates like {@link #validate}, with the error messages of AlterConfigs. */
   public static void validateAltered(String topic, Map<String, String> config, Settings broker)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     for (String name : config.keySet()) {
       if (ConfigTable.topic().find(name) == null) {
-        throw new AdminValidationException(
+        throw new InvalidAdminRequestException(
             ErrorCode.INVALID_CONFIG, "Unknown topic config name: " + name);
       }
     }
     try {
       checkCompactionLags(TopicConfig.settings(config, broker));
     } catch (ConfigException e) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_CONFIG,
           "Invalid config value for resource ConfigResource(type=TOPIC, name='"
               + topic
@@ -94,7 +95,7 @@ public final class TopicConfigValidator {
    */
   public static void alter(
       ConfigTable table, Map<String, String> config, String name, AlterOp operation, String value)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     switch (operation) {
       case SET -> config.put(name, value);
       case DELETE -> config.remove(name);
@@ -130,10 +131,10 @@ public final class TopicConfigValidator {
 
   private static List<String> currentList(
       ConfigTable table, Map<String, String> config, String name, String operation)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     ConfigKey key = table.find(name);
     if (key == null || key.type() != ValueType.LIST) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_CONFIG,
           "Config value " + operation + " is not allowed for config key: " + name);
     }

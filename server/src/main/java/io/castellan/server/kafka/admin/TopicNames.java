@@ -59,7 +59,8 @@ public final class TopicNames {
    * Checks that the name is valid and does not collide with an existing topic. Dots become
    * underscores in metric names, so names that differ only in those collide.
    */
-  static void validate(String name, Collection<String> existing) throws AdminValidationException {
+  static void validate(String name, Collection<String> existing)
+      throws InvalidAdminRequestException {
     validateName(name);
     String folded = name.replace('.', '_');
     if (folded.indexOf('_') < 0) {
@@ -71,7 +72,7 @@ public final class TopicNames {
             .sorted()
             .toList();
     if (!colliding.isEmpty()) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_TOPIC_EXCEPTION,
           "Topic '" + name + "' collides with existing topics: " + String.join(", ", colliding));
     }
@@ -90,10 +91,10 @@ public final class TopicNames {
   }
 
   /** Checks that the name is valid, without checking for collisions. */
-  public static void validateName(String name) throws AdminValidationException {
+  public static void validateName(String name) throws InvalidAdminRequestException {
     String error = validationError(name);
     if (error != null) {
-      throw new AdminValidationException(ErrorCode.INVALID_TOPIC_EXCEPTION, error);
+      throw new InvalidAdminRequestException(ErrorCode.INVALID_TOPIC_EXCEPTION, error);
     }
   }
 

@@ -4,7 +4,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.config.Settings;
 import io.castellan.server.kafka.coordinator.CoordinatorLeadershipListener;
-import io.castellan.server.kafka.group.OffsetsTopic;
+import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
@@ -12,9 +12,9 @@ import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metrics.GroupMetricsSnapshot;
 import io.castellan.server.kafka.metrics.jmx.CoordinatorMBeans;
-import io.castellan.server.kafka.network.ApiHandlerRegistry;
-import io.castellan.server.kafka.partition.ReplicaLifecycle;
-import io.castellan.server.kafka.share.coordinator.ShareStateTopic;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
+import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
+import io.castellan.server.kafka.share.coordinator.ShareGroupStateTopic;
 import io.castellan.server.kafka.txn.core.ProducerIdManager;
 import io.castellan.server.kafka.txn.core.TransactionStateTopic;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
@@ -22,7 +22,7 @@ import io.castellan.server.kafka.txn.rpc.AddPartitionsToTxnChannel;
 import io.castellan.server.kafka.txn.rpc.AddPartitionsToTxnManager;
 import io.castellan.server.kafka.txn.rpc.TxnMarkerAppender;
 import io.castellan.server.kafka.txn.rpc.TxnMarkerChannel;
-import io.castellan.server.kafka.txn.rpc.TxnVerificationMetrics;
+import io.castellan.server.kafka.txn.rpc.TxnPartitionVerificationMetrics;
 import io.castellan.server.lane.Lane;
 import java.util.Map;
 import java.util.Objects;
@@ -40,12 +40,13 @@ final class BrokerCoordinators implements AutoCloseable {
   private final TxnMarkerAppender markers;
   private final PerBrokerClientCache<TxnMarkerChannel> markerClients;
   private final PerBrokerClientCache<AddPartitionsToTxnChannel> addPartitionsClients;
-  private final TxnVerificationMetrics addPartitionsMetrics = new TxnVerificationMetrics();
+  private final TxnPartitionVerificationMetrics addPartitionsMetrics =
+      new TxnPartitionVerificationMetrics();
   private final GroupCoordinatorService groups;
   private final GroupLagCollector lagCollector;
   private final TransactionCoordinatorService transactions;
-  private final ShareGroupService shares;
-  private final GroupProtocolGate protocolGate;
+  private final ShareGroupWiring shares;
+  private final GroupProtocolCompatibilityCheck protocolGate;
 
   /** Creates the coordinators; {@code settings} returns the broker's current config. */
   BrokerCoordinators(
@@ -66,7 +67,7 @@ final class BrokerCoordinators implements AutoCloseable {
     ShareGroupConfigProvider shareConfigs =
         new ShareGroupConfigProvider(settings, metadataCache::image);
     this.shares =
-        new ShareGroupService(
+        new ShareGroupWiring(
             config,
             host,
             shareConfigs,
@@ -78,7 +79,7 @@ final class BrokerCoordinators implements AutoCloseable {
         new InterBrokerClientConfig(
             "groups", CONNECT_TIMEOUT_MS, CONNECT_TIMEOUT_MS, MAX_RESPONSE_BYTES);
     this.protocolGate =
-        new GroupProtocolGate(
+        new GroupProtocolCompatibilityCheck(
             host.anyLane(),
             metadataCache::brokerId,
             metadataCache::image,
@@ -120,7 +121,7 @@ final class BrokerCoordinators implements AutoCloseable {
     return transactions;
   }
 
-  ShareGroupService shares() {
+  ShareGroupWiring shares() {
     return shares;
   }
 
@@ -142,11 +143,11 @@ final class BrokerCoordinators implements AutoCloseable {
   }
 
   /** Enables consumer, share and streams groups, unless the cluster is too old for them. */
-  void enableGroupProtocols(ApiHandlerRegistry table, String protocol, boolean hasTopicIds) {
+  void enableGroupProtocols(KafkaApiHandlerRegistry table, String protocol, boolean hasTopicIds) {
     if (!hasTopicIds) {
       protocolGate.disable(table, "topics have no IDs, as in clusters older than Kafka 2.8");
     } else if (!InterBrokerVersion.of(protocol)
-        .isAtLeast(GroupProtocolGate.MIN_INTER_BROKER_VERSION)) {
+        .isAtLeast(GroupProtocolCompatibilityCheck.MIN_INTER_BROKER_VERSION)) {
       protocolGate.disable(
           table,
           "inter.broker.protocol.version is "
@@ -190,8 +191,10 @@ final class BrokerCoordinators implements AutoCloseable {
       shares.retain(after.brokers().keySet());
     }
     if (!before.brokers().equals(after.brokers())
-        || !Objects.equals(before.topic(OffsetsTopic.NAME), after.topic(OffsetsTopic.NAME))
-        || !Objects.equals(before.topic(ShareStateTopic.NAME), after.topic(ShareStateTopic.NAME))) {
+        || !Objects.equals(
+            before.topic(ConsumerOffsetsTopic.NAME), after.topic(ConsumerOffsetsTopic.NAME))
+        || !Objects.equals(
+            before.topic(ShareGroupStateTopic.NAME), after.topic(ShareGroupStateTopic.NAME))) {
       protocolGate.onImage();
     }
   }
@@ -200,16 +203,17 @@ final class BrokerCoordinators implements AutoCloseable {
    * Wraps the partition host so that coordinators load and unload shards when leadership of their
    * partitions changes.
    */
-  ReplicaLifecycle withCoordinatorLeadership(ReplicaLifecycle replicas, int brokerId) {
+  ReplicaStateChangeApplier withCoordinatorLeadership(
+      ReplicaStateChangeApplier replicas, int brokerId) {
     return new CoordinatorLeadershipListener(
         replicas,
         brokerId,
         Map.of(
-            OffsetsTopic.NAME,
+            ConsumerOffsetsTopic.NAME,
             groups.runtime(),
             TransactionStateTopic.NAME,
             transactions.runtime(),
-            ShareStateTopic.NAME,
+            ShareGroupStateTopic.NAME,
             shares.runtime()));
   }
 

@@ -7,10 +7,10 @@ import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metrics.BrokerMetricsHttpServer;
 import io.castellan.server.kafka.metrics.BrokerPrometheusMetrics;
-import io.castellan.server.kafka.metrics.ClusterPrometheusMetrics;
+import io.castellan.server.kafka.metrics.ControllerAndZkPrometheusMetrics;
 import io.castellan.server.kafka.metrics.NetworkPrometheusMetrics;
 import io.castellan.server.kafka.metrics.StoragePrometheusMetrics;
-import io.castellan.server.kafka.metrics.jmx.ClusterMetricsView;
+import io.castellan.server.kafka.metrics.jmx.ClusterImageGauges;
 import io.castellan.server.kafka.metrics.jmx.KafkaCompatibleMBeans;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import java.io.IOException;
@@ -69,8 +69,8 @@ final class BrokerMonitoring {
             config.transactions().maxTimeoutMs() + HangingTransactionDetector.GRACE_MS);
     lateTransactions.start();
     MetadataCache metadataCache = lifecycle.metadataCache();
-    ClusterMetricsView cluster =
-        new ClusterMetricsView(metadataCache.brokerId(), metadataCache::image);
+    ClusterImageGauges cluster =
+        new ClusterImageGauges(metadataCache.brokerId(), metadataCache::image);
     if (metricsPort != null) {
       BrokerPrometheusMetrics metrics =
           new BrokerPrometheusMetrics(
@@ -81,7 +81,7 @@ final class BrokerMonitoring {
                   storage.directories(),
                   lifecycle.replicationCounts(),
                   storage.cleaner()),
-              new ClusterPrometheusMetrics(
+              new ControllerAndZkPrometheusMetrics(
                   cluster::isController,
                   cluster::offlinePartitionCount,
                   cluster::offlineReplicaCount,

@@ -9,18 +9,18 @@ import io.castellan.server.config.SocketLimits;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.network.AdvertisedListenerChecker;
-import io.castellan.server.kafka.network.ApiHandlerRegistry;
 import io.castellan.server.kafka.network.Authorizer;
 import io.castellan.server.kafka.network.ClientConnectionCounts;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.ListenerContext;
-import io.castellan.server.kafka.network.ProduceRequestBudget;
+import io.castellan.server.kafka.network.QueuedProduceRequestLimiter;
 import io.castellan.server.kafka.network.StartupGate;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
 
@@ -30,22 +30,22 @@ import java.io.IOException;
  * nothing is read until {@link #accept}, and client requests are held until {@link #open}.
  */
 final class BrokerNetwork implements AutoCloseable {
-  private final ApiHandlerRegistry apiTable = new ApiHandlerRegistry();
+  private final KafkaApiHandlerRegistry apiTable = new KafkaApiHandlerRegistry();
   private final ClientConnectionCounts clients = new ClientConnectionCounts();
   private final AdvertisedListenerChecker advertisedChecker = new AdvertisedListenerChecker();
   private final StartupGate startupGate = new StartupGate();
   private final String interBrokerListener;
-  private final NetworkTransport eventLoops;
-  private final NetworkTransport transport;
+  private final NettyTransport eventLoops;
+  private final NettyTransport transport;
   private final Codecs codecs;
   private final ListenerSecurityManager listenerSecurity;
   private final ClientQuotaManager quotas;
   private final DynamicConnectionQuotas connectionQuotas;
-  private final ListenerManager listeners;
+  private final BrokerListenerManager listeners;
 
   BrokerNetwork(
       BrokerConfig config,
-      NetworkTransport eventLoops,
+      NettyTransport eventLoops,
       Codecs codecs,
       BrokerSecurity security,
       Clock clock)
@@ -59,7 +59,7 @@ final class BrokerNetwork implements AutoCloseable {
     this.connectionQuotas = new DynamicConnectionQuotas(config);
     ListenerContext context = listenerContext(config.sockets(), security.authorizer());
     this.listeners =
-        new ListenerManager(
+        new BrokerListenerManager(
             config.listeners(),
             new KafkaListenerFactory(
                 config.sockets(), transport, apiTable, codecs, listenerSecurity, context));
@@ -70,7 +70,7 @@ final class BrokerNetwork implements AutoCloseable {
         Math.max(sockets.requestMaxBytes(), PlatformDependent.maxDirectMemory() / 4);
     return new ListenerContext(
         connectionQuotas.quotas(),
-        new ProduceRequestBudget(
+        new QueuedProduceRequestLimiter(
             sockets.queuedMaxRequests(),
             sockets.queuedMaxBytes() > 0 ? sockets.queuedMaxBytes() : directMemoryShare),
         new UnfinishedFrames(directMemoryShare),
@@ -81,7 +81,7 @@ final class BrokerNetwork implements AutoCloseable {
         quotas);
   }
 
-  ApiHandlerRegistry apiTable() {
+  KafkaApiHandlerRegistry apiTable() {
     return apiTable;
   }
 
@@ -97,11 +97,11 @@ final class BrokerNetwork implements AutoCloseable {
     return connectionQuotas;
   }
 
-  ListenerManager listeners() {
+  BrokerListenerManager listeners() {
     return listeners;
   }
 
-  NetworkTransport transport() {
+  NettyTransport transport() {
     return transport;
   }
 
@@ -124,14 +124,14 @@ final class BrokerNetwork implements AutoCloseable {
    *
    * @return the object that applies later changes to it
    */
-  ListenerReconfigurer applyDynamicConfig(BrokerLifecycle lifecycle, Lane maintenanceLane)
+  BrokerListenerReconfigurer applyDynamicConfig(BrokerLifecycle lifecycle, Lane maintenanceLane)
       throws Exception {
     listeners.reconfigure(
         listenerSecurity.initialize(
             await(
                 listenerSecurity.readDynamicConfig(
                     lifecycle.metadataCache().brokerId(), lifecycle.zkStores().entityAdmin()))));
-    return new ListenerReconfigurer(
+    return new BrokerListenerReconfigurer(
         listenerSecurity, listeners, lifecycle, advertisedChecker, maintenanceLane);
   }
 

@@ -15,10 +15,10 @@ import io.castellan.server.kafka.security.runtime.AclAuthorizer;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityFactory;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
 import io.castellan.server.kafka.security.runtime.ScramCredentialLookup;
-import io.castellan.server.kafka.zk.store.ZkAclStore;
+import io.castellan.server.kafka.zk.store.KafkaAclStore;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.net.ChannelSecurity;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.ChannelSecurityInitializer;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zkclient.ZkEndpoints;
 import java.io.IOException;
@@ -63,10 +63,10 @@ final class BrokerSecurity {
    *
    * @return the store that the ACL requests read and write
    */
-  ZkAclStore load(BrokerLifecycle lifecycle, BrokerRuntime runtime) throws Exception {
+  KafkaAclStore load(BrokerLifecycle lifecycle, BrokerRuntime runtime) throws Exception {
     ZkStores zkStores = lifecycle.zkStores();
     credentials.setImageSource(lifecycle.metadataCache()::image);
-    ZkAclStore acls = zkStores.aclStore();
+    KafkaAclStore acls = zkStores.aclStore();
     if (authorizer != null) {
       ZooKeeperConnect separate = AuthorizerZkConfig.of(config.settings(), config.zooKeeper());
       if (separate == null) {
@@ -83,15 +83,15 @@ final class BrokerSecurity {
   }
 
   /** Loads the ACLs from the ensemble that {@code authorizer.zookeeper.url} names. */
-  private static ZkAclStore loadFromSeparateEnsemble(
+  private static KafkaAclStore loadFromSeparateEnsemble(
       ZooKeeperConnect connect, BrokerRuntime runtime) throws Exception {
-    ChannelSecurity security =
+    ChannelSecurityInitializer security =
         connect.tls() == null
-            ? ChannelSecurity.NONE
+            ? ChannelSecurityInitializer.NONE
             : TlsContext.open(connect.tls()).clientSecurity();
     ZkEndpoints servers =
         ZkEndpoints.tcp(
-            runtime.add(NetworkTransport.open("acl-zk-client", 1)).withSecurity(security),
+            runtime.add(NettyTransport.open("acl-zk-client", 1)).withSecurity(security),
             connect.servers().stream()
                 .map(server -> InetSocketAddress.createUnresolved(server.host(), server.port()))
                 .toList());

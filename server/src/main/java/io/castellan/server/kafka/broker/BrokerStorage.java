@@ -4,12 +4,12 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.CleanerSettings;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.ProducerStateSettings;
-import io.castellan.server.kafka.log.cleaner.CleanerWorkspace;
+import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
-import io.castellan.server.kafka.partition.LogMaintenance;
+import io.castellan.server.kafka.partition.LogMaintenanceScheduler;
 import io.castellan.server.kafka.partition.LogManager;
-import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.partition.ReplicaManager;
 import io.castellan.server.kafka.partition.cleaner.LogCleaner;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
@@ -37,7 +37,7 @@ record BrokerStorage(
   /** Long enough to create a topic with a thousand partitions before deferred writes begin. */
   private static final int DISK_WORK_DELAY_MS = 2_000;
 
-  PartitionTable partitions() {
+  HostedPartitionRegistry partitions() {
     return replicaManager.table();
   }
 
@@ -51,7 +51,7 @@ record BrokerStorage(
       DynamicBrokerConfig settings,
       LogDirectories directories,
       BrokerLifecycle lifecycle,
-      ReplicationService replication,
+      PartitionReplicationWiring replication,
       BrokerRuntime runtime) {
     int cores = Runtime.getRuntime().availableProcessors();
     LogManager logManager =
@@ -60,7 +60,7 @@ record BrokerStorage(
             runtime.createLanes("storage", Math.max(2, Math.min(MAX_STORAGE_LANES, cores / 2))),
             runtime.maintenanceLane(),
             new BackgroundIoExecutor(runtime.maintenanceLane(), DISK_WORK_DELAY_MS));
-    PartitionTable table = new PartitionTable();
+    HostedPartitionRegistry table = new HostedPartitionRegistry();
     Lane moverLane = runtime.createLane("log-mover");
     ReplicaAlterLogDirsManager mover =
         new ReplicaAlterLogDirsManager(
@@ -78,8 +78,8 @@ record BrokerStorage(
     runtime.add(replication);
     runtime.add(moverLane).start();
     settings.subscribe(replication::reconfigure);
-    LogMaintenance maintenance =
-        new LogMaintenance(
+    LogMaintenanceScheduler maintenance =
+        new LogMaintenanceScheduler(
             maintenanceSettings(config),
             () -> ProducerStateSettings.of(settings.effective()).expirationMs(),
             logManager,
@@ -110,8 +110,8 @@ record BrokerStorage(
 
   private static LogCleaner startCleaner(
       LogManager logManager,
-      PartitionTable table,
-      LogMaintenance maintenance,
+      HostedPartitionRegistry table,
+      LogMaintenanceScheduler maintenance,
       DynamicBrokerConfig settings,
       BrokerRuntime runtime) {
     LogCleaner cleaner =
@@ -131,15 +131,15 @@ record BrokerStorage(
     return new LogCleaner.Config(
         threads,
         settings.backoffMs(),
-        new CleanerWorkspace.Limits(
+        new LogCleanerThreadResources.Limits(
             settings.dedupeBufferBytes() / threads,
             settings.loadFactor(),
             settings.ioBufferBytes() / threads / 2),
         settings.bytesPerSecond());
   }
 
-  private static LogMaintenance.Config maintenanceSettings(BrokerConfig config) {
-    return new LogMaintenance.Config(
+  private static LogMaintenanceScheduler.Config maintenanceSettings(BrokerConfig config) {
+    return new LogMaintenanceScheduler.Config(
         config.logs().initialTaskDelayMs(),
         config.logs().retentionCheckMs(),
         config.logs().flushSchedulerIntervalMs(),

@@ -6,7 +6,7 @@ import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.ClientQuotaType;
-import io.castellan.server.kafka.zk.data.EntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import io.castellan.server.lane.Clock;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -49,7 +49,7 @@ final class ClientQuotaLoader {
       ClientQuotaManager quotas,
       ClusterImage before,
       ClusterImage after,
-      QuotaHostResolver hostResolver) {
+      ConnectionQuotaDnsResolver hostResolver) {
     if (before.userConfigs() == after.userConfigs()
         && before.entityConfigs() == after.entityConfigs()) {
       return;
@@ -73,7 +73,8 @@ final class ClientQuotaLoader {
     image
         .userConfigs()
         .forEach(
-            (user, config) -> configs.put("users/" + EntityNameSanitizer.sanitize(user), config));
+            (user, config) ->
+                configs.put("users/" + ConfigEntityNameSanitizer.sanitize(user), config));
     return QuotaConfigPaths.parseQuotas(configs);
   }
 }

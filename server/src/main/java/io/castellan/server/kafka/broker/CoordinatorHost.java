@@ -8,7 +8,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorShard;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ final class CoordinatorHost implements AutoCloseable {
   private static final int MAX_SHARD_LANES = 4;
 
   private final MetadataCache metadataCache;
-  private final PartitionTable partitions;
+  private final HostedPartitionRegistry partitions;
   private final Path checkpointDirectory;
   private final LaneGroup lanes;
   private final Executor loader;
@@ -50,7 +50,7 @@ final class CoordinatorHost implements AutoCloseable {
     return metadataCache;
   }
 
-  PartitionTable partitions() {
+  HostedPartitionRegistry partitions() {
     return partitions;
   }
 

@@ -2,12 +2,12 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.CleanerSettings;
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.config.DynamicBrokerKeys;
+import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
 import java.util.List;
 import java.util.Map;
@@ -118,7 +118,7 @@ final class DynamicBrokerConfig {
       ClusterImage before,
       ClusterImage after,
       DynamicConnectionQuotas connectionQuotas,
-      ReplicaLifecycle partitions) {
+      ReplicaStateChangeApplier partitions) {
     Map<String, String> clusterDefaults = after.brokerConfig(BrokerConfigLayers.DEFAULT_NAME);
     Map<String, String> perBroker = after.brokerConfig(brokerId);
     if (clusterDefaults.equals(before.brokerConfig(BrokerConfigLayers.DEFAULT_NAME))
@@ -155,7 +155,7 @@ final class DynamicBrokerConfig {
     Set<String> names = new TreeSet<>(clusterDefaults.keySet());
     names.addAll(perBroker.keySet());
     for (String name : names) {
-      String reason = seenKeys.contains(name) ? null : DynamicBrokerKeys.noEffectReason(name);
+      String reason = seenKeys.contains(name) ? null : DynamicBrokerConfigKeys.noEffectReason(name);
       if (reason != null) {
         log.warn("Dynamic broker config {} is stored but has no effect: {}", name, reason);
       }

@@ -11,10 +11,10 @@ import io.castellan.server.kafka.common.GroupLag;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
-import io.castellan.server.kafka.coordinator.PartitionCoordinatorLog;
+import io.castellan.server.kafka.coordinator.PartitionBackedCoordinatorLog;
+import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.group.MemberMetadataBudget;
-import io.castellan.server.kafka.group.OffsetsTopic;
+import io.castellan.server.kafka.group.JoinGroupMetadataMemoryLimiter;
 import io.castellan.server.kafka.group.assignor.RangeAssignor;
 import io.castellan.server.kafka.group.assignor.UniformAssignor;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
@@ -31,11 +31,11 @@ import io.castellan.server.kafka.group.share.ShareGroupContext;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.metrics.GroupCoordinatorCounters;
-import io.castellan.server.kafka.network.RequestLimits;
+import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
-import io.castellan.server.kafka.share.runtime.ShareStateInitializer;
+import io.castellan.server.kafka.share.runtime.SharePartitionStateInitializer;
 import io.castellan.server.kafka.share.runtime.ShareStatePersister;
-import io.castellan.server.net.BlockingTaskPools;
+import io.castellan.server.net.BlockingTaskThreadPools;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -110,7 +110,7 @@ final class GroupCoordinatorService {
             groupId -> groupConfigs.get(groupId).members,
             cluster,
             new RegexSubscriptionResolver(
-                BlockingTaskPools.cpu(), cluster, this::onTopicsFound, System::nanoTime),
+                BlockingTaskThreadPools.cpu(), cluster, this::onTopicsFound, System::nanoTime),
             classicGroups);
     kinds.put(GroupKind.CONSUMER, (groupId, seat) -> new ConsumerGroup(groupId, context, seat));
     ShareGroupContext shareRules =
@@ -118,7 +118,7 @@ final class GroupCoordinatorService {
             config.shareGroups().maxSize(),
             shareTimes,
             cluster,
-            new ShareStateInitializer(
+            new SharePartitionStateInitializer(
                 shareStates,
                 (groupId, responder) ->
                     runOnShareGroup(
@@ -132,14 +132,15 @@ final class GroupCoordinatorService {
                         groupId,
                         (group, nowMs, out) -> group.onStateDeleted(partitions, nowMs, out))));
     kinds.put(GroupKind.SHARE, (groupId, seat) -> new ShareGroup(groupId, shareRules, seat));
-    StreamsGroupService streamsGroups =
-        new StreamsGroupService(config.streamsGroups(), brokerConfig, cluster);
+    StreamsGroupWiring streamsGroups =
+        new StreamsGroupWiring(config.streamsGroups(), brokerConfig, cluster);
     kinds.put(GroupKind.STREAMS, streamsGroups.factory());
-    MemberMetadataBudget metadata =
-        new MemberMetadataBudget(RequestLimits.get().maxHeldBytes(), new AtomicLong()::addAndGet);
+    JoinGroupMetadataMemoryLimiter metadata =
+        new JoinGroupMetadataMemoryLimiter(
+            KafkaRequestResourceLimits.get().maxHeldBytes(), new AtomicLong()::addAndGet);
     this.runtime =
         host.createRuntime(
-            OffsetsTopic.NAME,
+            ConsumerOffsetsTopic.NAME,
             () ->
                 new GroupCoordinatorShard(
                     classicGroups,
@@ -148,8 +149,8 @@ final class GroupCoordinatorService {
                     counts,
                     newGroupCheck,
                     metadata),
-            new PartitionCoordinatorLog(
-                OffsetsTopic.NAME,
+            new PartitionBackedCoordinatorLog(
+                ConsumerOffsetsTopic.NAME,
                 host.partitions(),
                 (short) offsets.requiredAcks(),
                 offsets.commitTimeoutMs(),
@@ -157,7 +158,8 @@ final class GroupCoordinatorService {
             CHECKPOINT_FILE,
             Objects.requireNonNull(Compression.ofId(offsets.compressionCodec())));
 
-    this.shards = new CoordinatorRouter<>(runtime, () -> host.partitionCount(OffsetsTopic.NAME));
+    this.shards =
+        new CoordinatorRouter<>(runtime, () -> host.partitionCount(ConsumerOffsetsTopic.NAME));
   }
 
   private static ConsumerGroupOptions rules(
@@ -208,7 +210,7 @@ final class GroupCoordinatorService {
    * partition.
    */
   void onMarker(String topic, int partition, long producerId, long offset, boolean committed) {
-    if (topic.equals(OffsetsTopic.NAME)) {
+    if (topic.equals(ConsumerOffsetsTopic.NAME)) {
       runtime.onMarker(partition, producerId, offset, committed);
     }
   }

@@ -9,11 +9,11 @@ import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.metrics.GroupMetricsSnapshot;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
-import io.castellan.server.kafka.share.runtime.HighWatermarkFinder;
+import io.castellan.server.kafka.share.runtime.PartitionHighWatermarkLookup;
 import io.castellan.server.kafka.share.runtime.ShareStatePersister;
-import io.castellan.server.net.BlockingTaskPools;
+import io.castellan.server.net.BlockingTaskThreadPools;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,10 +47,10 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
   private final Supplier<ClusterImage> cluster;
   private final EventLoop timer;
   private final PerBrokerClientCache<InterBrokerClient> links;
-  private final HighWatermarkFinder ends;
+  private final PartitionHighWatermarkLookup ends;
 
   /** Runs the work that iterates over every offset. */
-  private final Executor worker = BlockingTaskPools.cpu();
+  private final Executor worker = BlockingTaskThreadPools.cpu();
 
   /**
    * @param states knows how far share groups are
@@ -58,7 +58,7 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
   GroupLagCollector(
       GroupCoordinatorService groups,
       ShareStatePersister states,
-      PartitionTable partitions,
+      HostedPartitionRegistry partitions,
       Supplier<ClusterImage> cluster,
       InterBrokerTransport interBroker) {
     this.groups = groups;
@@ -69,7 +69,7 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
         interBroker.perBroker(
             new InterBrokerClientConfig("group-lag", TIMEOUT_MS, TIMEOUT_MS, MAX_RESPONSE_BYTES),
             (link, loop) -> link);
-    this.ends = new HighWatermarkFinder(partitions, cluster, links);
+    this.ends = new PartitionHighWatermarkLookup(partitions, cluster, links);
   }
 
   @Override

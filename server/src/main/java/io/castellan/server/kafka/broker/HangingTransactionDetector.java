@@ -3,8 +3,8 @@ package io.castellan.server.kafka.broker;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.lane.Lane;
 import java.util.HashSet;
 import java.util.List;
@@ -31,7 +31,7 @@ final class HangingTransactionDetector {
 
   private record HangingTransaction(TopicPartition partition, long producerId, long firstOffset) {}
 
-  private final PartitionTable partitions;
+  private final HostedPartitionRegistry partitions;
   private final Lane lane;
   private final long hangingAfterMs;
   private Set<HangingTransaction> logged = new HashSet<>();
@@ -43,7 +43,7 @@ final class HangingTransactionDetector {
    *
    * @param hangingAfterMs how long a transaction may be open before it counts as hanging
    */
-  HangingTransactionDetector(PartitionTable partitions, Lane lane, long hangingAfterMs) {
+  HangingTransactionDetector(HostedPartitionRegistry partitions, Lane lane, long hangingAfterMs) {
     this.partitions = partitions;
     this.lane = lane;
     this.hangingAfterMs = hangingAfterMs;
@@ -78,12 +78,12 @@ final class HangingTransactionDetector {
    * Returns whether this broker leads the partition and an open transaction holds back its last
    * stable offset.
    */
-  private static boolean hasOpenTransaction(PartitionProxy partition) {
+  private static boolean hasOpenTransaction(HostedPartitionHandle partition) {
     LogView view = partition.view();
     return partition.role().isLeader() && view.lastStableOffset() < view.highWatermark();
   }
 
-  private void describeProducers(PartitionProxy partition) {
+  private void describeProducers(HostedPartitionHandle partition) {
     partition.describeProducers(
         (error, producers) ->
             lane.execute(() -> onProducers(partition.topicPartition(), producers)));

@@ -6,7 +6,7 @@ import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.util.concurrent.Executor;
@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens connections to the inter-broker listeners of other brokers. Any thread. */
 final class InterBrokerTransport {
-  private final NetworkTransport transport;
+  private final NettyTransport transport;
   private final Codecs codecs;
   private final String listener;
 
   /** Creates the factory; {@code transport} must be secured as {@code listener} requires. */
-  InterBrokerTransport(NetworkTransport transport, Codecs codecs, String listener) {
+  InterBrokerTransport(NettyTransport transport, Codecs codecs, String listener) {
     this.transport = transport;
     this.codecs = codecs;
     this.listener = listener;

@@ -85,12 +85,12 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.admin.AutoTopicCreationManager;
 import io.castellan.server.kafka.admin.StreamsInternalTopicCreator;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.group.OffsetsTopic;
-import io.castellan.server.kafka.group.ZooKeeperOffsets;
+import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.handler.BulkRequestExecutor;
-import io.castellan.server.kafka.handler.ClusterLookup;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.handler.CpuHeavyRequestExecutor;
 import io.castellan.server.kafka.handler.admin.AlterPartitionReassignmentsHandler;
 import io.castellan.server.kafka.handler.admin.AlterReplicaLogDirsHandler;
 import io.castellan.server.kafka.handler.admin.CreatePartitionsHandler;
@@ -112,7 +112,7 @@ import io.castellan.server.kafka.handler.config.ListenerConfigValidator;
 import io.castellan.server.kafka.handler.config.PushTelemetryHandler;
 import io.castellan.server.kafka.handler.controller.AllocateProducerIdsHandler;
 import io.castellan.server.kafka.handler.controller.AlterPartitionHandler;
-import io.castellan.server.kafka.handler.controller.ControlPlaneContext;
+import io.castellan.server.kafka.handler.controller.ControlPlaneHandlerContext;
 import io.castellan.server.kafka.handler.controller.ControlledShutdownHandler;
 import io.castellan.server.kafka.handler.controller.LeaderAndIsrHandler;
 import io.castellan.server.kafka.handler.controller.StopReplicaHandler;
@@ -181,15 +181,15 @@ import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.network.ApiHandlerRegistry;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
 import io.castellan.server.kafka.share.runtime.ShareSessionCache;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import io.castellan.server.kafka.txn.core.ProducerIdManager;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
-import io.castellan.server.kafka.zk.store.ZkAclStore;
+import io.castellan.server.kafka.zk.store.KafkaAclStore;
 import io.castellan.server.lane.Clock;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -209,16 +209,16 @@ public final class KafkaApis {
   /** The last Produce version that identifies topics by name, not by id (KIP-516). */
   private static final int LAST_PRODUCE_BY_NAME = 12;
 
-  private final ApiHandlerRegistry table;
+  private final KafkaApiHandlerRegistry table;
   private final BrokerConfig config;
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
   private final ControllerClient controllerClient;
   private final Supplier<ClusterImage> image;
-  private final ClusterLookup cluster;
+  private final ClusterMetadataLookup cluster;
 
   /** Creates the registrar for a broker that knows its id. */
-  public KafkaApis(ApiHandlerRegistry table, BrokerConfig config, BrokerLifecycle lifecycle) {
+  public KafkaApis(KafkaApiHandlerRegistry table, BrokerConfig config, BrokerLifecycle lifecycle) {
     this.table = table;
     this.config = config;
     this.metadataCache = lifecycle.metadataCache();
@@ -226,7 +226,8 @@ public final class KafkaApis {
     this.controllerClient = lifecycle.controllerClient();
     this.image = metadataCache::image;
     this.cluster =
-        new ClusterImageLookup(image, config.identity().rack(), config.replication().readsNearby());
+        new ImageBackedMetadataLookup(
+            image, config.identity().rack(), config.replication().readsNearby());
   }
 
   /** Serves the APIs that clients use to discover the cluster. */
@@ -257,7 +258,7 @@ public final class KafkaApis {
    * arrives later, as it does once a broker older than 2.8 has joined.
    */
   void serveProduce(
-      PartitionTable partitions, ProduceAppender appends, BrokerTopicStats topicStats) {
+      HostedPartitionRegistry partitions, ProduceAppender appends, BrokerTopicStats topicStats) {
     table.register(
         Produce.Request.class,
         new ProduceHandler(partitions, cluster, appends, topicStats, this::disableProduceByTopicId),
@@ -282,7 +283,7 @@ public final class KafkaApis {
       Executor reads,
       BrokerTopicStats topicStats,
       Clock clock) {
-    PartitionTable partitions = storage.partitions();
+    HostedPartitionRegistry partitions = storage.partitions();
     FetchSessionCache sessions =
         new FetchSessionCache(
             config.fetch().sessionSlots(), clock, config.replication().lagTimeMs());
@@ -314,7 +315,7 @@ public final class KafkaApis {
     table.register(ListGroups.Request.class, new ListGroupsHandler(groups));
     table.register(DescribeGroups.Request.class, new DescribeGroupsHandler(groups));
     table.register(DeleteGroups.Request.class, new DeleteGroupsHandler(groups));
-    ZooKeeperOffsets zkOffsets = zkStores.offsets();
+    LegacyZkOffsetStorage zkOffsets = zkStores.offsets();
     table.register(
         OffsetCommit.Request.class,
         new OffsetCommitHandler(
@@ -343,8 +344,10 @@ public final class KafkaApis {
 
   /** Serves the APIs of share groups (KIP-932), and those between brokers for their state. */
   void serveShareGroups(
-      BrokerCoordinators coordinators, PartitionTable partitions, BrokerTopicStats topicStats) {
-    ShareGroupService shares = coordinators.shares();
+      BrokerCoordinators coordinators,
+      HostedPartitionRegistry partitions,
+      BrokerTopicStats topicStats) {
+    ShareGroupWiring shares = coordinators.shares();
     if (config.shareGroups().served()) {
       CoordinatorRouter<GroupCoordinatorShard> groups = coordinators.groups().shards();
       ShareSessionCache sessions = new ShareSessionCache(config.shareGroups().maxSessions());
@@ -390,7 +393,7 @@ public final class KafkaApis {
    */
   void serveTransactions(
       BrokerCoordinators coordinators,
-      PartitionTable partitions,
+      HostedPartitionRegistry partitions,
       BooleanSupplier verifiesPartitions,
       Clock clock) {
     CoordinatorRouter<TransactionCoordinatorShard> shards = coordinators.transactions().shards();
@@ -419,7 +422,7 @@ public final class KafkaApis {
   }
 
   private int offsetsPartitionCount(BrokerCoordinators coordinators) {
-    int count = coordinators.partitionCount(OffsetsTopic.NAME);
+    int count = coordinators.partitionCount(ConsumerOffsetsTopic.NAME);
     return count == 0 ? config.offsets().partitionCount() : count;
   }
 
@@ -453,7 +456,7 @@ public final class KafkaApis {
   }
 
   /** Serves the APIs for authentication, ACLs, quotas and delegation tokens. */
-  void serveSecurity(ZkAclStore acls, DelegationTokenManager tokens) {
+  void serveSecurity(KafkaAclStore acls, DelegationTokenManager tokens) {
     table.register(SaslHandshake.Request.class, new SaslHandshakeHandler());
     table.register(SaslAuthenticate.Request.class, new SaslAuthenticateHandler());
     table.register(
@@ -492,7 +495,7 @@ public final class KafkaApis {
   }
 
   /** Serves the requests that the controller sends to brokers. */
-  void serveRequestsFromController(ControlPlaneContext controllerRequests) {
+  void serveRequestsFromController(ControlPlaneHandlerContext controllerRequests) {
     table.register(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(controllerRequests));
     table.register(UpdateMetadata.Request.class, new UpdateMetadataHandler(controllerRequests));
     table.register(StopReplica.Request.class, new StopReplicaHandler(controllerRequests));
@@ -505,7 +508,7 @@ public final class KafkaApis {
           GetTelemetrySubscriptions.Request.class, new GetTelemetrySubscriptionsHandler(telemetry));
       table.register(
           PushTelemetry.Request.class,
-          new PushTelemetryHandler(telemetry, BulkRequestExecutor.executor()));
+          new PushTelemetryHandler(telemetry, CpuHeavyRequestExecutor.executor()));
     }
   }
 }

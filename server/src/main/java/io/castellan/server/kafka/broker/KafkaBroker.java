@@ -7,21 +7,21 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.handler.controller.ControlPlaneContext;
+import io.castellan.server.kafka.handler.controller.ControlPlaneHandlerContext;
 import io.castellan.server.kafka.handler.produce.ProduceAppender;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.network.RequestLimits;
+import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
-import io.castellan.server.kafka.partition.PartitionTable;
-import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
-import io.castellan.server.kafka.zk.store.ZkAclStore;
+import io.castellan.server.kafka.zk.store.KafkaAclStore;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lifecycle.CloseStack;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.lifecycle.ResourceStack;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zkclient.ZkEndpoints;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -56,12 +56,12 @@ public final class KafkaBroker implements AutoCloseable {
   private final BrokerRuntime runtime;
 
   /** Closed first: the controlled shutdown, which still needs the listeners, and then those. */
-  private final CloseStack serving = new CloseStack();
+  private final ResourceStack serving = new ResourceStack();
 
   /** Closed last: the locks on the log directories. */
-  private final CloseStack locks = new CloseStack();
+  private final ResourceStack locks = new ResourceStack();
 
-  private @Nullable ListenerManager listeners;
+  private @Nullable BrokerListenerManager listeners;
 
   private KafkaBroker(BrokerConfig config, BrokerRuntime runtime) {
     this.config = config;
@@ -80,7 +80,7 @@ public final class KafkaBroker implements AutoCloseable {
    */
   public static KafkaBroker start(
       BrokerConfig config,
-      Function<NetworkTransport, ZkEndpoints> zooKeeper,
+      Function<NettyTransport, ZkEndpoints> zooKeeper,
       Clock clock,
       BiConsumer<Lane, Throwable> onFailure,
       Runnable onAllLogDirsFailed)
@@ -96,19 +96,19 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   private void startComponents(
-      Function<NetworkTransport, ZkEndpoints> zooKeeper, Runnable onAllLogDirsFailed)
+      Function<NettyTransport, ZkEndpoints> zooKeeper, Runnable onAllLogDirsFailed)
       throws Exception {
     Clock clock = runtime.clock();
     Lane maintenanceLane = runtime.maintenanceLane();
     long startedMs = clock.monotonicMs();
     // An invalid limit must fail the start here, not in a half-built component or in a request.
-    RequestLimits unused = RequestLimits.get();
+    KafkaRequestResourceLimits unused = KafkaRequestResourceLimits.get();
     LogDirectories directories =
         locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), runtime::isWritingLogs);
 
     // Network: bind the ports.
-    NetworkTransport eventLoops =
-        runtime.add(NetworkTransport.open("kafka", config.sockets().eventLoops()));
+    NettyTransport eventLoops =
+        runtime.add(NettyTransport.open("kafka", config.sockets().eventLoops()));
     Codecs codecs = Codecs.compiling(maintenanceLane, Codecs.HOT_AFTER);
     BrokerSecurity security = new BrokerSecurity(config, codecs, clock);
     BrokerNetwork network =
@@ -119,15 +119,15 @@ public final class KafkaBroker implements AutoCloseable {
     // listeners come before log recovery, so that a port in use is reported early.
     BrokerLifecycle lifecycle = connect(zooKeeper, network, directories);
     ClusterAndBrokerId identity = identify(lifecycle, directories);
-    ListenerReconfigurer listenerReconfigurer =
+    BrokerListenerReconfigurer listenerReconfigurer =
         network.applyDynamicConfig(lifecycle, maintenanceLane);
-    ZkAclStore acls = security.load(lifecycle, runtime);
+    KafkaAclStore acls = security.load(lifecycle, runtime);
     DynamicBrokerConfig settings = new DynamicBrokerConfig(config.settings(), identity.brokerId());
     await(settings.load(lifecycle.zkStores().entityAdmin()));
 
     // Storage and replication: recover the logs.
-    ReplicationService replication =
-        new ReplicationService(config, lifecycle, network.interBroker());
+    PartitionReplicationWiring replication =
+        new PartitionReplicationWiring(config, lifecycle, network.interBroker());
     BrokerStorage storage =
         BrokerStorage.start(config, settings, directories, lifecycle, replication, runtime);
 
@@ -139,10 +139,10 @@ public final class KafkaBroker implements AutoCloseable {
         runtime.add(
             new BrokerCoordinators(
                 config, settings::effective, lifecycle, storage, network.interBroker(), runtime));
-    ReplicaLifecycle replicas =
+    ReplicaStateChangeApplier replicas =
         coordinators.withCoordinatorLeadership(storage.replicaManager(), identity.brokerId());
-    ControlPlaneContext controllerRequests =
-        new ControlPlaneContext(
+    ControlPlaneHandlerContext controllerRequests =
+        new ControlPlaneHandlerContext(
             lifecycle.metadataCache(),
             lifecycle.zkStores(),
             lifecycle.controllerClient(),
@@ -152,7 +152,7 @@ public final class KafkaBroker implements AutoCloseable {
     // Request handlers.
     BrokerMonitoring monitoring = new BrokerMonitoring(config, runtime);
     BrokerTopicStats topicStats = monitoring.topicStats();
-    PartitionTable partitions = storage.partitions();
+    HostedPartitionRegistry partitions = storage.partitions();
     BooleanSupplier verifiesPartitions =
         () -> TransactionSettings.verifiesPartitions(settings.effective());
     KafkaApis apis = new KafkaApis(network.apiTable(), config, lifecycle);
@@ -177,7 +177,8 @@ public final class KafkaBroker implements AutoCloseable {
 
     // Join the cluster, and apply its metadata from now on.
     MetadataCache metadataCache = lifecycle.metadataCache();
-    QuotaHostResolver quotaHostResolver = new QuotaHostResolver(network.quotas(), maintenanceLane);
+    ConnectionQuotaDnsResolver quotaHostResolver =
+        new ConnectionQuotaDnsResolver(network.quotas(), maintenanceLane);
     metadataCache.addImageListener(coordinators::onImage);
     metadataCache.addImageListener(
         (before, after) ->
@@ -201,11 +202,11 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   private BrokerLifecycle connect(
-      Function<NetworkTransport, ZkEndpoints> zooKeeper,
+      Function<NettyTransport, ZkEndpoints> zooKeeper,
       BrokerNetwork network,
       LogDirectories directories) {
     // A separate event loop, so that load from clients cannot cost the broker its session.
-    ZkEndpoints servers = zooKeeper.apply(runtime.add(NetworkTransport.open("zk-client", 1)));
+    ZkEndpoints servers = zooKeeper.apply(runtime.add(NettyTransport.open("zk-client", 1)));
     return runtime.add(
         BrokerLifecycle.connect(
             BrokerMembershipConfig.of(config),
@@ -250,8 +251,8 @@ public final class KafkaBroker implements AutoCloseable {
   /** Registers the broker, and waits until it has its roles and the cluster's metadata. */
   private void join(
       BrokerLifecycle lifecycle,
-      ReplicaLifecycle replicas,
-      ControlPlaneContext controllerRequests,
+      ReplicaStateChangeApplier replicas,
+      ControlPlaneHandlerContext controllerRequests,
       BrokerNetwork network,
       LogDirectories directories)
       throws Exception {
@@ -295,7 +296,7 @@ public final class KafkaBroker implements AutoCloseable {
     return listeners().advertised();
   }
 
-  private ListenerManager listeners() {
+  private BrokerListenerManager listeners() {
     return Objects.requireNonNull(listeners, "The broker has not started");
   }
 

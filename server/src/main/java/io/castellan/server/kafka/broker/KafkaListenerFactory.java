@@ -3,28 +3,28 @@ package io.castellan.server.kafka.broker;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.SocketLimits;
-import io.castellan.server.kafka.network.ApiHandlerRegistry;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.KafkaListener;
 import io.castellan.server.kafka.network.ListenerContext;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
-import io.castellan.server.net.Listener;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.net.ServerSocketListener;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
 /** Binds listeners that share the broker's socket options, request handlers and limits. */
 final class KafkaListenerFactory {
   private final SocketLimits sockets;
-  private final NetworkTransport transport;
-  private final ApiHandlerRegistry handlers;
+  private final NettyTransport transport;
+  private final KafkaApiHandlerRegistry handlers;
   private final Codecs codecs;
   private final ListenerSecurityManager security;
   private final ListenerContext context;
 
   KafkaListenerFactory(
       SocketLimits sockets,
-      NetworkTransport transport,
-      ApiHandlerRegistry handlers,
+      NettyTransport transport,
+      KafkaApiHandlerRegistry handlers,
       Codecs codecs,
       ListenerSecurityManager security,
       ListenerContext context) {
@@ -46,7 +46,7 @@ final class KafkaListenerFactory {
         new KafkaListener.Config(
             endpoint.name(),
             address(endpoint),
-            new Listener.SocketOptions(
+            new ServerSocketListener.SocketOptions(
                 sockets.backlog(), sockets.sendBufferBytes(), sockets.receiveBufferBytes(), true),
             sockets.requestMaxBytes(),
             sockets.maxIdleMs(),

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.server.kafka.admin.BoundedRegex;
+import io.castellan.server.kafka.admin.CostLimitedRegex;
 import io.castellan.server.kafka.group.consumer.TopicRegexResolver;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.ArrayList;
@@ -60,7 +60,7 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
 
   @Override
   public boolean isValid(String regex) {
-    return BoundedRegex.compile(regex) != null;
+    return CostLimitedRegex.compile(regex) != null;
   }
 
   @Override
@@ -80,7 +80,7 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
     /** The current expression, or null before the first one. */
     private @Nullable String regex;
 
-    private @Nullable BoundedRegex pattern;
+    private @Nullable CostLimitedRegex pattern;
 
     /** The topics that have matched the current expression so far. */
     private List<String> matching = List.of();
@@ -127,7 +127,7 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
      * complete.
      */
     private boolean step() {
-      BoundedRegex currentPattern = pattern;
+      CostLimitedRegex currentPattern = pattern;
       if (currentPattern != null && nextTopicIndex < names.size()) {
         String topic = names.get(nextTopicIndex++);
         if (currentPattern.matches(topic) && visible.test(topic)) {
@@ -144,7 +144,7 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
       regex = regexes.next();
       matching = new ArrayList<>();
       // null if another broker accepted an expression that is invalid here
-      pattern = BoundedRegex.compile(regex);
+      pattern = CostLimitedRegex.compile(regex);
       nextTopicIndex = 0;
       return true;
     }

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.server.config.DeadLetterSettings;
 import io.castellan.server.config.Settings;
+import io.castellan.server.config.ShareGroupDeadLetterSettings;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig;
@@ -34,8 +34,8 @@ final class ShareGroupConfigProvider {
   }
 
   /** Returns the broker-wide config for dead-letter topics. */
-  DeadLetterSettings deadLetterTopics() {
-    return DeadLetterSettings.of(brokerConfig.get());
+  ShareGroupDeadLetterSettings deadLetterTopics() {
+    return ShareGroupDeadLetterSettings.of(brokerConfig.get());
   }
 
   /** Returns the group's session timeout and heartbeat interval. */

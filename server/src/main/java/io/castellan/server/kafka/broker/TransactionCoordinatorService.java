@@ -5,11 +5,11 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
-import io.castellan.server.kafka.coordinator.PartitionCoordinatorLog;
+import io.castellan.server.kafka.coordinator.PartitionBackedCoordinatorLog;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.partition.AppendRequest;
+import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
 import io.castellan.server.kafka.txn.core.TransactionStateTopic;
 import io.castellan.server.kafka.txn.core.TxnCoordinatorOptions;
@@ -62,10 +62,10 @@ final class TransactionCoordinatorService {
             () ->
                 new TransactionCoordinatorShard(
                     settings, markers, this::isTransactionVersionFinalized),
-            new PartitionCoordinatorLog(
+            new PartitionBackedCoordinatorLog(
                 TransactionStateTopic.NAME,
                 host.partitions(),
-                AppendRequest.ACKS_ALL,
+                PartitionAppendRequest.ACKS_ALL,
                 WRITE_TIMEOUT_MS,
                 limits.loadBufferBytes()),
             CHECKPOINT_FILE,

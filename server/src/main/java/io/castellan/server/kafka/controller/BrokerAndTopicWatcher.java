@@ -3,14 +3,14 @@ package io.castellan.server.kafka.controller;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerOutput;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;
-import io.castellan.server.kafka.controller.core.TopicSnapshot;
+import io.castellan.server.kafka.controller.core.TopicZkSnapshot;
 import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.zk.data.BrokerZnode;
 import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
 import io.castellan.server.kafka.zk.data.TopicZnode;
+import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
-import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
 import io.castellan.zk.protocol.EventType;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -30,7 +30,7 @@ final class BrokerAndTopicWatcher {
   private static final Logger log = LoggerFactory.getLogger(BrokerAndTopicWatcher.class);
 
   private final ControllerStateMachine controller;
-  private final ZkClusterStateReader reader;
+  private final KafkaClusterZnodeReader reader;
   private final Supplier<Map<String, TopicImage>> visibleTopics;
   private final Consumer<ClusterDelta> publishConfigs;
   private final Consumer<ControllerOutput> outputHandler;
@@ -45,7 +45,7 @@ final class BrokerAndTopicWatcher {
    */
   BrokerAndTopicWatcher(
       ControllerStateMachine controller,
-      ZkClusterStateReader reader,
+      KafkaClusterZnodeReader reader,
       Supplier<Map<String, TopicImage>> visibleTopics,
       Consumer<ClusterDelta> publishConfigs,
       Consumer<ControllerOutput> outputHandler) {
@@ -179,7 +179,7 @@ final class BrokerAndTopicWatcher {
   }
 
   /** Reads the given topics for the initial load. */
-  void readAll(Set<String> names, Consumer<List<TopicSnapshot>> done) {
+  void readAll(Set<String> names, Consumer<List<TopicZkSnapshot>> done) {
     read(names, found -> reader.topics(names, visibleTopics.get(), found), done);
   }
 
@@ -189,9 +189,9 @@ final class BrokerAndTopicWatcher {
    */
   private void read(
       Set<String> names,
-      Consumer<Consumer<List<TopicSnapshot>>> topicReader,
-      Consumer<List<TopicSnapshot>> done) {
-    List<TopicSnapshot> found = new ArrayList<>();
+      Consumer<Consumer<List<TopicZkSnapshot>>> topicReader,
+      Consumer<List<TopicZkSnapshot>> done) {
+    List<TopicZkSnapshot> found = new ArrayList<>();
     RetryingZkClient.runConcurrently(
         List.of(
             next ->

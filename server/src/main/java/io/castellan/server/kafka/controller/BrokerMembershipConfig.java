@@ -3,12 +3,12 @@ package io.castellan.server.kafka.controller;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.kafka.controller.channel.ControllerChannelManager;
-import io.castellan.server.kafka.interbroker.ControlRequestVersions;
+import io.castellan.server.kafka.interbroker.ControllerRpcVersions;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.kafka.zk.data.BrokerZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
 import java.util.List;
 
 /**
@@ -18,14 +18,14 @@ import java.util.List;
  * @param format the znode format for the configured inter-broker protocol version
  * @param jmxPort the port of the JMX agent, or -1 for none
  */
-public record BrokerMembershipConfig(BrokerConfig config, ZnodeFormat format, int jmxPort) {
+public record BrokerMembershipConfig(BrokerConfig config, KafkaZnodeVersions format, int jmxPort) {
   private static final int MAX_RESPONSE_BYTES = 100 * 1024 * 1024;
 
   /** Derives the membership config from the broker config. */
   public static BrokerMembershipConfig of(BrokerConfig config) {
     return new BrokerMembershipConfig(
         config,
-        ZnodeFormat.of(config.controller().interBrokerVersion()),
+        KafkaZnodeVersions.of(config.controller().interBrokerVersion()),
         Integer.getInteger("com.sun.management.jmxremote.port", -1));
   }
 
@@ -52,7 +52,7 @@ public record BrokerMembershipConfig(BrokerConfig config, ZnodeFormat format, in
     return new ControllerChannelManager.Config(
         brokerId,
         controllerEpoch,
-        ControlRequestVersions.of(interBrokerVersion()),
+        ControllerRpcVersions.of(interBrokerVersion()),
         config.listeners().interBroker(),
         config.listeners().control(),
         clientConfig(brokerId));

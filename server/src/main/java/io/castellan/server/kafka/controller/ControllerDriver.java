@@ -6,19 +6,19 @@ import io.castellan.server.kafka.controller.channel.ControllerChannelManager;
 import io.castellan.server.kafka.controller.core.ControllerOutput;
 import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;
-import io.castellan.server.kafka.controller.core.ControllerWrite;
+import io.castellan.server.kafka.controller.core.ControllerZnodeWrite;
 import io.castellan.server.kafka.controller.core.ElectionType;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
-import io.castellan.server.kafka.controller.core.TopicSnapshot;
+import io.castellan.server.kafka.controller.core.TopicZkSnapshot;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.partition.ReplicationStats;
+import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
+import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
 import io.castellan.server.kafka.zk.data.TopicZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
-import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
 import io.castellan.server.lane.Lane;
 import io.castellan.zk.protocol.EventType;
 import java.util.HashMap;
@@ -47,17 +47,17 @@ public final class ControllerDriver
   private final ControllerStateMachine controller;
   private final BrokerMembershipConfig settings;
   private final RetryingZkClient znodes;
-  private final ZnodeFormat format;
-  private final ZkClusterStateReader reader;
+  private final KafkaZnodeVersions format;
+  private final KafkaClusterZnodeReader reader;
   private final ControllerZkWriter writer;
   private final LocalBrokerChannel localBroker;
-  private final ReplicationStats stats;
+  private final PartitionReplicationStats stats;
   private final ControllerChannelManager channelManager;
   private final Lane lane;
   private final BrokerAndTopicWatcher watches;
-  private final AdminZnodeWatcher adminWatches;
-  private final PartitionWriteWaiters waiters = new PartitionWriteWaiters();
-  private final LeaderElectionTracker electionTracker;
+  private final ControllerAdminZnodeWatcher adminWatches;
+  private final PartitionZnodeWriteWaiters waiters = new PartitionZnodeWriteWaiters();
+  private final PartitionElectionMetricsRecorder electionTracker;
   private final RateLimitedPartitionLogger leaderAndIsrErrorLog;
 
   /**
@@ -77,7 +77,7 @@ public final class ControllerDriver
   /** The cluster state loaded after the election. */
   private static final class InitialState {
     private Map<Integer, BrokerImage> brokers = Map.of();
-    private List<TopicSnapshot> topics = List.of();
+    private List<TopicZkSnapshot> topics = List.of();
     private Set<String> deletions = Set.of();
   }
 
@@ -86,21 +86,21 @@ public final class ControllerDriver
       ControllerStateMachine controller,
       RetryingZkClient znodes,
       FencedZkWriter fencedWriter,
-      ZnodeFormat format,
+      KafkaZnodeVersions format,
       BrokerMembershipConfig settings,
       LocalBrokerChannel localBroker,
-      ReplicationStats stats,
+      PartitionReplicationStats stats,
       InterBrokerClientFactory clientFactory,
       Lane lane) {
     this.controller = controller;
     this.settings = settings;
     this.znodes = znodes;
     this.format = format;
-    this.reader = new ZkClusterStateReader(znodes);
+    this.reader = new KafkaClusterZnodeReader(znodes);
     this.writer = new ControllerZkWriter(znodes, fencedWriter, format, this);
     this.localBroker = localBroker;
     this.stats = stats;
-    this.electionTracker = new LeaderElectionTracker(stats);
+    this.electionTracker = new PartitionElectionMetricsRecorder(stats);
     this.leaderAndIsrErrorLog =
         new RateLimitedPartitionLogger(
             task -> lane.schedule(RateLimitedPartitionLogger.WINDOW_MS, task));
@@ -119,12 +119,12 @@ public final class ControllerDriver
             localBroker::publishNow,
             this::execute);
     this.adminWatches =
-        new AdminZnodeWatcher(
+        new ControllerAdminZnodeWatcher(
             controller,
             znodes,
             reader,
             this::execute,
-            () -> writer.write(List.of(new ControllerWrite.DeletePreferredElectionZnode())));
+            () -> writer.write(List.of(new ControllerZnodeWrite.DeletePreferredElectionZnode())));
   }
 
   /**
@@ -182,13 +182,13 @@ public final class ControllerDriver
     eventsDuringLoad.forEach(event -> onEvent(event.type(), event.path()));
     eventsDuringLoad.clear();
     scheduleLeaderRebalance(INITIAL_REBALANCE_DELAY_MS);
-    reportStallsLater(new StalledOperationReporter());
+    reportStallsLater(new StalledControllerOperationLogger());
   }
 
-  private void reportStallsLater(StalledOperationReporter reporter) {
+  private void reportStallsLater(StalledControllerOperationLogger reporter) {
     var unused =
         lane.schedule(
-            StalledOperationReporter.CHECK_MS,
+            StalledControllerOperationLogger.CHECK_MS,
             () -> {
               if (!stopped) {
                 reporter.report(
@@ -216,7 +216,7 @@ public final class ControllerDriver
     return controller;
   }
 
-  PartitionWriteWaiters waiters() {
+  PartitionZnodeWriteWaiters waiters() {
     return waiters;
   }
 

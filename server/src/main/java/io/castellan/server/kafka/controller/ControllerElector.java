@@ -2,10 +2,10 @@ package io.castellan.server.kafka.controller;
 
 import io.castellan.server.kafka.zk.data.ControllerEpochZnode;
 import io.castellan.server.kafka.zk.data.ControllerZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
+import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
-import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
-import io.castellan.server.zkclient.ZkWrite;
+import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.GetData;
@@ -159,8 +159,8 @@ public final class ControllerElector {
   private void deleteControllerZnode(long session, int epochVersion, String reason) {
     znodes.multi(
         List.of(
-            new ZkWrite.CheckVersion(ControllerEpochZnode.PATH, epochVersion),
-            new ZkWrite.DeleteNode(ControllerZnode.PATH, -1)),
+            new ZkMultiOperation.CheckVersion(ControllerEpochZnode.PATH, epochVersion),
+            new ZkMultiOperation.DeleteNode(ControllerZnode.PATH, -1)),
         removed -> {
           log.debug("Deletion of /controller finished result={}", removed.error());
           if (removed.error() == KeeperError.BAD_VERSION) {
@@ -187,7 +187,7 @@ public final class ControllerElector {
     ControllerZnode controller;
     try {
       controller = ControllerZnode.decode(node.data());
-    } catch (ZnodeFormatException e) {
+    } catch (MalformedKafkaZnodeException e) {
       // No broker can identify the controller, so force a new election.
       deleteControllerZnodeIfOwnedBy(node.stat().ephemeralOwner(), String.valueOf(e.getMessage()));
       return;
@@ -207,7 +207,7 @@ public final class ControllerElector {
               return;
             }
             Integer epoch = // Null if the epoch znode, which does the fencing, was deleted.
-                ZkClusterStateReader.parseOrNull(
+                KafkaClusterZnodeReader.parseOrNull(
                     result, epochNode -> ControllerEpochZnode.decode(epochNode.data()));
             if (epoch != null && epoch == candidateEpoch) {
               becomeController(epoch, result.get().stat().version());
@@ -243,7 +243,7 @@ public final class ControllerElector {
    * from 0.
    */
   private void createEpochZnode(Runnable onCreated) {
-    new ZkClusterStateReader(znodes)
+    new KafkaClusterZnodeReader(znodes)
         .highestControllerEpoch(
             highestInStates -> {
               int epoch = Math.max(highestInStates, highestSeenEpoch.getAsInt());
@@ -269,7 +269,7 @@ public final class ControllerElector {
     int epoch;
     try {
       epoch = ControllerEpochZnode.decode(epochNode.data());
-    } catch (ZnodeFormatException e) {
+    } catch (MalformedKafkaZnodeException e) {
       // Do not guess: brokers would reject a controller whose epoch is too low.
       log.error(
           "Cannot elect a controller ({}). Set /controller_epoch to the highest controller_epoch"
@@ -297,10 +297,10 @@ public final class ControllerElector {
     int epoch = Math.max(lastEpoch, highestSeenEpoch.getAsInt()) + 1;
     candidateEpoch = epoch;
     byte[] controller = new ControllerZnode(brokerId, wallClockMs.getAsLong(), -1).encode();
-    List<ZkWrite> writes =
+    List<ZkMultiOperation> writes =
         List.of(
             znodes.createOp(ControllerZnode.PATH, controller, CreateMode.EPHEMERAL),
-            new ZkWrite.SetNode(
+            new ZkMultiOperation.SetNode(
                 ControllerEpochZnode.PATH, ControllerEpochZnode.encode(epoch), epochVersion));
     znodes.multi(
         writes,

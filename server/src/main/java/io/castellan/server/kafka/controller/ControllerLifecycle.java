@@ -6,8 +6,8 @@ import io.castellan.server.kafka.controller.core.ControllerStateMachine;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.partition.ReplicationStats;
-import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.partition.PartitionReplicationStats;
+import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.kafka.zk.store.UuidGenerator;
 import io.castellan.server.lane.Lane;
@@ -25,10 +25,10 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
   private static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
 
   private final BrokerMembershipConfig settings;
-  private final ZnodeFormat format;
+  private final KafkaZnodeVersions format;
   private final RetryingZkClient znodes;
   private final LocalBrokerChannel localBroker;
-  private final ReplicationStats stats;
+  private final PartitionReplicationStats stats;
   private final InterBrokerClientFactory clientFactory;
   private final Lane lane;
   private final Runnable onFenced;
@@ -43,10 +43,10 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
    */
   public ControllerLifecycle(
       BrokerMembershipConfig settings,
-      ZnodeFormat format,
+      KafkaZnodeVersions format,
       RetryingZkClient znodes,
       LocalBrokerChannel localBroker,
-      ReplicationStats stats,
+      PartitionReplicationStats stats,
       InterBrokerClientFactory clientFactory,
       Lane lane,
       Runnable onFenced) {

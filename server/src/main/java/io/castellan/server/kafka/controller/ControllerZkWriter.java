@@ -1,16 +1,16 @@
 package io.castellan.server.kafka.controller;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.ControllerWrite;
-import io.castellan.server.kafka.zk.data.ConfigZnode;
+import io.castellan.server.kafka.controller.core.ControllerZnodeWrite;
 import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
-import io.castellan.server.kafka.zk.data.PartitionListZnode;
+import io.castellan.server.kafka.zk.data.EntityConfigZnode;
+import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.PartitionListZnodeFormat;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import io.castellan.server.kafka.zk.data.ReassignmentZnode;
 import io.castellan.server.kafka.zk.data.TopicZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormat;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
-import io.castellan.server.zkclient.ZkWrite;
+import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.SetData;
@@ -55,13 +55,13 @@ final class ControllerZkWriter {
 
   private final RetryingZkClient znodes;
   private final FencedZkWriter fencedWriter;
-  private final ZnodeFormat format;
+  private final KafkaZnodeVersions format;
   private final ResultListener listener;
 
   ControllerZkWriter(
       RetryingZkClient znodes,
       FencedZkWriter fencedWriter,
-      ZnodeFormat format,
+      KafkaZnodeVersions format,
       ResultListener listener) {
     this.znodes = znodes;
     this.fencedWriter = fencedWriter;
@@ -70,10 +70,10 @@ final class ControllerZkWriter {
   }
 
   /** Starts all writes without waiting for each other. */
-  void write(List<ControllerWrite> writes) {
-    List<ControllerWrite.SetState> states = new ArrayList<>();
-    for (ControllerWrite write : writes) {
-      if (write instanceof ControllerWrite.SetState set) {
+  void write(List<ControllerZnodeWrite> writes) {
+    List<ControllerZnodeWrite.SetState> states = new ArrayList<>();
+    for (ControllerZnodeWrite write : writes) {
+      if (write instanceof ControllerZnodeWrite.SetState set) {
         states.add(set);
       } else {
         write(write);
@@ -84,29 +84,29 @@ final class ControllerZkWriter {
     }
   }
 
-  private void write(ControllerWrite write) {
-    if (write instanceof ControllerWrite.SetTopic set) {
+  private void write(ControllerZnodeWrite write) {
+    if (write instanceof ControllerZnodeWrite.SetTopic set) {
       setTopic(set);
-    } else if (write instanceof ControllerWrite.CreateStates create) {
+    } else if (write instanceof ControllerZnodeWrite.CreateStates create) {
       createStates(create);
-    } else if (write instanceof ControllerWrite.DeleteTopic delete) {
+    } else if (write instanceof ControllerZnodeWrite.DeleteTopic delete) {
       deleteTopic(delete);
-    } else if (write instanceof ControllerWrite.RemoveDeleteRequest drop) {
+    } else if (write instanceof ControllerZnodeWrite.RemoveDeleteRequest drop) {
       deleteNode(DeleteTopicZnode.path(drop.topic()), () -> {});
-    } else if (write instanceof ControllerWrite.DeletePreferredElectionZnode) {
-      deleteNode(PartitionListZnode.PREFERRED_ELECTION_PATH, () -> {});
-    } else if (write instanceof ControllerWrite.SetReassignments set) {
+    } else if (write instanceof ControllerZnodeWrite.DeletePreferredElectionZnode) {
+      deleteNode(PartitionListZnodeFormat.PREFERRED_ELECTION_PATH, () -> {});
+    } else if (write instanceof ControllerZnodeWrite.SetReassignments set) {
       setReassignments(set);
     }
   }
 
-  private void setReassignments(ControllerWrite.SetReassignments set) {
+  private void setReassignments(ControllerZnodeWrite.SetReassignments set) {
     if (set.targets().isEmpty()) {
       deleteNode(ReassignmentZnode.PATH, () -> {});
     } else {
       byte[] data = new ReassignmentZnode(set.targets()).encode();
       fencedWriter.write(
-          List.of(new ZkWrite.SetNode(ReassignmentZnode.PATH, data, -1)),
+          List.of(new ZkMultiOperation.SetNode(ReassignmentZnode.PATH, data, -1)),
           result -> {
             if (!result.isOk() && result.error() != KeeperError.NO_NODE) {
               log.warn(
@@ -119,10 +119,10 @@ final class ControllerZkWriter {
     }
   }
 
-  private void setTopic(ControllerWrite.SetTopic set) {
+  private void setTopic(ControllerZnodeWrite.SetTopic set) {
     String path = TopicZnode.path(set.topic());
     fencedWriter.write(
-        List.of(new ZkWrite.SetNode(path, set.znode().encode(), set.version())),
+        List.of(new ZkMultiOperation.SetNode(path, set.znode().encode(), set.version())),
         result -> {
           if (result.isOk()) {
             SetData.Response written = (SetData.Response) result.get().get(0);
@@ -145,13 +145,13 @@ final class ControllerZkWriter {
   }
 
   /** Writes the states in one multi, and retries them individually if it fails. */
-  private void setStates(List<ControllerWrite.SetState> sets) {
+  private void setStates(List<ControllerZnodeWrite.SetState> sets) {
     Function<PartitionStateZnode, byte[]> encoder = cachingEncoder();
-    List<ZkWrite> writes = new ArrayList<>(sets.size());
-    for (ControllerWrite.SetState set : sets) {
+    List<ZkMultiOperation> writes = new ArrayList<>(sets.size());
+    for (ControllerZnodeWrite.SetState set : sets) {
       TopicPartition partition = set.topicPartition();
       writes.add(
-          new ZkWrite.SetNode(
+          new ZkMultiOperation.SetNode(
               PartitionStateZnode.path(partition.topic(), partition.partition()),
               encoder.apply(set.state()),
               set.version()));
@@ -180,7 +180,7 @@ final class ControllerZkWriter {
    * Creates the states in batches. A failed batch is retried per partition, because a previous
    * controller or a retried multi may have created some of the znodes.
    */
-  private void createStates(ControllerWrite.CreateStates create) {
+  private void createStates(ControllerZnodeWrite.CreateStates create) {
     List<Map.Entry<Integer, PartitionStateZnode>> all = new ArrayList<>(create.states().entrySet());
     // The partitions znode is created together with partition 0.
     boolean withParent = create.states().containsKey(0);
@@ -188,7 +188,7 @@ final class ControllerZkWriter {
     for (int from = 0; from < all.size(); from += PARTITIONS_PER_MULTI) {
       List<Map.Entry<Integer, PartitionStateZnode>> batch =
           all.subList(from, Math.min(all.size(), from + PARTITIONS_PER_MULTI));
-      List<ZkWrite> writes = new ArrayList<>();
+      List<ZkMultiOperation> writes = new ArrayList<>();
       if (withParent && from == 0) {
         writes.add(createPersistentOp(PartitionStateZnode.partitionsPath(create.topic())));
       }
@@ -249,7 +249,7 @@ final class ControllerZkWriter {
   }
 
   /** Deletes the partitions in batches, then whatever is left of the topic one znode at a time. */
-  private void deleteTopic(ControllerWrite.DeleteTopic delete) {
+  private void deleteTopic(ControllerZnodeWrite.DeleteTopic delete) {
     String topic = delete.topic();
     List<Integer> all = List.copyOf(delete.partitions());
     List<List<Integer>> parts = new ArrayList<>();
@@ -264,7 +264,7 @@ final class ControllerZkWriter {
                 TopicZnode.path(topic),
                 () ->
                     deleteNode(
-                        ConfigZnode.topicPath(topic),
+                        EntityConfigZnode.topicPath(topic),
                         () ->
                             deleteNode(
                                 DeleteTopicZnode.path(topic),
@@ -272,10 +272,11 @@ final class ControllerZkWriter {
   }
 
   private void deletePartitions(String topic, List<Integer> partitions, Runnable done) {
-    List<ZkWrite> writes = new ArrayList<>(2 * partitions.size());
+    List<ZkMultiOperation> writes = new ArrayList<>(2 * partitions.size());
     for (int partition : partitions) {
-      writes.add(new ZkWrite.DeleteNode(PartitionStateZnode.path(topic, partition), -1));
-      writes.add(new ZkWrite.DeleteNode(PartitionStateZnode.partitionPath(topic, partition), -1));
+      writes.add(new ZkMultiOperation.DeleteNode(PartitionStateZnode.path(topic, partition), -1));
+      writes.add(
+          new ZkMultiOperation.DeleteNode(PartitionStateZnode.partitionPath(topic, partition), -1));
     }
     fencedWriter.write(
         writes,
@@ -304,7 +305,7 @@ final class ControllerZkWriter {
 
   private void deleteNode(String path, Runnable done) {
     fencedWriter.write(
-        List.of(new ZkWrite.DeleteNode(path, -1)),
+        List.of(new ZkMultiOperation.DeleteNode(path, -1)),
         result -> {
           if (result.isOk() || result.error() == KeeperError.NO_NODE) {
             done.run();
@@ -316,11 +317,11 @@ final class ControllerZkWriter {
         });
   }
 
-  private ZkWrite createPersistentOp(String path) {
+  private ZkMultiOperation createPersistentOp(String path) {
     return znodes.createOp(path, null, CreateMode.PERSISTENT);
   }
 
-  private ZkWrite createStateOp(String topic, int partition, byte[] state) {
+  private ZkMultiOperation createStateOp(String topic, int partition, byte[] state) {
     return znodes.createOp(
         PartitionStateZnode.path(topic, partition), state, CreateMode.PERSISTENT);
   }

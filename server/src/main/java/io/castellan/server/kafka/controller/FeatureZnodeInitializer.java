@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.controller;
 
 import io.castellan.server.kafka.zk.data.FeatureZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormat;
-import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
@@ -21,7 +21,7 @@ final class FeatureZnodeInitializer {
 
   private FeatureZnodeInitializer() {}
 
-  static void run(RetryingZkClient znodes, ZnodeFormat format, Runnable done) {
+  static void run(RetryingZkClient znodes, KafkaZnodeVersions format, Runnable done) {
     boolean enabled = format.featureVersion() > 0;
     znodes.read(
         FeatureZnode.PATH,
@@ -34,7 +34,7 @@ final class FeatureZnodeInitializer {
             FeatureZnode found;
             try {
               found = FeatureZnode.decode(result.get().data());
-            } catch (ZnodeFormatException e) {
+            } catch (MalformedKafkaZnodeException e) {
               log.error(
                   "Cannot parse the /feature znode, leaving it unchanged: {}", e.getMessage());
               done.run(); // Leader election does not depend on this znode.

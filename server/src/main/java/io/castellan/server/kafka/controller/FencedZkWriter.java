@@ -2,8 +2,8 @@ package io.castellan.server.kafka.controller;
 
 import io.castellan.server.kafka.zk.data.ControllerEpochZnode;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.server.zkclient.ZkResult;
-import io.castellan.server.zkclient.ZkWrite;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.ErrorResult;
 import io.castellan.zk.protocol.message.Multi;
@@ -38,9 +38,9 @@ final class FencedZkWriter {
    *
    * @param done receives the results of the writes, without that of the epoch check
    */
-  void write(List<ZkWrite> writes, Consumer<ZkResult<List<MultiResult>>> done) {
-    List<ZkWrite> fenced = new ArrayList<>(writes.size() + 1);
-    fenced.add(new ZkWrite.CheckVersion(ControllerEpochZnode.PATH, epochVersion));
+  void write(List<ZkMultiOperation> writes, Consumer<ZkResult<List<MultiResult>>> done) {
+    List<ZkMultiOperation> fenced = new ArrayList<>(writes.size() + 1);
+    fenced.add(new ZkMultiOperation.CheckVersion(ControllerEpochZnode.PATH, epochVersion));
     fenced.addAll(writes);
     znodes.multi(
         fenced,

@@ -9,7 +9,7 @@ import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
 import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.LeaderAndIsrState;
-import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,7 +30,7 @@ import java.util.function.Supplier;
  */
 public final class LocalBrokerChannel {
   private final int brokerId;
-  private final ReplicaLifecycle replicas;
+  private final ReplicaStateChangeApplier replicas;
   private final Supplier<ClusterImage> image;
   private final Consumer<ClusterDelta> publish;
   private final Executor lane;
@@ -65,7 +65,7 @@ public final class LocalBrokerChannel {
    */
   public LocalBrokerChannel(
       int brokerId,
-      ReplicaLifecycle replicas,
+      ReplicaStateChangeApplier replicas,
       Supplier<ClusterImage> image,
       Consumer<ClusterDelta> publish,
       Executor lane) {

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.coordinator;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.derived.DerivedMap;
-import io.castellan.server.derived.DerivedStore;
+import io.castellan.server.derived.RebuildableDiskMap;
+import io.castellan.server.derived.RebuildableKeyValueStore;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -21,15 +21,16 @@ final class CoordinatorCheckpoint {
 
   private final int partition;
   private final CoordinatorLog log;
-  private final DerivedStore store;
+  private final RebuildableKeyValueStore store;
   private final byte[] name;
-  private final DerivedMap headers;
-  private final DerivedMap blocks;
+  private final RebuildableDiskMap headers;
+  private final RebuildableDiskMap blocks;
 
   /** The header of a checkpoint that matches the log. */
-  private record Header(LogPrefix prefix, int blockCount) {}
+  private record Header(LogPrefixFingerprint prefix, int blockCount) {}
 
-  CoordinatorCheckpoint(String topic, int partition, CoordinatorLog log, DerivedStore store) {
+  CoordinatorCheckpoint(
+      String topic, int partition, CoordinatorLog log, RebuildableKeyValueStore store) {
     String name = topic + "-" + partition;
     this.partition = partition;
     this.log = log;
@@ -84,7 +85,7 @@ final class CoordinatorCheckpoint {
   void write(LatestRecordsByKey latest, long offset) {
     headers.remove(name); // concurrent readers detect the rewrite by the missing header
     blocks.clear();
-    LogPrefix prefix = log.prefix(partition, offset);
+    LogPrefixFingerprint prefix = log.prefix(partition, offset);
     if (prefix != null) {
       int[] count = {0};
       latest.forEachBlock(block -> blocks.put(key(count[0]++), block));
@@ -103,15 +104,15 @@ final class CoordinatorCheckpoint {
       return null;
     }
     ByteBuffer in = ByteBuffer.wrap(header);
-    LogPrefix prefix =
-        new LogPrefix(
+    LogPrefixFingerprint prefix =
+        new LogPrefixFingerprint(
             new Uuid(in.getLong(), in.getLong()), in.getLong(), in.getInt(), in.getLong());
     return prefix.equals(log.prefix(partition, prefix.offset()))
         ? new Header(prefix, in.getInt())
         : null;
   }
 
-  private static byte[] encodeHeader(LogPrefix prefix, int blockCount) {
+  private static byte[] encodeHeader(LogPrefixFingerprint prefix, int blockCount) {
     return ByteBuffer.allocate(HEADER_BYTES)
         .putLong(prefix.topicId().mostSignificantBits())
         .putLong(prefix.topicId().leastSignificantBits())

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.coordinator;
 
-import io.castellan.server.derived.DerivedStore;
-import io.castellan.server.derived.DerivedStores;
+import io.castellan.server.derived.RebuildableKeyValueStore;
+import io.castellan.server.derived.RebuildableKeyValueStoreFactory;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -52,7 +52,7 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   /**
    * Holds the open store, if any. A concurrent map, because several threads may open it at once.
    */
-  private final Map<Path, DerivedStore> openStore = new ConcurrentHashMap<>();
+  private final Map<Path, RebuildableKeyValueStore> openStore = new ConcurrentHashMap<>();
 
   /** The partitions whose checkpoint does not match the log and is not yet invalidated. */
   private final Set<Integer> stalePartitions = ConcurrentHashMap.newKeySet();
@@ -205,18 +205,18 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
    * classes.
    */
   private boolean fileExists() {
-    return !openStore.isEmpty() || DerivedStores.exists(file);
+    return !openStore.isEmpty() || RebuildableKeyValueStoreFactory.exists(file);
   }
 
   private CoordinatorCheckpoint checkpointFor(int partition) {
-    DerivedStore store =
+    RebuildableKeyValueStore store =
         openStore.computeIfAbsent(
             file,
             same -> {
               if (closed) {
                 throw new IllegalStateException("The coordinator checkpoint store is closed");
               }
-              return DerivedStores.open(same);
+              return RebuildableKeyValueStoreFactory.open(same);
             });
     return new CoordinatorCheckpoint(topic, partition, shardLog, store);
   }
@@ -240,7 +240,7 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
         e);
     close();
     try {
-      DerivedStores.delete(file); // otherwise the next start would fail on it too
+      RebuildableKeyValueStoreFactory.delete(file); // otherwise the next start would fail on it too
     } catch (UncheckedIOException deleteFailure) {
       log.warn(
           "Failed to delete the coordinator checkpoint file {}; it is safe to delete manually",
@@ -252,7 +252,7 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    DerivedStore store = openStore.remove(file);
+    RebuildableKeyValueStore store = openStore.remove(file);
     if (store != null) {
       try {
         store.close();

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.coordinator;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.partition.LeaderAndIsrState;
-import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
@@ -11,8 +11,8 @@ import java.util.concurrent.CompletionStage;
  * Wraps the partition host and notifies the coordinator runtimes when this broker becomes, or stops
  * being, the leader of a partition of their internal topic. Thread-safe.
  */
-public final class CoordinatorLeadershipListener implements ReplicaLifecycle {
-  private final ReplicaLifecycle partitions;
+public final class CoordinatorLeadershipListener implements ReplicaStateChangeApplier {
+  private final ReplicaStateChangeApplier partitions;
   private final int brokerId;
   private final Map<String, CoordinatorRuntime<?>> runtimesByTopic;
 
@@ -23,7 +23,7 @@ public final class CoordinatorLeadershipListener implements ReplicaLifecycle {
    * @param runtimesByTopic the coordinator runtimes by internal topic
    */
   public CoordinatorLeadershipListener(
-      ReplicaLifecycle partitions,
+      ReplicaStateChangeApplier partitions,
       int brokerId,
       Map<String, CoordinatorRuntime<?>> runtimesByTopic) {
     this.partitions = partitions;

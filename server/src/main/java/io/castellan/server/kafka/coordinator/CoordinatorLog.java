@@ -58,5 +58,5 @@ public interface CoordinatorLog {
    *
    * @param offset at most the log end offset
    */
-  @Nullable LogPrefix prefix(int partition, long offset);
+  @Nullable LogPrefixFingerprint prefix(int partition, long offset);
 }

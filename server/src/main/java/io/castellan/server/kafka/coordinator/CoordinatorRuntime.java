@@ -7,8 +7,8 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
-import io.castellan.server.metrics.SharedSummary;
-import io.castellan.server.metrics.SummarySnapshot;
+import io.castellan.server.metrics.ConcurrentSummaryMetric;
+import io.castellan.server.metrics.SummaryMetricSnapshot;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -62,7 +62,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   private final CoordinatorLog shardLog;
   private final Compression compression;
   private final Map<Integer, PartitionContext> contexts = new ConcurrentHashMap<>();
-  private final SharedSummary loadTimes = new SharedSummary();
+  private final ConcurrentSummaryMetric loadTimes = new ConcurrentSummaryMetric();
 
   /** An operation on a shard. */
   public interface Task<S> {
@@ -311,7 +311,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   /** Returns a summary of the partition load times in milliseconds. Thread-safe. */
-  public SummarySnapshot loadTimes() {
+  public SummaryMetricSnapshot loadTimes() {
     return loadTimes.read();
   }
 
@@ -420,7 +420,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   private void endTransaction(PartitionContext context, S shard, Marker marker) {
-    SkippingRecordSink records = loader.sinkFor(context.partition, shard);
+    LenientCoordinatorRecordReplayer records = loader.sinkFor(context.partition, shard);
     int count =
         context.openTransactions.completeTransaction(
             marker.producerId, marker.offset, marker.committed, records);

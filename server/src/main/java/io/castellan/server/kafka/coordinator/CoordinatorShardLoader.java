@@ -62,7 +62,7 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
   private CoordinatorLoadResult<S> read(int partition) {
     long startNanos = System.nanoTime();
     S shard = factory.get();
-    SkippingRecordSink records = sinkFor(partition, shard);
+    LenientCoordinatorRecordReplayer records = sinkFor(partition, shard);
     long from = checkpoints.restore(partition, records);
     if (from < 0) {
       shard = factory.get();
@@ -81,8 +81,8 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
   }
 
   /** Returns a sink that replays records into the shard, and skips and counts unreadable ones. */
-  SkippingRecordSink sinkFor(int partition, S shard) {
-    return new SkippingRecordSink(topic, partition, shard, unreadable);
+  LenientCoordinatorRecordReplayer sinkFor(int partition, S shard) {
+    return new LenientCoordinatorRecordReplayer(topic, partition, shard, unreadable);
   }
 
   /** Returns the number of unreadable records skipped since startup. */

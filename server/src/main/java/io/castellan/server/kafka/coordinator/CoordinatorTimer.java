@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.coordinator;
 
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.Timer;
+import io.castellan.server.lane.ScheduledTaskHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +19,7 @@ final class CoordinatorTimer {
   private final Lane lane;
   private final Runnable onTimer;
   private final long originMs;
-  private @Nullable Timer timer;
+  private @Nullable ScheduledTaskHandle timer;
   private long timerDeadlineMs = Long.MAX_VALUE;
 
   /** Starts the clock at the current wall clock time. */

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group;
 
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param producer the transactional producer; null for a non-transactional commit
  */
 public record CommitOffsetsRequest(
-    CommitterIdentity committer,
+    OffsetCommitterIdentity committer,
     CoordinatorEffects.@Nullable Producer producer,
     List<Offset> offsets) {
 

@@ -28,8 +28,8 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   private final GroupRegistry groups;
   private final OffsetCommitManager commits;
   private final GroupDeletionManager deletions;
-  private final ClassicGroupRequests classic;
-  private final MemberMetadataBudget.Account metadataBudget;
+  private final ClassicGroupRequestRouter classic;
+  private final JoinGroupMetadataMemoryLimiter.Account metadataBudget;
   private final GroupRecordReplayer replayer;
   private final PendingTransactionalOffsets pending = new PendingTransactionalOffsets();
   private long nextRetentionCheckMs = Long.MAX_VALUE;
@@ -50,7 +50,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
         factories,
         GroupMetricsListener.NOOP,
         () -> ErrorCode.NONE,
-        new MemberMetadataBudget(Long.MAX_VALUE, bytes -> 0));
+        new JoinGroupMetadataMemoryLimiter(Long.MAX_VALUE, bytes -> 0));
   }
 
   /**
@@ -66,7 +66,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       Map<GroupKind, ModernGroup.Factory> factories,
       GroupMetricsListener metrics,
       Supplier<ErrorCode> creationCheck,
-      MemberMetadataBudget budget) {
+      JoinGroupMetadataMemoryLimiter budget) {
     this.retentionCheckMs = retentionCheckMs;
     this.creationCheck = creationCheck;
     GroupCoordinatorOptions settings = classicFactory.settings();
@@ -74,14 +74,14 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
     this.commits = new OffsetCommitManager(groups, settings, metrics);
     this.deletions = new GroupDeletionManager(groups, pending, settings, metrics);
     this.metadataBudget = budget.new Account(groups);
-    this.classic = new ClassicGroupRequests(groups, metrics, metadataBudget);
+    this.classic = new ClassicGroupRequestRouter(groups, metrics, metadataBudget);
     this.replayer = new GroupRecordReplayer(groups);
   }
 
   // ---- member requests ----
 
   /** Returns the entry point for JoinGroup, SyncGroup, Heartbeat and LeaveGroup. */
-  public ClassicGroupRequests classic() {
+  public ClassicGroupRequestRouter classic() {
     return classic;
   }
 
@@ -108,7 +108,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       Consumer<ErrorCode> onError,
       long nowMs,
       CoordinatorEffects out) {
-    GroupEntry existing = groups.get(groupId);
+    GroupWithOffsets existing = groups.get(groupId);
     if (existing != null && type.isInstance(existing.group)) {
       request.run(type.cast(existing.group));
       groups.schedule(existing);
@@ -134,7 +134,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       onError.accept(ErrorCode.GROUP_ID_NOT_FOUND);
       return;
     }
-    GroupEntry entry = groups.put(group);
+    GroupWithOffsets entry = groups.put(group);
     request.run(group);
     if (!group.hasRecords()) { // the group's first member was rejected
       if (before == null) {
@@ -165,13 +165,13 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   /** Returns a group's committed offsets; empty if the group does not exist. */
   public Map<TopicPartition, CommittedOffset> offsets(String groupId) {
-    GroupEntry entry = groups.get(groupId);
+    GroupWithOffsets entry = groups.get(groupId);
     return entry == null ? Map.of() : Map.copyOf(entry.offsets);
   }
 
   /** Returns a group's committed offset for one partition, or null. */
   public @Nullable CommittedOffset offset(String groupId, TopicPartition partition) {
-    GroupEntry entry = groups.get(groupId);
+    GroupWithOffsets entry = groups.get(groupId);
     return entry == null ? null : entry.offsets.get(partition);
   }
 
@@ -191,7 +191,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   /** Returns the group, or null if it does not exist. */
   public @Nullable Group group(String groupId) {
-    GroupEntry entry = groups.get(groupId);
+    GroupWithOffsets entry = groups.get(groupId);
     return entry == null ? null : entry.group;
   }
 
@@ -259,7 +259,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onUnloaded(long nowMs, CoordinatorEffects out) {
-    for (GroupEntry entry : groups.all()) {
+    for (GroupWithOffsets entry : groups.all()) {
       entry.group.close(ErrorCode.NOT_COORDINATOR, nowMs, out);
     }
     groups.clear();

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.group.common.GroupAppendErrors;
+import io.castellan.server.kafka.group.common.GroupAppendErrorMapper;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.GroupKind;
 import java.util.ArrayList;
@@ -54,7 +54,7 @@ final class GroupDeletionManager {
    */
   void deleteGroup(
       String groupId, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
-    GroupEntry entry = groups.get(groupId);
+    GroupWithOffsets entry = groups.get(groupId);
     if (entry == null) {
       out.respond(callback, ErrorCode.GROUP_ID_NOT_FOUND);
       return;
@@ -79,7 +79,7 @@ final class GroupDeletionManager {
   }
 
   private void delete(
-      GroupEntry entry, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+      GroupWithOffsets entry, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
     String groupId = entry.group.id();
     Set<TopicPartition> toDelete = new HashSet<>(entry.offsets.keySet());
     pending.find((id, partition) -> id.equals(groupId)).values().forEach(toDelete::addAll);
@@ -99,7 +99,7 @@ final class GroupDeletionManager {
               entry.group.close(ErrorCode.UNKNOWN_MEMBER_ID, laterMs, next);
             }
           }
-          next.respond(callback, GroupAppendErrors.forOffsetCommit(error));
+          next.respond(callback, GroupAppendErrorMapper.forOffsetCommit(error));
         },
         nowMs,
         out);
@@ -118,7 +118,7 @@ final class GroupDeletionManager {
       Consumer<OffsetDeleteResult> callback,
       long nowMs,
       CoordinatorEffects out) {
-    GroupEntry entry = groups.get(groupId);
+    GroupWithOffsets entry = groups.get(groupId);
     if (entry == null) {
       ErrorCode error =
           groupId.isEmpty() ? ErrorCode.INVALID_GROUP_ID : ErrorCode.GROUP_ID_NOT_FOUND;
@@ -162,7 +162,7 @@ final class GroupDeletionManager {
               maybeDeleteEmptyClassicGroup(groupId, laterMs, next);
             }
           }
-          ErrorCode failure = GroupAppendErrors.forOffsetCommit(error);
+          ErrorCode failure = GroupAppendErrorMapper.forOffsetCommit(error);
           next.respond(
               callback,
               new OffsetDeleteResult(failure, error == ErrorCode.NONE ? outcome : Map.of()));
@@ -172,7 +172,7 @@ final class GroupDeletionManager {
   }
 
   private void maybeDeleteEmptyClassicGroup(String groupId, long nowMs, CoordinatorEffects out) {
-    GroupEntry entry = groups.get(groupId);
+    GroupWithOffsets entry = groups.get(groupId);
     if (entry != null
         && entry.group.kind() == GroupKind.CLASSIC
         && pending.find((id, partition) -> id.equals(groupId)).isEmpty()) {
@@ -185,7 +185,7 @@ final class GroupDeletionManager {
    * recreated during the append.
    */
   private void removeOffsets(String groupId, Collection<TopicPartition> partitions) {
-    GroupEntry entry = groups.get(groupId);
+    GroupWithOffsets entry = groups.get(groupId);
     if (entry != null) {
       partitions.forEach(entry.offsets::remove);
     }
@@ -208,7 +208,7 @@ final class GroupDeletionManager {
 
   /** Removes all group state for deleted topics, except committed offsets. */
   void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorEffects out) {
-    for (GroupEntry entry : groups.all()) {
+    for (GroupWithOffsets entry : groups.all()) {
       entry.group.onTopicsDeleted(topics, nowMs, out);
       groups.schedule(entry);
     }
@@ -219,7 +219,7 @@ final class GroupDeletionManager {
     Set<TopicPartition> deleted = Set.copyOf(partitions);
     Map<String, List<TopicPartition>> pendingByGroup =
         pending.find((id, partition) -> deleted.contains(partition));
-    for (GroupEntry entry : groups.all()) {
+    for (GroupWithOffsets entry : groups.all()) {
       Set<TopicPartition> toDelete =
           new HashSet<>(pendingByGroup.getOrDefault(entry.group.id(), List.of()));
       partitions.stream().filter(entry.offsets::containsKey).forEach(toDelete::add);
@@ -237,7 +237,7 @@ final class GroupDeletionManager {
    */
   void cleanupExpiredOffsets(long nowMs, CoordinatorEffects out) {
     Map<String, List<TopicPartition>> pendingByGroup = pending.find((id, partition) -> true);
-    for (GroupEntry entry : groups.all()) {
+    for (GroupWithOffsets entry : groups.all()) {
       List<TopicPartition> expired = entry.expiredOffsets(settings.offsetsRetentionMs(), nowMs);
       List<TopicPartition> pendingPartitions = pendingByGroup.get(entry.group.id());
       if (pendingPartitions != null) {
@@ -253,7 +253,7 @@ final class GroupDeletionManager {
   }
 
   private void deleteExpiredOffsets(
-      GroupEntry entry,
+      GroupWithOffsets entry,
       List<TopicPartition> expired,
       DeletionCallback callback,
       CoordinatorEffects out) {
@@ -325,11 +325,11 @@ final class GroupDeletionManager {
   private static List<CoordinatorRecord> tombstones(
       String groupId, Collection<TopicPartition> partitions) {
     return partitions.stream()
-        .map(deleted -> OffsetRecords.deletedOffset(groupId, deleted))
+        .map(deleted -> OffsetCommitRecordSerde.deletedOffset(groupId, deleted))
         .toList();
   }
 
-  private void deleteGroupIfUnused(GroupEntry entry, long nowMs, CoordinatorEffects out) {
+  private void deleteGroupIfUnused(GroupWithOffsets entry, long nowMs, CoordinatorEffects out) {
     if (entry.isUnused() && groups.remove(entry)) {
       entry.group.close(ErrorCode.UNKNOWN_MEMBER_ID, nowMs, out);
       List<CoordinatorRecord> tombstones = entry.group.tombstones();

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group;
 
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
-import io.castellan.server.kafka.group.classic.ClassicGroupRecords;
-import io.castellan.server.kafka.group.classic.ClassicGroupSnapshot;
+import io.castellan.server.kafka.group.classic.ClassicGroupRecordSerde;
+import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.netty.buffer.ByteBuf;
@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupRecordReplayer {
   private final GroupRegistry groups;
-  private final Map<String, ClassicGroupSnapshot> storedGroups = new HashMap<>();
+  private final Map<String, PersistedClassicGroup> storedGroups = new HashMap<>();
   private final Map<GroupKind, Map<String, ModernGroup>> modernGroups =
       new EnumMap<>(GroupKind.class);
-  private final OffsetRecordReplayer storedOffsets = new OffsetRecordReplayer();
+  private final OffsetCommitRecordReplayer storedOffsets = new OffsetCommitRecordReplayer();
 
   GroupRecordReplayer(GroupRegistry groups) {
     this.groups = groups;
@@ -31,7 +31,7 @@ final class GroupRecordReplayer {
 
   void replay(ByteBuffer key, @Nullable ByteBuffer value) {
     short version = key.getShort();
-    if (version >= 0 && version <= OffsetRecords.LAST_KEY_VERSION) {
+    if (version >= 0 && version <= OffsetCommitRecordSerde.LAST_KEY_VERSION) {
       storedOffsets.replay(version, key, value);
       return;
     }
@@ -55,7 +55,7 @@ final class GroupRecordReplayer {
     } else if (valueBuffer == null) {
       storedGroups.remove(groupId);
     } else {
-      storedGroups.put(groupId, ClassicGroupRecords.readGroup(groupId, valueBuffer));
+      storedGroups.put(groupId, ClassicGroupRecordSerde.readGroup(groupId, valueBuffer));
     }
   }
 
@@ -76,7 +76,7 @@ final class GroupRecordReplayer {
                         group -> {
                           // If two groups have the same id, the empty one is left over from an
                           // incomplete deletion.
-                          GroupEntry other = groups.get(group.id());
+                          GroupWithOffsets other = groups.get(group.id());
                           boolean superseded =
                               group.isEmpty() && other != null && !other.group.isEmpty();
                           if (group.hasRecords() && !superseded) {

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
-import io.castellan.server.kafka.group.classic.ClassicGroupSnapshot;
+import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.ModernGroup;
@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 final class GroupRegistry {
   private final ClassicGroupFactory classicFactory;
   private final Map<GroupKind, ModernGroup.Factory> factories;
-  private final Map<String, GroupEntry> groups = new HashMap<>();
+  private final Map<String, GroupWithOffsets> groups = new HashMap<>();
   private final PriorityQueue<TimerEntry> timers = new PriorityQueue<>();
 
-  private record TimerEntry(long timeMs, GroupEntry entry) implements Comparable<TimerEntry> {
+  private record TimerEntry(long timeMs, GroupWithOffsets entry) implements Comparable<TimerEntry> {
     @Override
     public int compareTo(TimerEntry other) {
       return Long.compare(timeMs, other.timeMs);
@@ -39,23 +39,23 @@ final class GroupRegistry {
     return classicFactory;
   }
 
-  @Nullable GroupEntry get(String groupId) {
+  @Nullable GroupWithOffsets get(String groupId) {
     return groups.get(groupId);
   }
 
   /**
    * Returns the group's entry, creating an empty classic group to hold offsets if there is none.
    */
-  GroupEntry getOrCreate(String groupId, long nowMs) {
-    GroupEntry entry = groups.get(groupId);
+  GroupWithOffsets getOrCreate(String groupId, long nowMs) {
+    GroupWithOffsets entry = groups.get(groupId);
     if (entry == null) {
-      entry = new GroupEntry(classicFactory.create(groupId, nowMs));
+      entry = new GroupWithOffsets(classicFactory.create(groupId, nowMs));
       groups.put(groupId, entry);
     }
     return entry;
   }
 
-  void restore(ClassicGroupSnapshot stored, long nowMs, CoordinatorEffects out) {
+  void restore(PersistedClassicGroup stored, long nowMs, CoordinatorEffects out) {
     ClassicGroup group = classicFactory.restore(stored, nowMs);
     put(group);
     group.onLoaded(classicFactory.settings().maxMembers(), nowMs, out);
@@ -64,10 +64,10 @@ final class GroupRegistry {
   /**
    * Registers a group. It replaces any group with the same id and inherits that group's offsets.
    */
-  GroupEntry put(Group group) {
-    GroupEntry entry = groups.get(group.id());
+  GroupWithOffsets put(Group group) {
+    GroupWithOffsets entry = groups.get(group.id());
     if (entry == null) {
-      entry = new GroupEntry(group);
+      entry = new GroupWithOffsets(group);
       groups.put(group.id(), entry);
     } else {
       entry.group = group;
@@ -91,7 +91,7 @@ final class GroupRegistry {
         new ModernGroup.ShardHandle() {
           @Override
           public void rescheduleTimer() {
-            GroupEntry entry = groups.get(groupId);
+            GroupWithOffsets entry = groups.get(groupId);
             if (entry != null) {
               schedule(entry);
             }
@@ -105,12 +105,12 @@ final class GroupRegistry {
   }
 
   /** Removes the entry and returns whether it was registered. */
-  boolean remove(GroupEntry entry) {
+  boolean remove(GroupWithOffsets entry) {
     return groups.remove(entry.group.id(), entry);
   }
 
   /** Returns a copy of all entries, so that the caller can remove groups while iterating. */
-  List<GroupEntry> all() {
+  List<GroupWithOffsets> all() {
     return List.copyOf(groups.values());
   }
 
@@ -123,11 +123,11 @@ final class GroupRegistry {
    * Schedules the group's timer. Must be called after anything that may have changed its next
    * deadline.
    */
-  void schedule(GroupEntry entry) {
+  void schedule(GroupWithOffsets entry) {
     schedule(entry, entry.group.wakeAtMs());
   }
 
-  private void schedule(GroupEntry entry, long wakeAtMs) {
+  private void schedule(GroupWithOffsets entry, long wakeAtMs) {
     if (wakeAtMs < entry.timerDeadlineMs) {
       entry.timerDeadlineMs = wakeAtMs;
       timers.add(new TimerEntry(wakeAtMs, entry));
@@ -144,7 +144,7 @@ final class GroupRegistry {
     TimerEntry due;
     while ((due = timers.peek()) != null && due.timeMs <= nowMs) {
       timers.poll();
-      GroupEntry entry = due.entry;
+      GroupWithOffsets entry = due.entry;
       if (entry.timerDeadlineMs == due.timeMs) {
         // otherwise an earlier timer entry superseded this one
         entry.timerDeadlineMs = Long.MAX_VALUE;

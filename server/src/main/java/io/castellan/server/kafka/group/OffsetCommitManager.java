@@ -3,11 +3,11 @@ package io.castellan.server.kafka.group;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.group.common.CommitPartitionValidator;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
-import io.castellan.server.kafka.group.common.GroupAppendErrors;
+import io.castellan.server.kafka.group.common.GroupAppendErrorMapper;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
-import io.castellan.server.kafka.network.RequestLimits;
+import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
+import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,7 +25,7 @@ final class OffsetCommitManager {
    * Limit on the total key size of one commit. Each key repeats the group id and topic, so the keys
    * can be far larger than the request.
    */
-  private final int maxKeyBytes = RequestLimits.get().client().maxCopiedBytes();
+  private final int maxKeyBytes = KafkaRequestResourceLimits.get().client().maxCopiedBytes();
 
   private final GroupRegistry groups;
   private final GroupCoordinatorOptions settings;
@@ -49,7 +49,7 @@ final class OffsetCommitManager {
       Consumer<List<ErrorCode>> callback,
       long nowMs,
       CoordinatorEffects out) {
-    CommitPartitionValidator validator = validateCommit(groups.get(groupId), request, nowMs);
+    OffsetCommitPartitionValidator validator = validateCommit(groups.get(groupId), request, nowMs);
     List<CoordinatorRecord> records = new ArrayList<>();
     long[] keyBytes = {0};
     List<ErrorCode> errors =
@@ -65,7 +65,7 @@ final class OffsetCommitManager {
               }
               if (keyBytes[0] <= maxKeyBytes) {
                 CoordinatorRecord record =
-                    OffsetRecords.offset(groupId, offset.partition(), offset.committed());
+                    OffsetCommitRecordSerde.offset(groupId, offset.partition(), offset.committed());
                 keyBytes[0] += record.key().length;
                 records.add(record);
               }
@@ -80,13 +80,13 @@ final class OffsetCommitManager {
       out.respond(callback, errors);
       return;
     }
-    GroupEntry entry = groups.getOrCreate(groupId, nowMs);
+    GroupWithOffsets entry = groups.getOrCreate(groupId, nowMs);
     entry.inFlightCommits.add(request);
     CoordinatorEffects.Producer producer = request.producer();
     CoordinatorEffects.CommitCallback whenCommitted =
         (error, laterMs, next) -> {
           entry.inFlightCommits.remove(request);
-          ErrorCode appendError = GroupAppendErrors.forOffsetCommit(error);
+          ErrorCode appendError = GroupAppendErrorMapper.forOffsetCommit(error);
           for (int i = 0; i < errors.size(); i++) {
             if (errors.get(i) != ErrorCode.NONE) {
               continue;
@@ -111,26 +111,26 @@ final class OffsetCommitManager {
     out.append(records, producer, whenCommitted);
   }
 
-  private static CommitPartitionValidator validateCommit(
-      @Nullable GroupEntry entry, CommitOffsetsRequest request, long nowMs) {
-    CommitterIdentity committer = request.committer();
+  private static OffsetCommitPartitionValidator validateCommit(
+      @Nullable GroupWithOffsets entry, CommitOffsetsRequest request, long nowMs) {
+    OffsetCommitterIdentity committer = request.committer();
     if (committer.inTransaction()
         && committer.generation() < 0
         && committer.memberId().isEmpty()
         && committer.instanceId() == null) {
       // Producers older than KIP-447 send no member information, so they cannot be validated.
-      return CommitPartitionValidator.all(ErrorCode.NONE);
+      return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
     }
     if (entry != null) {
       return entry.group.validateOffsetCommit(committer, nowMs);
     }
     if (committer.generation() < 0) {
-      return CommitPartitionValidator.all(ErrorCode.NONE);
+      return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
     }
     if (!committer.inTransaction()) {
-      return CommitPartitionValidator.all(ErrorCode.ILLEGAL_GENERATION);
+      return OffsetCommitPartitionValidator.all(ErrorCode.ILLEGAL_GENERATION);
     }
-    return CommitPartitionValidator.all(
+    return OffsetCommitPartitionValidator.all(
         committer.supportsEpochErrors()
             ? ErrorCode.GROUP_ID_NOT_FOUND
             : ErrorCode.UNKNOWN_MEMBER_ID);

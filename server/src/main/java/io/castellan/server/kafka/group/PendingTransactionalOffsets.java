@@ -25,7 +25,7 @@ final class PendingTransactionalOffsets {
   /** Returns whether the group has a pending offset for the partition. */
   boolean contains(String groupId, TopicPartition partition) {
     return !records.keys().isEmpty()
-        && records.keys().contains(Bytes.wrap(OffsetRecords.key(groupId, partition)));
+        && records.keys().contains(Bytes.wrap(OffsetCommitRecordSerde.key(groupId, partition)));
   }
 
   /**
@@ -35,7 +35,7 @@ final class PendingTransactionalOffsets {
   Map<String, List<TopicPartition>> find(BiPredicate<String, TopicPartition> filter) {
     Map<String, List<TopicPartition>> found = new HashMap<>();
     for (Bytes key : records.keys()) {
-      OffsetCommitRecord.Key parsedKey = OffsetRecords.readKey(key);
+      OffsetCommitRecord.Key parsedKey = OffsetCommitRecordSerde.readKey(key);
       if (parsedKey != null) {
         TopicPartition partition = new TopicPartition(parsedKey.topic(), parsedKey.partition());
         if (filter.test(parsedKey.group(), partition)) {

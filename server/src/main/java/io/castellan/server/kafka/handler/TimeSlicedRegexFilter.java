@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.server.kafka.admin.BoundedRegex;
+import io.castellan.server.kafka.admin.CostLimitedRegex;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -20,7 +20,7 @@ public final class TimeSlicedRegexFilter<T> {
   private static final long BUDGET_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final Executor executor;
-  private final BoundedRegex pattern;
+  private final CostLimitedRegex pattern;
   private final Function<T, String> textOf;
 
   /**
@@ -29,7 +29,7 @@ public final class TimeSlicedRegexFilter<T> {
    * @param textOf returns the text of an item that the expression is matched against
    */
   public TimeSlicedRegexFilter(
-      Executor executor, BoundedRegex pattern, Function<T, String> textOf) {
+      Executor executor, CostLimitedRegex pattern, Function<T, String> textOf) {
     this.executor = executor;
     this.pattern = pattern;
     this.textOf = textOf;

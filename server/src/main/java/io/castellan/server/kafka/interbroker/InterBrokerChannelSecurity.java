@@ -2,8 +2,8 @@ package io.castellan.server.kafka.interbroker;
 
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.auth.SaslLogin;
-import io.castellan.server.net.ChannelSecurity;
+import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.tls.TlsContext;
 import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  * Adds TLS, SASL or both to outgoing connections to other brokers. Incoming connections are not
  * affected. Thread-safe.
  */
-public final class InterBrokerChannelSecurity implements ChannelSecurity {
+public final class InterBrokerChannelSecurity implements ChannelSecurityInitializer {
   /** The maximum response size during authentication. */
   private static final int MAX_SASL_RESPONSE_BYTES = 1 << 20;
 
   private final @Nullable TlsContext tls;
-  private final @Nullable SaslLogin login;
+  private final @Nullable SaslClientLogin login;
   private final long maxSessionMs;
   private final Codecs codecs;
 
@@ -30,7 +30,7 @@ public final class InterBrokerChannelSecurity implements ChannelSecurity {
    * @param maxSessionMs the SASL session lifetime on the other brokers, or 0 if it does not expire
    */
   public InterBrokerChannelSecurity(
-      @Nullable TlsContext tls, @Nullable SaslLogin login, long maxSessionMs, Codecs codecs) {
+      @Nullable TlsContext tls, @Nullable SaslClientLogin login, long maxSessionMs, Codecs codecs) {
     this.tls = tls;
     this.login = login;
     this.maxSessionMs = maxSessionMs;

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
 import io.castellan.kafka.protocol.net.KafkaFrameEncoder;
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.OffloadingDnsResolver;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InterBrokerClient implements AutoCloseable {
   private final EventLoop loop;
-  private final NetworkTransport transport;
+  private final NettyTransport transport;
   private final Codecs codecs;
   private final String host;
   private final int port;
@@ -46,7 +46,7 @@ public final class InterBrokerClient implements AutoCloseable {
    */
   public InterBrokerClient(
       EventLoop loop,
-      NetworkTransport transport,
+      NettyTransport transport,
       Codecs codecs,
       String host,
       int port,

@@ -2,16 +2,16 @@ package io.castellan.server.kafka.interbroker;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import java.util.function.Function;
 
 /** Creates clients for other brokers. Thread-safe. */
 public final class InterBrokerClientFactory {
-  private final Function<String, NetworkTransport> transports;
+  private final Function<String, NettyTransport> transports;
   private final Codecs codecs;
 
   /** Creates a factory whose clients all use the event loops of one transport. */
-  public InterBrokerClientFactory(NetworkTransport transport, Codecs codecs) {
+  public InterBrokerClientFactory(NettyTransport transport, Codecs codecs) {
     this(listener -> transport, codecs);
   }
 
@@ -19,14 +19,14 @@ public final class InterBrokerClientFactory {
    * Creates a factory with a transport per listener name, because each listener has its own
    * security config.
    */
-  public InterBrokerClientFactory(Function<String, NetworkTransport> transports, Codecs codecs) {
+  public InterBrokerClientFactory(Function<String, NettyTransport> transports, Codecs codecs) {
     this.transports = transports;
     this.codecs = codecs;
   }
 
   /** Returns a new, unconnected client for the endpoint. */
   public InterBrokerClient newClient(BrokerEndpoint endpoint, InterBrokerClientConfig config) {
-    NetworkTransport transport = transports.apply(endpoint.listener());
+    NettyTransport transport = transports.apply(endpoint.listener());
     return new InterBrokerClient(
         transport.eventLoops().next(), transport, codecs, endpoint.host(), endpoint.port(), config);
   }

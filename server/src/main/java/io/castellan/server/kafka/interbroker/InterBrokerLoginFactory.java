@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.interbroker;
 
 import io.castellan.server.auth.JaasSection;
-import io.castellan.server.auth.JdkPasswordLogin;
-import io.castellan.server.auth.KerberosLogin;
+import io.castellan.server.auth.KerberosClientLogin;
 import io.castellan.server.auth.KerberosName;
-import io.castellan.server.auth.SaslLogin;
+import io.castellan.server.auth.PasswordSaslClientLogin;
+import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.auth.ScramClientLogin;
 import io.castellan.server.auth.ScramHash;
-import io.castellan.server.auth.ScramLogin;
 import io.castellan.server.config.ConfigException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -28,7 +28,7 @@ public final class InterBrokerLoginFactory {
    * @throws ConfigException if the Kerberos service name is not set
    * @throws IOException if the keytab login fails
    */
-  public static @Nullable SaslLogin create(
+  public static @Nullable SaslClientLogin create(
       String mechanism, JaasSection section, String kerberosService) throws IOException {
     if (mechanism.equals(GSSAPI)) {
       return kerberos(section, kerberosService);
@@ -40,11 +40,11 @@ public final class InterBrokerLoginFactory {
     }
     ScramHash hash = ScramHash.forMechanismName(mechanism);
     return hash == null
-        ? new JdkPasswordLogin(mechanism, "kafka", "", user, password)
-        : new ScramLogin(hash, user, password);
+        ? new PasswordSaslClientLogin(mechanism, "kafka", "", user, password)
+        : new ScramClientLogin(hash, user, password);
   }
 
-  private static SaslLogin kerberos(JaasSection section, String kerberosService)
+  private static SaslClientLogin kerberos(JaasSection section, String kerberosService)
       throws IOException {
     String configured = section.option("serviceName");
     String service = configured == null ? kerberosService : configured;
@@ -53,7 +53,8 @@ public final class InterBrokerLoginFactory {
           "sasl.kerberos.service.name is not set. Set it to the first component of the brokers'"
               + " Kerberos principals, such as kafka");
     }
-    return new KerberosLogin(section, host -> new KerberosName(service, resolveHostName(host), ""));
+    return new KerberosClientLogin(
+        section, host -> new KerberosName(service, resolveHostName(host), ""));
   }
 
   /** Returns the host name for an address, because Kerberos principals use DNS names. */

@@ -10,8 +10,8 @@ import io.castellan.kafka.protocol.message.SaslHandshake;
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
-import io.castellan.server.auth.SaslLogin;
-import io.castellan.server.net.BlockingTaskPools;
+import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.net.BlockingTaskThreadPools;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -36,13 +36,13 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
 
   private record PendingWrite(Object message, ChannelPromise promise) {}
 
-  private final SaslLogin login;
+  private final SaslClientLogin login;
   private final String host;
   private final long maxSessionMs;
   private final Codecs codecs;
   private final KafkaFrameDecoder frameDecoder;
   private final ArrayDeque<PendingWrite> pendingWrites = new ArrayDeque<>();
-  private SaslLogin.@Nullable ClientExchange attempt;
+  private SaslClientLogin.@Nullable ClientExchange attempt;
   private boolean started;
   private int correlationId;
 
@@ -53,7 +53,7 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
    * @param frameDecoder decodes the SASL responses and is removed together with this handler
    */
   InterBrokerSaslHandler(
-      SaslLogin login,
+      SaslClientLogin login,
       String host,
       long maxSessionMs,
       Codecs codecs,
@@ -118,7 +118,7 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
           "SASL mechanism " + login.mechanism() + " got a second handshake response");
     }
     started = true;
-    BlockingTaskPools.logins().execute(() -> createInitialToken(context));
+    BlockingTaskThreadPools.logins().execute(() -> createInitialToken(context));
   }
 
   /**
@@ -130,7 +130,7 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
       return; // The connection closed while this task was queued.
     }
     try {
-      SaslLogin.ClientExchange newAttempt = login.newExchange(host);
+      SaslClientLogin.ClientExchange newAttempt = login.newExchange(host);
       byte[] token = newAttempt.evaluateChallenge(new byte[0]);
       context.executor().execute(() -> onInitialToken(context, newAttempt, token));
     } catch (SaslException | RuntimeException e) {
@@ -141,7 +141,7 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
   }
 
   private void onInitialToken(
-      ChannelHandlerContext context, SaslLogin.ClientExchange newAttempt, byte[] token) {
+      ChannelHandlerContext context, SaslClientLogin.ClientExchange newAttempt, byte[] token) {
     if (context.channel().isActive()) {
       attempt = newAttempt;
       sendToken(context, token);
@@ -158,7 +158,7 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
   }
 
   private void onAuthenticateResponse(
-      ChannelHandlerContext context, ByteBuf frame, SaslLogin.ClientExchange current)
+      ChannelHandlerContext context, ByteBuf frame, SaslClientLogin.ClientExchange current)
       throws IOException {
     ResponseHeader.read(
         frame, ApiKey.SASL_AUTHENTICATE.responseHeaderVersion(AUTHENTICATE_VERSION));

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.interbroker;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import io.netty.channel.EventLoop;
 import java.util.Map;
 import java.util.Set;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the object kept for each broker
  */
 public final class PerBrokerClientCache<T> implements AutoCloseable {
-  private final NetworkTransport transport;
+  private final NettyTransport transport;
   private final Codecs codecs;
   private final InterBrokerClientConfig config;
   private final String listener;
@@ -34,7 +34,7 @@ public final class PerBrokerClientCache<T> implements AutoCloseable {
    * @param factory creates the object from a client and its event loop
    */
   public PerBrokerClientCache(
-      NetworkTransport transport,
+      NettyTransport transport,
       Codecs codecs,
       InterBrokerClientConfig config,
       String listener,

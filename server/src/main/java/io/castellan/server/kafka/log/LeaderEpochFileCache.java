@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
-import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.StorageException;
@@ -71,7 +71,7 @@ public final class LeaderEpochFileCache {
     for (int i = 0; i < segments.size(); i++) {
       LogSegment segment = segments.get(i);
       int nextEpoch = i + 1 < segments.size() ? firstEpoch(segments.get(i + 1)) : UNDEFINED_EPOCH;
-      BatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
+      SegmentBatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
       try {
         while ((nextEpoch < 0 || latestEpoch() < nextEpoch) && cursor.next()) {
           assign(cursor.leaderEpoch(), cursor.baseOffset());
@@ -88,7 +88,7 @@ public final class LeaderEpochFileCache {
   }
 
   private static int firstEpoch(LogSegment segment) {
-    BatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
+    SegmentBatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
     try {
       return cursor.next() ? cursor.leaderEpoch() : UNDEFINED_EPOCH;
     } catch (InvalidRecordException e) {

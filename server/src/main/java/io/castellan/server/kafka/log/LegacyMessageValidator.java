@@ -28,7 +28,7 @@ final class LegacyMessageValidator {
    * @param maxRecordBytes the largest decompressed message allowed inside a wrapper
    * @throws InvalidRecordException if the bytes are not a valid entry
    */
-  static BatchValidator.Result validate(
+  static RecordBatchValidator.Result validate(
       Records entries, int maxRecordBytes, TopicConfig config, long nowMs)
       throws InvalidRecordException {
     RecordValidator recordValidator =
@@ -39,7 +39,7 @@ final class LegacyMessageValidator {
     try (LegacyReader reader = new LegacyReader(maxRecordBytes)) {
       while (entries.next()) {
         count++;
-        BatchValidator.Result rejection = validateEntry(entries, config);
+        RecordBatchValidator.Result rejection = validateEntry(entries, config);
         if (rejection != null) {
           return rejection;
         }
@@ -49,7 +49,7 @@ final class LegacyMessageValidator {
           sourceCodec = codec == null ? sourceCodec : codec;
         }
         if (count > 1 && sourceCodec != Compression.NONE) {
-          return BatchValidator.Result.reject(
+          return RecordBatchValidator.Result.reject(
               ErrorCode.INVALID_RECORD,
               "extra messages alongside a compressed message set: "
                   + (count - 1)
@@ -62,14 +62,14 @@ final class LegacyMessageValidator {
       }
     }
     if (count == 0) {
-      return BatchValidator.Result.reject(
+      return RecordBatchValidator.Result.reject(
           ErrorCode.INVALID_RECORD,
           "The message set is empty; it must contain at least one message");
     }
-    BatchValidator.Result rejection = recordValidator.rejection();
+    RecordBatchValidator.Result rejection = recordValidator.rejection();
     return rejection != null
         ? rejection
-        : new BatchValidator.Result(
+        : new RecordBatchValidator.Result(
             ErrorCode.NONE,
             null,
             List.of(),
@@ -79,17 +79,17 @@ final class LegacyMessageValidator {
             CompressionPolicy.targetCodec(config, sourceCodec));
   }
 
-  private static BatchValidator.@Nullable Result validateEntry(Records entries, TopicConfig config)
-      throws InvalidRecordException {
+  private static RecordBatchValidator.@Nullable Result validateEntry(
+      Records entries, TopicConfig config) throws InvalidRecordException {
     if (entries.magic() >= RecordBatch.MAGIC) {
-      return BatchValidator.Result.reject(
+      return RecordBatchValidator.Result.reject(
           ErrorCode.INVALID_RECORD,
           "magic: "
               + entries.magic()
               + " in a message set that starts with an older format (expected: 0 or 1)");
     }
     if (entries.sizeInBytes() > config.maxMessageBytes()) {
-      return BatchValidator.Result.reject(
+      return RecordBatchValidator.Result.reject(
           ErrorCode.MESSAGE_TOO_LARGE,
           "message size: "
               + entries.sizeInBytes()

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param slice the batches, which the caller must release, or null if there are no visible records
  *     at the offset
  */
-public record LogReadResult(ErrorCode error, @Nullable LogSlice slice) {
+public record LogReadResult(ErrorCode error, @Nullable LogSegmentSlice slice) {
   static final LogReadResult EMPTY = new LogReadResult(ErrorCode.NONE, null);
   static final LogReadResult OUT_OF_RANGE = new LogReadResult(ErrorCode.OFFSET_OUT_OF_RANGE, null);
   static final LogReadResult CLOSED = new LogReadResult(ErrorCode.NOT_LEADER_OR_FOLLOWER, null);

@@ -2,10 +2,10 @@ package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
-import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
-import io.castellan.server.kafka.log.segment.TornWriteDetector;
+import io.castellan.server.kafka.log.segment.SegmentTornWriteDetector;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +65,7 @@ public record LogTailFingerprint(long endOffset, int bytes, int checksum) {
 
   private static @Nullable LogTailFingerprint lastBatchBefore(long offset, LogSegment segment) {
     int size = segment.sizeInBytes();
-    BatchHeaderCursor cursor = segment.cursor(0, size);
+    SegmentBatchHeaderCursor cursor = segment.cursor(0, size);
     LogTailFingerprint tail = new LogTailFingerprint(segment.baseOffset(), 0, 0);
     int end;
     try {
@@ -84,7 +84,8 @@ public record LogTailFingerprint(long endOffset, int bytes, int checksum) {
       end = cursor.position();
     }
     boolean valid =
-        end == size || TornWriteDetector.findValidBatchAfter(segment, end, tail.endOffset) < 0;
+        end == size
+            || SegmentTornWriteDetector.findValidBatchAfter(segment, end, tail.endOffset) < 0;
     return valid ? tail : null;
   }
 }

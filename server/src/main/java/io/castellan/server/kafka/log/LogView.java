@@ -4,14 +4,14 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
-import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
-import io.castellan.server.kafka.log.segment.DeferredCrcCheck;
 import io.castellan.server.kafka.log.segment.LogSegment;
 import io.castellan.server.kafka.log.segment.PageCacheEstimator;
+import io.castellan.server.kafka.log.segment.PostRecoverySegmentCrcCheck;
+import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.SegmentFileMissingException;
+import io.castellan.server.kafka.log.segment.SegmentTimestampSearch;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.kafka.log.segment.TimestampOffset;
-import io.castellan.server.kafka.log.segment.TimestampSearch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -58,7 +58,7 @@ public final class LogView {
    *     is deleted
    */
   LogView(
-      LogOffsets offsets,
+      PartitionLogOffsets offsets,
       LogSegments segments,
       long firstUnstableOffset,
       List<LeaderEpochFileCache.Entry> leaderEpochs,
@@ -221,7 +221,7 @@ public final class LogView {
       if (!segment.retain()) {
         throw new SegmentFileMissingException(segment.path());
       }
-      LogSlice slice = null;
+      LogSegmentSlice slice = null;
       try {
         int from = mayBlock ? scanStartPosition(i, offset) : scanStartPositionIfCached(i, offset);
         if (from == PageCacheEstimator.UNKNOWN || (!mayBlock && isUnverified(segment, from))) {
@@ -244,7 +244,7 @@ public final class LogView {
   }
 
   private static boolean isUnverified(LogSegment segment, int position) {
-    DeferredCrcCheck pending = segment.verification();
+    PostRecoverySegmentCrcCheck pending = segment.verification();
     return pending != null && pending.isPendingAt(position);
   }
 
@@ -289,12 +289,12 @@ public final class LogView {
         && lastAppendOffset >= segments[index].baseOffset();
   }
 
-  private static LogReadResult releaseEmpty(LogSlice slice) {
+  private static LogReadResult releaseEmpty(LogSegmentSlice slice) {
     slice.release();
     return LogReadResult.EMPTY;
   }
 
-  private @Nullable LogSlice slice(
+  private @Nullable LogSegmentSlice slice(
       int index, int from, long offset, int maxBytes, long limit, boolean minOneBatch) {
     LogSegment segment = segments[index];
     int until = positionOf(limit, index);
@@ -305,7 +305,7 @@ public final class LogView {
     int firstBytes = 0;
     // A read of the whole last append does not need the size of its first batch.
     if (!isInLastAppend(index, offset) || offset > lastAppendOffset || maxBytes < until - from) {
-      BatchHeaderCursor cursor = segment.findFrom(from, offset, until);
+      SegmentBatchHeaderCursor cursor = segment.findFrom(from, offset, until);
       if (cursor == null) {
         return null;
       }
@@ -317,12 +317,12 @@ public final class LogView {
       // Never return only a partial batch (KIP-74).
       size = minOneBatch ? firstBytes : 0;
     }
-    DeferredCrcCheck pending = segment.verification();
+    PostRecoverySegmentCrcCheck pending = segment.verification();
     if (pending != null) {
       size = pending.validBytes(position, size);
     }
     segment.ensureOpen();
-    return new LogSlice(this, segment, position, size);
+    return new LogSegmentSlice(this, segment, position, size);
   }
 
   /**
@@ -335,7 +335,7 @@ public final class LogView {
     if (active ? limit >= logEndOffset : limit >= segments[index + 1].baseOffset()) {
       return end;
     }
-    BatchHeaderCursor cursor =
+    SegmentBatchHeaderCursor cursor =
         segments[index].findFrom(scanStartPosition(index, limit), limit, end);
     return cursor == null ? end : cursor.position();
   }
@@ -344,7 +344,7 @@ public final class LogView {
    * Returns the aborted transactions that overlap a slice, for a {@code read_committed} Fetch
    * response.
    */
-  public List<AbortedTxn> abortedTxns(long fetchOffset, LogSlice slice) {
+  public List<AbortedTxn> abortedTxns(long fetchOffset, LogSegmentSlice slice) {
     if (slice.view() != this) {
       return slice.view().abortedTxns(fetchOffset, slice);
     }
@@ -372,7 +372,7 @@ public final class LogView {
     return aborted;
   }
 
-  private long upperBound(int index, LogSlice slice) {
+  private long upperBound(int index, LogSegmentSlice slice) {
     long bound = segments[index].upperBoundOffset((int) slice.position() + slice.sizeInBytes());
     if (bound >= 0) {
       return Math.min(bound, lastStableOffset);
@@ -455,7 +455,7 @@ public final class LogView {
     }
     try {
       boolean active = index == segments.length - 1;
-      return TimestampSearch.find(
+      return SegmentTimestampSearch.find(
           segment, timestamp, fromOffset, active ? activeBytes : segment.sizeInBytes());
     } finally {
       segment.release();

@@ -10,16 +10,16 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.log.producer.ProducerLastRecord;
-import io.castellan.server.kafka.log.producer.ProducerSnapshot;
 import io.castellan.server.kafka.log.producer.ProducerStateEntry;
 import io.castellan.server.kafka.log.producer.ProducerStateManager;
+import io.castellan.server.kafka.log.producer.ProducerStateSnapshotFile;
 import io.castellan.server.kafka.log.producer.TxnVerificationState;
 import io.castellan.server.kafka.log.producer.VerificationGuard;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
-import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
-import io.castellan.server.kafka.log.segment.DeferredCrcCheck;
 import io.castellan.server.kafka.log.segment.LogSegment;
 import io.castellan.server.kafka.log.segment.OpenSegmentCache;
+import io.castellan.server.kafka.log.segment.PostRecoverySegmentCrcCheck;
+import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.TimestampOffset;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
@@ -61,17 +61,17 @@ public final class PartitionLog {
   private final ProducerStateManager producers;
   private final Path directory;
   private final LeaderEpochFileCache epochs;
-  private final TxnIndexList txnIndexes;
+  private final AbortedTxnIndexManifest txnIndexes;
   private final LogSegments segments;
-  private final LogFlusher flusher;
+  private final PartitionLogFlusher flusher;
   private final TxnVerificationState guards = new TxnVerificationState();
-  private final LeaderAppender leaderAppender;
-  private final FollowerAppender followerAppender;
+  private final LeaderLogAppender leaderAppender;
+  private final FollowerLogAppender followerAppender;
   private TopicConfig config;
-  private final LogOffsets offsets;
+  private final PartitionLogOffsets offsets;
   private final SegmentRollAge rollAge;
   private final long checkpointedHighWatermark;
-  private PartitionLogOwner owner = PartitionLogOwner.NONE;
+  private PartitionLogCallbacks owner = PartitionLogCallbacks.NONE;
   private boolean staged;
 
   /** Whether indexes and producer state still describe records that a truncation has removed. */
@@ -80,7 +80,7 @@ public final class PartitionLog {
   /** Whether a repair has changed the segments and the result has not been fsynced yet. */
   private boolean repairPending;
 
-  /** Whether a segment may still have a pending {@link DeferredCrcCheck}. */
+  /** Whether a segment may still have a pending {@link PostRecoverySegmentCrcCheck}. */
   private boolean verifying;
 
   /** The log end offset when the active segment's file was last confirmed to exist. */
@@ -92,9 +92,9 @@ public final class PartitionLog {
   private volatile LogView view;
   private volatile @Nullable PartitionLog successor;
 
-  /** Creates a log from the result of {@link LogRecovery}. */
+  /** Creates a log from the result of {@link PartitionLogRecovery}. */
   public PartitionLog(
-      LogRecovery.LoadedLog opened,
+      PartitionLogRecovery.LoadedLog opened,
       TopicConfig config,
       FileDeletionQueue deletions,
       Runnable ownerCheck) {
@@ -105,12 +105,13 @@ public final class PartitionLog {
     this.segments = new LogSegments(directory, opened.segments(), deletions);
     this.epochs = opened.epochs();
     this.txnIndexes = opened.txnIndexes();
-    this.flusher = new LogFlusher(directory, epochs, opened.recoveryPoint());
+    this.flusher = new PartitionLogFlusher(directory, epochs, opened.recoveryPoint());
     this.producers = opened.producers();
-    this.leaderAppender = new LeaderAppender(producers, guards, this::stage);
-    this.followerAppender = new FollowerAppender(this, this::stage);
+    this.leaderAppender = new LeaderLogAppender(producers, guards, this::stage);
+    this.followerAppender = new FollowerLogAppender(this, this::stage);
     this.offsets =
-        new LogOffsets(opened.logStartOffset(), opened.logEndOffset(), opened.highWatermark());
+        new PartitionLogOffsets(
+            opened.logStartOffset(), opened.logEndOffset(), opened.highWatermark());
     this.rollAge = new SegmentRollAge(topicPartition, config);
     this.checkpointedHighWatermark = opened.highWatermark();
     this.verifying = segments.active().verification() != null;
@@ -156,7 +157,7 @@ public final class PartitionLog {
   }
 
   /** Sets the partition that owns the log. */
-  public void setOwner(PartitionLogOwner partition) {
+  public void setOwner(PartitionLogCallbacks partition) {
     owner = partition;
   }
 
@@ -182,7 +183,7 @@ public final class PartitionLog {
 
   /** Returns the offset below which the log is fsynced and verified, and needs no recovery. */
   public long recoveryPoint() {
-    DeferredCrcCheck pending = pendingVerification();
+    PostRecoverySegmentCrcCheck pending = pendingVerification();
     return Math.min(
         flusher.recoveryPoint(), pending == null ? Long.MAX_VALUE : pending.fromOffset());
   }
@@ -191,10 +192,10 @@ public final class PartitionLog {
    * Returns the pending CRC check of the batches that recovery skipped, or null. The caller runs it
    * on another thread.
    */
-  public @Nullable DeferredCrcCheck pendingVerification() {
+  public @Nullable PostRecoverySegmentCrcCheck pendingVerification() {
     if (verifying) {
       for (LogSegment segment : segments.array()) {
-        DeferredCrcCheck pending = segment.verification();
+        PostRecoverySegmentCrcCheck pending = segment.verification();
         if (pending != null) {
           return pending;
         }
@@ -222,10 +223,10 @@ public final class PartitionLog {
   }
 
   /** Returns the offsets to write to the log directory's checkpoints. */
-  public CheckpointOffsets checkpointOffsets() {
+  public LogCheckpointOffsets checkpointOffsets() {
     ownerCheck.run(); // no commit is needed: these offsets do not depend on staged appends
     boolean impliedByFirstSegment = offsets.logStartOffset <= segments.first().baseOffset();
-    return new CheckpointOffsets(
+    return new LogCheckpointOffsets(
         topicPartition,
         recoveryPoint(),
         impliedByFirstSegment ? -1 : offsets.logStartOffset,
@@ -257,8 +258,8 @@ public final class PartitionLog {
    *     own
    * @throws StorageException if the write fails
    */
-  public AppendResult append(ByteBuf buffer, int leaderEpoch, long nowMs, AppendOrigin origin) {
-    AppendResult result = stage(buffer, leaderEpoch, nowMs, origin, null);
+  public LogAppendResult append(ByteBuf buffer, int leaderEpoch, long nowMs, AppendOrigin origin) {
+    LogAppendResult result = stage(buffer, leaderEpoch, nowMs, origin, null);
     commit(nowMs);
     return result;
   }
@@ -273,7 +274,7 @@ public final class PartitionLog {
    *     transaction needs no verification
    * @throws StorageException as in {@link #commit}
    */
-  public AppendResult stage(
+  public LogAppendResult stage(
       ByteBuf buffer,
       int leaderEpoch,
       long nowMs,
@@ -288,7 +289,7 @@ public final class PartitionLog {
     }
   }
 
-  private AppendResult validateAndStage(
+  private LogAppendResult validateAndStage(
       ByteBuf buffer,
       int leaderEpoch,
       long nowMs,
@@ -300,7 +301,7 @@ public final class PartitionLog {
     }
     return leaderAppender.appendAsLeader(
         buffer,
-        new LeaderAppender.Context(
+        new LeaderLogAppender.Context(
             config,
             origin,
             guard,
@@ -452,7 +453,8 @@ public final class PartitionLog {
       return;
     }
     flusher.seal(active, offsets.logEndOffset, config);
-    flusher.onSnapshot(ProducerSnapshot.write(directory, offsets.logEndOffset, producers, false));
+    flusher.onSnapshot(
+        ProducerStateSnapshotFile.write(directory, offsets.logEndOffset, producers, false));
     segments.add(offsets.logEndOffset, config, nowMs);
     flusher.onDirectoryChanged();
     rollAge.recompute(config);
@@ -509,8 +511,8 @@ public final class PartitionLog {
       offsets.logStartOffset = offset;
       epochs.truncateFromStart(offset);
       publish();
-      int count = RetentionPolicy.countBelowLogStart(segments.array(), offsets.logStartOffset);
-      logDeletion(count, RetentionPolicy.REASON_BELOW_LOG_START);
+      int count = LogRetentionPolicy.countBelowLogStart(segments.array(), offsets.logStartOffset);
+      logDeletion(count, LogRetentionPolicy.REASON_BELOW_LOG_START);
       deleteOldest(count, nowMs);
     }
     return ErrorCode.NONE;
@@ -525,7 +527,7 @@ public final class PartitionLog {
   public int applyRetention(long nowMs) {
     prepareForChange();
     int count =
-        RetentionPolicy.deletableCount(
+        LogRetentionPolicy.deletableCount(
             segments.array(),
             config,
             offsets.logStartOffset,
@@ -535,7 +537,7 @@ public final class PartitionLog {
     if (count > 0) {
       logDeletion(
           count,
-          RetentionPolicy.deletionReason(
+          LogRetentionPolicy.deletionReason(
               segments.array(), count, config, offsets.logStartOffset, nowMs));
     }
     if (count == segments.count()) {
@@ -573,7 +575,7 @@ public final class PartitionLog {
   private void warnIfRetentionIsBlocked(long nowMs) {
     LogSegment oldest = segments.first();
     if (nowMs >= nextRetentionWarningMs
-        && RetentionPolicy.isBlockedByFutureTimestamp(oldest, config, nowMs)) {
+        && LogRetentionPolicy.isBlockedByFutureTimestamp(oldest, config, nowMs)) {
       nextRetentionWarningMs = nowMs + WARNING_INTERVAL_MS;
       owner
           .logger()
@@ -632,7 +634,8 @@ public final class PartitionLog {
 
   /**
    * Checks every file and repairs those that were deleted externally or that a {@link
-   * DeferredCrcCheck} found corrupt; see {@link LogRepair}. May block for a long time.
+   * PostRecoverySegmentCrcCheck} found corrupt; see {@link PartitionLogRepairer}. May block for a
+   * long time.
    */
   public void repair() {
     commitIfStaged();
@@ -641,7 +644,7 @@ public final class PartitionLog {
             .anyMatch(
                 segment ->
                     segment.isDamaged() || segment.isLogMissing() || segment.isIndexMissing())) {
-      new LogRepair(this, segments, owner, this::onSegmentsRepaired).run();
+      new PartitionLogRepairer(this, segments, owner, this::onSegmentsRepaired).run();
       repairPending = true;
     }
     if (repairPending) {
@@ -651,7 +654,7 @@ public final class PartitionLog {
       flusher.onTruncate(offsets.logEndOffset);
       if (offsets.logEndOffset > 0) {
         flusher.onSnapshot(
-            ProducerSnapshot.write(directory, offsets.logEndOffset, producers, false));
+            ProducerStateSnapshotFile.write(directory, offsets.logEndOffset, producers, false));
       }
       epochs.markDirtyIfFileMissing();
       flush();
@@ -686,7 +689,7 @@ public final class PartitionLog {
    *
    * @return false, with the log unchanged, if a source has since been deleted or truncated
    */
-  public boolean replaceSegments(CleanedGroup cleaned, long nowMs) {
+  public boolean replaceSegments(CompactedSegmentGroup cleaned, long nowMs) {
     prepareForChange();
     if (closed
         || cleaned.truncationCount() != offsets.truncationCount
@@ -697,7 +700,7 @@ public final class PartitionLog {
     publish();
     segments.scheduleDeletion(cleaned.sources(), nowMs + config.fileDeleteDelayMs());
     for (int i = 1; i < cleaned.sources().size(); i++) {
-      ProducerSnapshot.delete(directory, cleaned.sources().get(i).baseOffset());
+      ProducerStateSnapshotFile.delete(directory, cleaned.sources().get(i).baseOffset());
     }
     return true;
   }
@@ -736,7 +739,7 @@ public final class PartitionLog {
     publish();
     LogSegments.markDeleted(removed);
     segments.scheduleDeletion(removed, nowMs + config.fileDeleteDelayMs());
-    ProducerSnapshot.deleteBelow(directory, segments.first().baseOffset());
+    ProducerStateSnapshotFile.deleteBelow(directory, segments.first().baseOffset());
     // written last, because the deletions above free the disk space that it needs
     epochs.writeIfDirty();
   }
@@ -762,7 +765,7 @@ public final class PartitionLog {
     }
     // Open the files before changing anything, because opening can fail transiently.
     LogSegment last = segments.floor(offset);
-    BatchHeaderCursor first = last.find(offset, last.sizeInBytes());
+    SegmentBatchHeaderCursor first = last.find(offset, last.sizeInBytes());
     long end =
         first == null
             ? offset
@@ -801,7 +804,7 @@ public final class PartitionLog {
   private void finishTruncation() {
     if (truncationPending) {
       segments.active().truncateIndexes(offsets.logEndOffset);
-      ProducerSnapshot.deleteAbove(directory, offsets.logEndOffset);
+      ProducerStateSnapshotFile.deleteAbove(directory, offsets.logEndOffset);
       ProducerStateManager replayed = new ProducerStateManager(topicPartition.toString());
       new ProducerStateRebuilder(directory, segments.array())
           .rebuild(replayed, offsets.logStartOffset, offsets.logEndOffset);
@@ -828,7 +831,7 @@ public final class PartitionLog {
     publish();
     segments.scheduleDeletion(removed, nowMs + config.fileDeleteDelayMs());
     epochs.writeIfDirty();
-    ProducerSnapshot.deleteAbove(directory, -1);
+    ProducerStateSnapshotFile.deleteAbove(directory, -1);
   }
 
   /** Fsyncs everything that has been appended. May block for a long time. */
@@ -904,8 +907,10 @@ public final class PartitionLog {
     if (segments.active().seal()) {
       flusher.onSealed();
     }
-    if (offsets.logEndOffset > 0 && !ProducerSnapshot.exists(directory, offsets.logEndOffset)) {
-      flusher.onSnapshot(ProducerSnapshot.write(directory, offsets.logEndOffset, producers, false));
+    if (offsets.logEndOffset > 0
+        && !ProducerStateSnapshotFile.exists(directory, offsets.logEndOffset)) {
+      flusher.onSnapshot(
+          ProducerStateSnapshotFile.write(directory, offsets.logEndOffset, producers, false));
     }
     flusher.flushForClose(segments.array(), offsets.logEndOffset);
   }

@@ -3,11 +3,11 @@ package io.castellan.server.kafka.log;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
-import io.castellan.server.kafka.log.producer.ProducerSnapshot;
 import io.castellan.server.kafka.log.producer.ProducerStateManager;
+import io.castellan.server.kafka.log.producer.ProducerStateSnapshotFile;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
-import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -50,10 +50,11 @@ final class ProducerStateRebuilder {
    * none. Deletes corrupt snapshots.
    */
   private long loadSnapshot(ProducerStateManager producers, long endOffset) {
-    NavigableMap<Long, Path> candidates = ProducerSnapshot.list(directory).headMap(endOffset, true);
+    NavigableMap<Long, Path> candidates =
+        ProducerStateSnapshotFile.list(directory).headMap(endOffset, true);
     for (Map.Entry<Long, Path> snapshot : candidates.descendingMap().entrySet()) {
       producers.clear();
-      String problem = ProducerSnapshot.read(snapshot.getValue(), producers);
+      String problem = ProducerStateSnapshotFile.read(snapshot.getValue(), producers);
       if (problem == null) {
         return snapshot.getKey();
       }
@@ -62,7 +63,7 @@ final class ProducerStateRebuilder {
               + " problem=\"{}\"",
           snapshot.getValue(),
           problem);
-      ProducerSnapshot.delete(snapshot.getValue());
+      ProducerStateSnapshotFile.delete(snapshot.getValue());
     }
     producers.clear();
     return 0;
@@ -70,7 +71,7 @@ final class ProducerStateRebuilder {
 
   private static void replay(
       LogSegment segment, ProducerStateManager producers, long from, long endOffset) {
-    BatchHeaderCursor cursor = segment.find(from, segment.sizeInBytes());
+    SegmentBatchHeaderCursor cursor = segment.find(from, segment.sizeInBytes());
     if (cursor == null) {
       return;
     }
@@ -90,7 +91,7 @@ final class ProducerStateRebuilder {
    * Applies the cursor's current batch to the producer state. Returns the transaction that it
    * aborts, if any.
    */
-  static @Nullable AbortedTxn apply(BatchHeaderCursor cursor, ProducerStateManager producers)
+  static @Nullable AbortedTxn apply(SegmentBatchHeaderCursor cursor, ProducerStateManager producers)
       throws InvalidRecordException {
     if (cursor.magic() < RecordBatch.MAGIC || !cursor.batch().hasProducerId()) {
       return null;

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.TimestampType;
 import io.castellan.server.config.TopicConfig;
-import io.castellan.server.kafka.log.AppendResult.RecordError;
+import io.castellan.server.kafka.log.LogAppendResult.RecordError;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -88,10 +88,10 @@ final class RecordValidator {
   }
 
   /** Returns the rejection for the whole append, or null if every record is valid. */
-  BatchValidator.@Nullable Result rejection() {
+  RecordBatchValidator.@Nullable Result rejection() {
     return error == ErrorCode.NONE
         ? null
-        : new BatchValidator.Result(
+        : new RecordBatchValidator.Result(
             error, "one or more records have been rejected", errors, 0, 1, maxTimestamp, null);
   }
 }

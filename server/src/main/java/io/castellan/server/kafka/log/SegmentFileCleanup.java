@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
-import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
@@ -115,7 +115,7 @@ final class SegmentFileCleanup {
     LogSegment segment = LogSegment.open(file, baseOffset, 0);
     long end = baseOffset;
     try {
-      BatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
+      SegmentBatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
       while (cursor.next()) {
         end = cursor.lastOffset() + 1;
       }

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.log;
 
-import io.castellan.server.kafka.log.producer.ProducerSnapshot;
+import io.castellan.server.kafka.log.producer.ProducerStateSnapshotFile;
 import io.castellan.server.kafka.log.segment.LogSegment;
 import io.castellan.server.kafka.log.segment.SegmentFileMissingException;
 import java.nio.file.Path;
@@ -40,9 +40,9 @@ public final class SegmentFlushTask implements Runnable {
         segment.fsyncWithIndexes();
       }
       for (Path snapshot : snapshots) {
-        ProducerSnapshot.fsync(snapshot);
+        ProducerStateSnapshotFile.fsync(snapshot);
       }
-      LogFlusher.fsyncDirectory(directory);
+      PartitionLogFlusher.fsyncDirectory(directory);
       done = true;
     } catch (SegmentFileMissingException deleted) {
       // The next flush task covers the segments that remain.

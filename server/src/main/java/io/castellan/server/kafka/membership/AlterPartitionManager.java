@@ -20,7 +20,7 @@ import io.castellan.server.kafka.partition.IsrChangeSubmitter;
 import io.castellan.server.kafka.replication.core.IsrChange;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.Timer;
+import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -290,7 +290,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
       send();
       return;
     }
-    Timer unused =
+    ScheduledTaskHandle unused =
         lane.schedule(
             RETRY_MS,
             () -> {

@@ -1,19 +1,19 @@
 package io.castellan.server.kafka.membership;
 
 import io.castellan.server.config.ZooKeeperConnect;
-import io.castellan.server.kafka.common.ClusterJoinException;
+import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.zk.data.AclChangeNotificationZnode;
+import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
+import io.castellan.server.kafka.zk.store.KafkaAclStore;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
-import io.castellan.server.kafka.zk.store.ZkAclStore;
-import io.castellan.server.kafka.zk.store.ZnodeAclPolicy;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.Timer;
-import io.castellan.server.zkclient.SessionCredentials;
-import io.castellan.server.zkclient.SessionListener;
+import io.castellan.server.lane.ScheduledTaskHandle;
 import io.castellan.server.zkclient.ZkClient;
-import io.castellan.server.zkclient.ZkClientLogin;
+import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
 import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.server.zkclient.ZkSessionCredentials;
+import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +32,7 @@ public final class AuthorizerZkSession implements AutoCloseable {
   private final Lane lane;
   private final ZkClient zk;
   private final RetryingZkClient znodes;
-  private final ZkAclStore store;
+  private final KafkaAclStore store;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private boolean closed;
 
@@ -46,24 +46,24 @@ public final class AuthorizerZkSession implements AutoCloseable {
             servers,
             new ZkClientSettings(connect.chroot(), connect.sessionTimeoutMs())
                 .withMaxInFlight(connect.maxInFlight())
-                .withLogin(ZkClientLogin.find()),
+                .withLogin(ZkClientSaslLoginLoader.find()),
             lane,
             new SessionEventHandler());
-    this.znodes = new RetryingZkClient(zk, new ZnodeAclPolicy(connect.setsAcls()));
-    this.store = new ZkAclStore(znodes, lane, lane.clock()::wallClockMs);
+    this.znodes = new RetryingZkClient(zk, new BrokerZnodeAclPolicy(connect.setsAcls()));
+    this.store = new KafkaAclStore(znodes, lane, lane.clock()::wallClockMs);
   }
 
   /**
    * Waits for the session, creates the chroot if it is missing, and loads the ACLs.
    *
    * @return a future for the store, which then tracks ACL changes; it fails with {@link
-   *     ClusterJoinException} if ZooKeeper cannot be used
+   *     BrokerClusterJoinException} if ZooKeeper cannot be used
    */
-  public CompletableFuture<ZkAclStore> open() {
+  public CompletableFuture<KafkaAclStore> open() {
     lane.execute(
         () -> {
           int timeoutMs = connect.connectionTimeoutMs();
-          Timer unused =
+          ScheduledTaskHandle unused =
               lane.schedule(timeoutMs, () -> fail("no session within " + timeoutMs + " ms"));
           createChroot();
         });
@@ -74,7 +74,7 @@ public final class AuthorizerZkSession implements AutoCloseable {
    * Logs the result. An empty store is a warning, because a mistyped chroot is created like any
    * other.
    */
-  private ZkAclStore onLoaded() {
+  private KafkaAclStore onLoaded() {
     int resources = store.snapshot().acls().size();
     if (resources == 0) {
       log.warn(
@@ -102,7 +102,7 @@ public final class AuthorizerZkSession implements AutoCloseable {
 
   private void fail(String reason) {
     ready.completeExceptionally(
-        new ClusterJoinException(
+        new BrokerClusterJoinException(
             "Cannot load ACLs from ZooKeeper at "
                 + address
                 + " ("
@@ -120,9 +120,9 @@ public final class AuthorizerZkSession implements AutoCloseable {
     zk.close();
   }
 
-  private final class SessionEventHandler implements SessionListener {
+  private final class SessionEventHandler implements ZkSessionEventListener {
     @Override
-    public void onConnected(SessionCredentials session) {}
+    public void onConnected(ZkSessionCredentials session) {}
 
     @Override
     public void onDisconnected() {}

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.membership;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.config.ZooKeeperConnect;
-import io.castellan.server.kafka.common.ClusterJoinException;
+import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
 import io.castellan.server.kafka.controller.ControllerDriver;
 import io.castellan.server.kafka.controller.ControllerElector;
@@ -11,21 +11,21 @@ import io.castellan.server.kafka.controller.ControllerLifecycle;
 import io.castellan.server.kafka.controller.LocalBrokerChannel;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.partition.ReplicaLifecycle;
-import io.castellan.server.kafka.partition.ReplicationStats;
+import io.castellan.server.kafka.partition.PartitionReplicationStats;
+import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
-import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.kafka.zk.store.UuidGenerator;
-import io.castellan.server.kafka.zk.store.ZnodeAclPolicy;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.Timer;
-import io.castellan.server.zkclient.SessionCredentials;
-import io.castellan.server.zkclient.SessionListener;
+import io.castellan.server.lane.ScheduledTaskHandle;
 import io.castellan.server.zkclient.ZkClient;
-import io.castellan.server.zkclient.ZkClientLogin;
+import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
 import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.server.zkclient.ZkSessionCredentials;
+import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.EventType;
 import java.nio.file.Path;
 import java.util.List;
@@ -55,14 +55,14 @@ public final class BrokerLifecycle implements AutoCloseable {
   private final BrokerMembershipConfig settings;
   private final InterBrokerClientFactory clientFactory;
   private final Lane lane;
-  private final ZkSessionKeyFile sessionFile;
+  private final BrokerZkSessionCredentialsFile sessionFile;
   private final ZkClient zk;
   private final RetryingZkClient znodes;
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
   private final ControllerClient controllerClient;
-  private final ReplicationStats replicationCounts = new ReplicationStats();
-  private final ZkSessionStats sessionCounts = new ZkSessionStats();
+  private final PartitionReplicationStats replicationCounts = new PartitionReplicationStats();
+  private final BrokerZkSessionStats sessionCounts = new BrokerZkSessionStats();
   private final CompletableFuture<ClusterAndBrokerId> identified = new CompletableFuture<>();
   private final CompletableFuture<Void> joined = new CompletableFuture<>();
   private @Nullable Membership membership;
@@ -84,17 +84,17 @@ public final class BrokerLifecycle implements AutoCloseable {
     this.settings = settings;
     this.clientFactory = clientFactory;
     this.lane = lane;
-    this.sessionFile = new ZkSessionKeyFile(sessionFile);
+    this.sessionFile = new BrokerZkSessionCredentialsFile(sessionFile);
     this.metadataCache = new MetadataCache(lane, this::onImagePublished);
     ZooKeeperConnect connect = settings.config().zooKeeper();
     ZkClientSettings zkSettings =
         new ZkClientSettings(connect.chroot(), connect.sessionTimeoutMs())
             .withMaxInFlight(connect.maxInFlight())
-            .withLogin(ZkClientLogin.find())
+            .withLogin(ZkClientSaslLoginLoader.find())
             .withAbandoned(this.sessionFile.read());
     this.zk =
         ZkClient.start(servers, zkSettings, lane, sessionCounts.wrap(new SessionEventHandler()));
-    this.znodes = new RetryingZkClient(zk, new ZnodeAclPolicy(connect.setsAcls()));
+    this.znodes = new RetryingZkClient(zk, new BrokerZnodeAclPolicy(connect.setsAcls()));
     this.zkStores =
         new ZkStores(znodes, settings.format(), lane, metadataCache, this::activeController);
     this.controllerClient =
@@ -127,19 +127,19 @@ public final class BrokerLifecycle implements AutoCloseable {
    * Creates missing top-level znodes and resolves the cluster ID and broker ID.
    *
    * @param storedBrokerId the broker ID in meta.properties
-   * @return a future that fails with {@link ClusterJoinException} if there is no session within
-   *     {@code zookeeper.connection.timeout.ms} or ZooKeeper rejects an operation
+   * @return a future that fails with {@link BrokerClusterJoinException} if there is no session
+   *     within {@code zookeeper.connection.timeout.ms} or ZooKeeper rejects an operation
    */
   public CompletableFuture<ClusterAndBrokerId> resolveIdentity(OptionalInt storedBrokerId) {
     lane.execute(
         () ->
-            new ZkClusterInitializer(
+            new KafkaClusterZnodeInitializer(
                     znodes, UuidGenerator::next, settings.config().identity(), this::failStart)
                 .run(
                     storedBrokerId,
                     (clusterId, id) -> {
                       metadataCache.onIdentified(clusterId, id);
-                      ZnodeFormatDetector.detect(
+                      KafkaZnodeVersionSelector.detect(
                           znodes,
                           settings,
                           found -> {
@@ -159,11 +159,11 @@ public final class BrokerLifecycle implements AutoCloseable {
    * @param possibleDataLoss whether the logs may have lost records since the last run; called at
    *     the same times
    * @return a future that completes when a controller is known and, if it is this broker, the local
-   *     replicas have applied their states; it fails with {@link ClusterJoinException} if the
+   *     replicas have applied their states; it fails with {@link BrokerClusterJoinException} if the
    *     broker ID is in use
    */
   public CompletableFuture<Void> join(
-      ReplicaLifecycle replicas,
+      ReplicaStateChangeApplier replicas,
       Supplier<List<BrokerEndpoint>> endpoints,
       BooleanSupplier possibleDataLoss) {
     lane.execute(() -> joinOnLane(replicas, endpoints, possibleDataLoss));
@@ -193,12 +193,12 @@ public final class BrokerLifecycle implements AutoCloseable {
   }
 
   /** Returns the replication counters, to which the controller contributes. */
-  public ReplicationStats replicationCounts() {
+  public PartitionReplicationStats replicationCounts() {
     return replicationCounts;
   }
 
   /** Returns the ZooKeeper session counters. */
-  public ZkSessionStats sessionCounts() {
+  public BrokerZkSessionStats sessionCounts() {
     return sessionCounts;
   }
 
@@ -240,7 +240,7 @@ public final class BrokerLifecycle implements AutoCloseable {
   private void startOnLane() {
     lane.onDrained(metadataCache::publishPending);
     int timeoutMs = settings.config().zooKeeper().connectionTimeoutMs();
-    Timer unused =
+    ScheduledTaskHandle unused =
         lane.schedule(
             timeoutMs,
             () -> {
@@ -257,11 +257,11 @@ public final class BrokerLifecycle implements AutoCloseable {
   }
 
   private void joinOnLane(
-      ReplicaLifecycle replicas,
+      ReplicaStateChangeApplier replicas,
       Supplier<List<BrokerEndpoint>> endpoints,
       BooleanSupplier possibleDataLoss) {
     int brokerId = metadataCache.brokerId();
-    ZnodeFormat format = zkStores.format();
+    KafkaZnodeVersions format = zkStores.format();
     BrokerZkRegistration registration =
         new BrokerZkRegistration(
             znodes,
@@ -311,7 +311,8 @@ public final class BrokerLifecycle implements AutoCloseable {
         () -> {});
   }
 
-  private void onTopicConfig(ReplicaLifecycle replicas, String topic, Map<String, String> config) {
+  private void onTopicConfig(
+      ReplicaStateChangeApplier replicas, String topic, Map<String, String> config) {
     replicas.updateTopicConfig(topic, config);
     ControllerDriver elected = activeController();
     if (elected != null) {
@@ -338,7 +339,7 @@ public final class BrokerLifecycle implements AutoCloseable {
       failStart(reason);
     } else if (!closed) {
       log.error("Broker registration failed, retrying: {}", reason);
-      Timer unused = lane.schedule(REGISTRATION_RETRY_MS, () -> register(membership));
+      ScheduledTaskHandle unused = lane.schedule(REGISTRATION_RETRY_MS, () -> register(membership));
     }
   }
 
@@ -354,7 +355,7 @@ public final class BrokerLifecycle implements AutoCloseable {
   }
 
   private void failStart(String reason) {
-    ClusterJoinException failure = new ClusterJoinException(reason);
+    BrokerClusterJoinException failure = new BrokerClusterJoinException(reason);
     identified.completeExceptionally(failure);
     joined.completeExceptionally(failure);
   }
@@ -378,9 +379,9 @@ public final class BrokerLifecycle implements AutoCloseable {
   }
 
   /** Handles ZooKeeper session and watch events on the lane. */
-  private final class SessionEventHandler implements SessionListener {
+  private final class SessionEventHandler implements ZkSessionEventListener {
     @Override
-    public void onConnected(SessionCredentials session) {
+    public void onConnected(ZkSessionCredentials session) {
       if (session.sessionId() != sessionId) {
         sessionFile.write(session);
       }

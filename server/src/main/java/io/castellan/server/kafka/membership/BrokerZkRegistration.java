@@ -4,8 +4,8 @@ import io.castellan.server.kafka.zk.data.BrokerZnode;
 import io.castellan.server.kafka.zk.data.LogDirEventZnode;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.Timer;
-import io.castellan.server.zkclient.ZkWrite;
+import io.castellan.server.lane.ScheduledTaskHandle;
+import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.HashSet;
@@ -44,7 +44,7 @@ final class BrokerZkRegistration {
   private final int sessionTimeoutMs;
   private final Set<Long> ownExpiredSessions = new HashSet<>();
   private long waitDeadlineMs = -1;
-  private @Nullable Timer pollTimer;
+  private @Nullable ScheduledTaskHandle pollTimer;
 
   /** Whether this session is known to own the znode. */
   private boolean registered;
@@ -109,10 +109,10 @@ final class BrokerZkRegistration {
     }
     String path = BrokerZnode.path(brokerId);
     outdated = false;
-    List<ZkWrite> writes =
+    List<ZkMultiOperation> writes =
         List.of(
             znodes.createOp(path, null, CreateMode.EPHEMERAL),
-            new ZkWrite.SetNode(path, contents.get(), 0));
+            new ZkMultiOperation.SetNode(path, contents.get(), 0));
     znodes.multi(
         writes,
         result -> {

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.membership;
 
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.Timer;
+import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -16,7 +16,9 @@ final class ClusterImageWaiters {
   private final List<Waiter> waiters = new ArrayList<>();
 
   private record Waiter(
-      Predicate<ClusterImage> condition, Timer timer, Consumer<ClusterImage> onSatisfied) {}
+      Predicate<ClusterImage> condition,
+      ScheduledTaskHandle timer,
+      Consumer<ClusterImage> onSatisfied) {}
 
   ClusterImageWaiters(Lane lane) {
     this.lane = lane;
@@ -41,7 +43,7 @@ final class ClusterImageWaiters {
       onTimeout.run();
     } else {
       List<Waiter> self = new ArrayList<>(1);
-      Timer timer =
+      ScheduledTaskHandle timer =
           lane.schedule(
               timeoutMs,
               () -> {

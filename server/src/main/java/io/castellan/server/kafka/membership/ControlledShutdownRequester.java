@@ -5,11 +5,11 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ControlledShutdown;
 import io.castellan.server.config.ControllerSettings;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
-import io.castellan.server.kafka.interbroker.ControlRequestVersions;
+import io.castellan.server.kafka.interbroker.ControllerRpcVersions;
 import io.castellan.server.kafka.interbroker.InterBrokerCallback;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.Timer;
+import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,7 +32,7 @@ final class ControlledShutdownRequester {
   private final Lane lane;
   private final Runnable done;
   private int attemptsLeft;
-  private @Nullable Timer timeout;
+  private @Nullable ScheduledTaskHandle timeout;
 
   private ControlledShutdownRequester(
       BrokerMembershipConfig brokerSettings,
@@ -45,7 +45,7 @@ final class ControlledShutdownRequester {
     this.controllerClient = controllerClient;
     this.controller = controllerClient.connection();
     this.version =
-        ControlRequestVersions.of(brokerSettings.interBrokerVersion()).controlledShutdown();
+        ControllerRpcVersions.of(brokerSettings.interBrokerVersion()).controlledShutdown();
     this.attemptsLeft = settings.attempts();
     this.backoffMs = settings.backoffMs();
     this.lane = lane;

@@ -2,12 +2,12 @@ package io.castellan.server.kafka.membership;
 
 import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
-import io.castellan.server.kafka.zk.data.ConfigZnode;
-import io.castellan.server.kafka.zk.data.EntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.kafka.zk.data.FeatureZnode;
+import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.QuotaEntityConfigReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
-import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,7 +40,7 @@ final class DynamicConfigWatcher {
   private static final String USERS = "users/";
 
   private final RetryingZkClient znodes;
-  private final ZkClusterStateReader reader;
+  private final KafkaClusterZnodeReader reader;
   private final QuotaEntityConfigReader entities;
   private final GroupAndMetricsConfigWatcher extendedConfigs;
   private final FinalizedFeatureWatcher features;
@@ -66,7 +66,7 @@ final class DynamicConfigWatcher {
       Runnable onBrokerConfig,
       Consumer<String> onUnknownFeature) {
     this.znodes = znodes;
-    this.reader = new ZkClusterStateReader(znodes);
+    this.reader = new KafkaClusterZnodeReader(znodes);
     this.entities = new QuotaEntityConfigReader(znodes);
     this.extendedConfigs = new GroupAndMetricsConfigWatcher(znodes, publish);
     this.features = new FinalizedFeatureWatcher(znodes, publish, onUnknownFeature);
@@ -152,7 +152,7 @@ final class DynamicConfigWatcher {
 
   private void readTopic(String topic) {
     reader.configIfReadable(
-        ConfigZnode.topicPath(topic),
+        EntityConfigZnode.topicPath(topic),
         config -> {
           log.info("Topic config changed topic={} config={}", topic, config);
           ClusterDelta delta = new ClusterDelta();
@@ -164,7 +164,7 @@ final class DynamicConfigWatcher {
 
   private void readBroker(String brokerId) {
     reader.configIfReadable(
-        ConfigZnode.BROKERS + "/" + brokerId,
+        EntityConfigZnode.BROKERS + "/" + brokerId,
         config -> {
           log.info("Broker config changed broker={} keys={}", brokerId, config.keySet());
           ClusterDelta delta = new ClusterDelta();
@@ -176,14 +176,14 @@ final class DynamicConfigWatcher {
 
   private void readUser(String name) {
     reader.configIfReadable(
-        ConfigZnode.USERS + "/" + name,
+        EntityConfigZnode.USERS + "/" + name,
         config -> {
           log.info(
               "User config (quotas or SCRAM credentials) changed user={} keys={}",
               name,
               config.keySet());
           ClusterDelta delta = new ClusterDelta();
-          delta.putUserConfig(EntityNameSanitizer.desanitize(name), config);
+          delta.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config);
           publish.accept(delta);
         });
   }
@@ -191,11 +191,11 @@ final class DynamicConfigWatcher {
   private void readAll(Runnable done) {
     ClusterDelta delta = new ClusterDelta();
     readChildConfigs(
-        ConfigZnode.BROKERS,
+        EntityConfigZnode.BROKERS,
         delta::putBrokerConfig,
         () ->
             readChildConfigs(
-                ConfigZnode.TOPICS,
+                EntityConfigZnode.TOPICS,
                 (topic, config) -> {
                   delta.putTopicConfig(topic, config);
                   // The config may have changed between sessions.
@@ -203,9 +203,9 @@ final class DynamicConfigWatcher {
                 },
                 () ->
                     readChildConfigs(
-                        ConfigZnode.USERS,
+                        EntityConfigZnode.USERS,
                         (name, config) ->
-                            delta.putUserConfig(EntityNameSanitizer.desanitize(name), config),
+                            delta.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config),
                         () ->
                             entities.readAll(
                                 delta,

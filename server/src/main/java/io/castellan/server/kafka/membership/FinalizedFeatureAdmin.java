@@ -5,9 +5,9 @@ import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.zk.data.BrokerZnode;
 import io.castellan.server.kafka.zk.data.FeatureZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
-import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class FinalizedFeatureAdmin {
   private final RetryingZkClient znodes;
   private final Executor lane;
-  private final ZnodeFormat format;
+  private final KafkaZnodeVersions format;
   private final Consumer<ClusterDelta> publish;
   private final Runnable flushPublished;
 
@@ -47,7 +47,7 @@ public final class FinalizedFeatureAdmin {
   FinalizedFeatureAdmin(
       RetryingZkClient znodes,
       Executor lane,
-      ZnodeFormat format,
+      KafkaZnodeVersions format,
       Consumer<ClusterDelta> publish,
       Runnable flushPublished) {
     this.znodes = znodes;
@@ -84,7 +84,7 @@ public final class FinalizedFeatureAdmin {
                 result -> {
                   if (result.isOk()) {
                     BrokerZnode broker =
-                        ZkClusterStateReader.parseOrNull(
+                        KafkaClusterZnodeReader.parseOrNull(
                             result,
                             node -> BrokerZnode.decode(BrokerZnode.parseId(name), node.data()));
                     brokers.add(broker == null ? Map.of() : broker.features());

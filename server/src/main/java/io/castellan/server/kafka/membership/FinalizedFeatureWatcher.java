@@ -4,7 +4,7 @@ import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.zk.data.FeatureZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -57,7 +57,7 @@ final class FinalizedFeatureWatcher {
           FeatureZnode found;
           try {
             found = FeatureZnode.decode(result.get().data());
-          } catch (ZnodeFormatException e) {
+          } catch (MalformedKafkaZnodeException e) {
             log.error(
                 "Cannot parse the /feature znode, keeping the previous finalized features: {}",
                 e.getMessage());

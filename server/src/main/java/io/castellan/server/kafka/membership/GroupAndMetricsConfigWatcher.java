@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.membership;
 
 import io.castellan.server.kafka.metadata.ClusterDelta;
-import io.castellan.server.kafka.zk.data.ConfigZnode;
+import io.castellan.server.kafka.zk.data.EntityConfigZnode;
+import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
-import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -23,25 +23,25 @@ final class GroupAndMetricsConfigWatcher {
   private static final Logger log = LoggerFactory.getLogger(GroupAndMetricsConfigWatcher.class);
 
   private final RetryingZkClient znodes;
-  private final ZkClusterStateReader reader;
+  private final KafkaClusterZnodeReader reader;
   private final Consumer<ClusterDelta> publish;
   private final Set<String> known = new HashSet<>();
 
   GroupAndMetricsConfigWatcher(RetryingZkClient znodes, Consumer<ClusterDelta> publish) {
     this.znodes = znodes;
-    this.reader = new ZkClusterStateReader(znodes);
+    this.reader = new KafkaClusterZnodeReader(znodes);
     this.publish = publish;
   }
 
   /** Sets the watches and loads the configs. Called again in each new session. */
   void start() {
-    ConfigZnode.KRAFT_ONLY_TYPES.forEach(this::watch);
+    EntityConfigZnode.KRAFT_ONLY_TYPES.forEach(this::watch);
   }
 
   /** Handles a watch event and returns whether it was about these configs. */
   boolean onEvent(String path) {
-    for (String type : ConfigZnode.KRAFT_ONLY_TYPES) {
-      if (path.equals(ConfigZnode.ROOT + "/" + type)) {
+    for (String type : EntityConfigZnode.KRAFT_ONLY_TYPES) {
+      if (path.equals(EntityConfigZnode.ROOT + "/" + type)) {
         watch(type);
         return true;
       }
@@ -50,7 +50,7 @@ final class GroupAndMetricsConfigWatcher {
   }
 
   private void watch(String type) {
-    String parent = ConfigZnode.ROOT + "/" + type;
+    String parent = EntityConfigZnode.ROOT + "/" + type;
     znodes.exists( // exists() sets a watch even if the znode is missing.
         parent,
         true,
@@ -79,7 +79,7 @@ final class GroupAndMetricsConfigWatcher {
           return matchesType;
         });
     reader.configs(
-        ConfigZnode.ROOT + "/" + type,
+        EntityConfigZnode.ROOT + "/" + type,
         names,
         (name, config) -> {
           known.add(type + "/" + name);

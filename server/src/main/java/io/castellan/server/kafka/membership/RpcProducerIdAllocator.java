@@ -9,7 +9,7 @@ import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.txn.core.ProducerIdBlock;
 import io.castellan.server.kafka.txn.core.ProducerIdBlockSource;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.Timer;
+import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -73,7 +73,7 @@ final class RpcProducerIdAllocator implements ProducerIdBlockSource {
   private final class Allocation implements InterBrokerCallback<AllocateProducerIds.Response> {
     private final InterBrokerClient client;
     private final Consumer<@Nullable ProducerIdBlock> callback;
-    private final Timer timeout;
+    private final ScheduledTaskHandle timeout;
     private boolean done;
 
     Allocation(InterBrokerClient client, Consumer<@Nullable ProducerIdBlock> callback) {

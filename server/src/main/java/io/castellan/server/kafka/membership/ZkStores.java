@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.membership;
 
 import io.castellan.server.kafka.controller.ControllerDriver;
-import io.castellan.server.kafka.group.ZooKeeperOffsets;
+import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
 import io.castellan.server.kafka.partition.IsrChangeSubmitter;
 import io.castellan.server.kafka.txn.core.ProducerIdBlockSource;
-import io.castellan.server.kafka.zk.data.ZnodeFormat;
+import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.store.KafkaAclStore;
+import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
-import io.castellan.server.kafka.zk.store.ZkAclStore;
-import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
 import io.castellan.server.kafka.zk.store.ZkConsumerOffsetStore;
 import io.castellan.server.kafka.zk.store.ZkDelegationTokenStore;
 import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
@@ -29,9 +29,9 @@ public final class ZkStores {
   private final Lane lane;
   private final MetadataCache metadataCache;
   private final Supplier<@Nullable ControllerDriver> activeController;
-  private final ZkAclStore aclStore;
+  private final KafkaAclStore aclStore;
   private final ZkDelegationTokenStore tokenStore;
-  private volatile ZnodeFormat format;
+  private volatile KafkaZnodeVersions format;
 
   /**
    * Creates the stores.
@@ -41,7 +41,7 @@ public final class ZkStores {
    */
   ZkStores(
       RetryingZkClient znodes,
-      ZnodeFormat format,
+      KafkaZnodeVersions format,
       Lane lane,
       MetadataCache metadataCache,
       Supplier<@Nullable ControllerDriver> activeController) {
@@ -50,7 +50,7 @@ public final class ZkStores {
     this.lane = lane;
     this.metadataCache = metadataCache;
     this.activeController = activeController;
-    this.aclStore = new ZkAclStore(znodes, lane, lane.clock()::wallClockMs);
+    this.aclStore = new KafkaAclStore(znodes, lane, lane.clock()::wallClockMs);
     this.tokenStore = new ZkDelegationTokenStore(znodes, lane, lane.clock()::wallClockMs);
   }
 
@@ -79,7 +79,7 @@ public final class ZkStores {
   }
 
   /** Returns the ACL store, which loads and tracks ACLs only on request. */
-  public ZkAclStore aclStore() {
+  public KafkaAclStore aclStore() {
     return aclStore;
   }
 
@@ -94,7 +94,7 @@ public final class ZkStores {
   }
 
   /** Returns the store for ZooKeeper-based offsets of Kafka 0.8 consumers. */
-  public ZooKeeperOffsets offsets() {
+  public LegacyZkOffsetStorage offsets() {
     return new ZkConsumerOffsetStore(znodes, lane);
   }
 
@@ -106,7 +106,7 @@ public final class ZkStores {
     CompletableFuture<Void> loaded = new CompletableFuture<>();
     lane.execute(
         () ->
-            new ZkClusterStateReader(znodes)
+            new KafkaClusterZnodeReader(znodes)
                 .users(users -> metadataCache.publishNow(users, () -> loaded.complete(null))));
     return loaded;
   }
@@ -128,11 +128,11 @@ public final class ZkStores {
     return new ZkIsrUpdater(znodes, format, lane);
   }
 
-  ZnodeFormat format() {
+  KafkaZnodeVersions format() {
     return format;
   }
 
-  void onFormat(ZnodeFormat clusterFormat) {
+  void onFormat(KafkaZnodeVersions clusterFormat) {
     format = clusterFormat;
   }
 

@@ -1,18 +1,18 @@
 package io.castellan.server.kafka.membership;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.common.ClusterJoinException;
+import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.ControllerDriver;
-import io.castellan.server.kafka.zk.data.ConfigZnode;
 import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
+import io.castellan.server.kafka.zk.data.EntityConfigZnode;
+import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.data.TopicZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormat;
-import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.kafka.zk.store.UuidGenerator;
-import io.castellan.server.kafka.zk.store.ZkClusterStateReader;
-import io.castellan.server.kafka.zk.store.ZkWriteErrors;
+import io.castellan.server.kafka.zk.store.ZkToKafkaErrorMapper;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.Collection;
@@ -43,14 +43,14 @@ public final class ZkTopicAdmin {
   private final Supplier<@Nullable ControllerDriver> activeController;
   private final RetryingZkClient znodes;
   private final Executor lane;
-  private final ZnodeFormat format;
+  private final KafkaZnodeVersions format;
 
   ZkTopicAdmin(
       MetadataCache metadataCache,
       Supplier<@Nullable ControllerDriver> activeController,
       RetryingZkClient znodes,
       Executor lane,
-      ZnodeFormat format) {
+      KafkaZnodeVersions format) {
     this.metadataCache = metadataCache;
     this.activeController = activeController;
     this.znodes = znodes;
@@ -73,7 +73,8 @@ public final class ZkTopicAdmin {
     return found;
   }
 
-  private void listTopics(Consumer<List<String>> found, Consumer<ClusterJoinException> failed) {
+  private void listTopics(
+      Consumer<List<String>> found, Consumer<BrokerClusterJoinException> failed) {
     lane.execute(
         () ->
             znodes.children(
@@ -84,7 +85,7 @@ public final class ZkTopicAdmin {
                     found.accept(topics.get().children());
                   } else {
                     failed.accept(
-                        new ClusterJoinException(
+                        new BrokerClusterJoinException(
                             "Cannot list topics in ZooKeeper (" + topics.error() + ")"));
                   }
                 }));
@@ -92,7 +93,7 @@ public final class ZkTopicAdmin {
 
   private void assignedTo(
       int brokerId, List<String> topics, Consumer<Set<TopicPartition>> whenDone) {
-    ZkClusterStateReader reader = new ZkClusterStateReader(znodes);
+    KafkaClusterZnodeReader reader = new KafkaClusterZnodeReader(znodes);
     Set<TopicPartition> assigned = new TreeSet<>();
     znodes.forEach(
         topics,
@@ -144,16 +145,16 @@ public final class ZkTopicAdmin {
   /** Creates the config and the topic in one multi, for the common case that neither exists. */
   private void createAtomically(
       String topic, TopicZnode znode, Map<String, String> config, Consumer<ErrorCode> done) {
-    byte[] configData = ConfigZnode.encode(config);
+    byte[] configData = EntityConfigZnode.encode(config);
     znodes.multi(
         List.of(
-            znodes.createOp(ConfigZnode.topicPath(topic), configData, CreateMode.PERSISTENT),
+            znodes.createOp(EntityConfigZnode.topicPath(topic), configData, CreateMode.PERSISTENT),
             znodes.createOp(TopicZnode.path(topic), znode.encode(), CreateMode.PERSISTENT)),
         created -> {
           if (created.error() == KeeperError.NODE_EXISTS) {
             createIfTopicAbsent(topic, znode, configData, done);
           } else {
-            done.accept(ZkWriteErrors.toErrorCode(created.error()));
+            done.accept(ZkToKafkaErrorMapper.toErrorCode(created.error()));
           }
         });
   }
@@ -170,7 +171,7 @@ public final class ZkTopicAdmin {
           } else if (exists.error() == KeeperError.NO_NODE) {
             createOverwritingConfig(topic, znode, configData, done);
           } else {
-            done.accept(ZkWriteErrors.toErrorCode(exists.error()));
+            done.accept(ZkToKafkaErrorMapper.toErrorCode(exists.error()));
           }
         });
   }
@@ -179,11 +180,11 @@ public final class ZkTopicAdmin {
   private void createOverwritingConfig(
       String topic, TopicZnode znode, byte[] configData, Consumer<ErrorCode> done) {
     znodes.put(
-        ConfigZnode.topicPath(topic),
+        EntityConfigZnode.topicPath(topic),
         configData,
         written -> {
           if (written != KeeperError.OK) {
-            done.accept(ZkWriteErrors.toErrorCode(written));
+            done.accept(ZkToKafkaErrorMapper.toErrorCode(written));
             return;
           }
           znodes.create(
@@ -194,7 +195,7 @@ public final class ZkTopicAdmin {
                 if (created.error() == KeeperError.NODE_EXISTS) {
                   resolveConflict(topic, znode, done);
                 } else {
-                  done.accept(ZkWriteErrors.toErrorCode(created.error()));
+                  done.accept(ZkToKafkaErrorMapper.toErrorCode(created.error()));
                 }
               });
         });
@@ -204,7 +205,7 @@ public final class ZkTopicAdmin {
     try {
       return znode.topicId() != null
           && znode.topicId().equals(TopicZnode.decode(topic, found).topicId());
-    } catch (ZnodeFormatException unparsable) {
+    } catch (MalformedKafkaZnodeException unparsable) {
       return false;
     }
   }
@@ -259,7 +260,7 @@ public final class ZkTopicAdmin {
                     done.accept(
                         result.isOk() || result.error() == KeeperError.NODE_EXISTS
                             ? ErrorCode.NONE
-                            : ZkWriteErrors.toErrorCode(result.error()))));
+                            : ZkToKafkaErrorMapper.toErrorCode(result.error()))));
   }
 
   /**
@@ -270,7 +271,7 @@ public final class ZkTopicAdmin {
   public void loadConfigs(Collection<String> topics, Runnable onLoaded) {
     lane.execute(
         () ->
-            new ZkClusterStateReader(znodes)
+            new KafkaClusterZnodeReader(znodes)
                 .topicConfigs(
                     topics,
                     configs -> metadataCache.applyMetadataUpdate(image -> configs, onLoaded)));
@@ -300,13 +301,13 @@ public final class ZkTopicAdmin {
             done.accept(
                 read.error() == KeeperError.NO_NODE
                     ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-                    : ZkWriteErrors.toErrorCode(read.error()));
+                    : ZkToKafkaErrorMapper.toErrorCode(read.error()));
             return;
           }
           TopicZnode before;
           try {
             before = TopicZnode.decode(topic, read.get().data());
-          } catch (ZnodeFormatException e) {
+          } catch (MalformedKafkaZnodeException e) {
             log.error(
                 "Cannot add partitions because the topic's znode cannot be parsed: {}",
                 e.getMessage());
@@ -335,7 +336,7 @@ public final class ZkTopicAdmin {
                 if (written.error() == KeeperError.BAD_VERSION) {
                   addPartitionsOnLane(topic, added, done);
                 } else {
-                  done.accept(ZkWriteErrors.toErrorCode(written.error()));
+                  done.accept(ZkToKafkaErrorMapper.toErrorCode(written.error()));
                 }
               });
         });

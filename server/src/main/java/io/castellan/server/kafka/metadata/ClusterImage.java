@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.metadata;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.zk.data.EntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
@@ -143,7 +143,8 @@ public final class ClusterImage {
 
   /** Returns a group's config overrides, which may be empty. */
   public Map<String, String> groupConfig(String group) {
-    return entityConfigs.getOrDefault("groups/" + EntityNameSanitizer.sanitize(group), Map.of());
+    return entityConfigs.getOrDefault(
+        "groups/" + ConfigEntityNameSanitizer.sanitize(group), Map.of());
   }
 
   /** Returns the finalized features. */

@@ -1,15 +1,15 @@
 package io.castellan.server.kafka.metrics;
 
-import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpListener;
-import io.castellan.server.http.HttpService;
+import io.castellan.server.http.HttpRequestContext;
+import io.castellan.server.http.HttpRequestHandler;
 import io.castellan.server.metrics.PrometheusTextWriter;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
 /** Serves the broker's Prometheus metrics at {@code GET /metrics}. */
-public final class BrokerMetricsHttpServer implements HttpService, AutoCloseable {
+public final class BrokerMetricsHttpServer implements HttpRequestHandler, AutoCloseable {
   /** The system property that sets the port. The endpoint is disabled without it. */
   public static final String PORT_PROPERTY = "castellan.metrics.port";
 
@@ -30,7 +30,7 @@ public final class BrokerMetricsHttpServer implements HttpService, AutoCloseable
    * @throws IOException if the port cannot be bound; the message names the address
    */
   public BrokerMetricsHttpServer(
-      NetworkTransport transport,
+      NettyTransport transport,
       InetSocketAddress address,
       BrokerPrometheusMetrics metrics,
       GroupMetricsSnapshot.Source groups)
@@ -46,7 +46,7 @@ public final class BrokerMetricsHttpServer implements HttpService, AutoCloseable
   }
 
   @Override
-  public void handle(HttpCall call) {
+  public void handle(HttpRequestContext call) {
     if (!call.path().equals(PATH)) {
       call.respond(NOT_FOUND, "text/plain", "not found, see " + PATH + "\n");
       return;

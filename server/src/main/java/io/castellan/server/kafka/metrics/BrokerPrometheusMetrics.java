@@ -21,7 +21,7 @@ public final class BrokerPrometheusMetrics {
   private final NetworkPrometheusMetrics network;
   private final BrokerTopicStats topicStats;
   private final StoragePrometheusMetrics storage;
-  private final ClusterPrometheusMetrics cluster;
+  private final ControllerAndZkPrometheusMetrics cluster;
   private final ClientQuotaManager quotas;
   private final IntSupplier lateTransactions;
   private final LongSupplier unreadableRecords;
@@ -38,7 +38,7 @@ public final class BrokerPrometheusMetrics {
       NetworkPrometheusMetrics network,
       BrokerTopicStats topicStats,
       StoragePrometheusMetrics storage,
-      ClusterPrometheusMetrics cluster,
+      ControllerAndZkPrometheusMetrics cluster,
       ClientQuotaManager quotas,
       IntSupplier lateTransactions,
       LongSupplier unreadableRecords,

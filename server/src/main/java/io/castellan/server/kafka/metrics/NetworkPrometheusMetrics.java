@@ -1,19 +1,20 @@
 package io.castellan.server.kafka.metrics;
 
-import io.castellan.server.kafka.network.ApiHandlerRegistry;
 import io.castellan.server.kafka.network.ClientConnectionCounts;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.metrics.PrometheusTextWriter;
-import io.castellan.server.metrics.SummarySnapshot;
+import io.castellan.server.metrics.SummaryMetricSnapshot;
 
 /** Exports request counts, request latencies and client connections to Prometheus. Thread-safe. */
 public final class NetworkPrometheusMetrics {
   private static final double[] QUANTILES = {0.5, 0.95, 0.99, 0.999};
   private static final double MICROS_PER_MILLI = 1000;
 
-  private final ApiHandlerRegistry handlers;
+  private final KafkaApiHandlerRegistry handlers;
   private final ClientConnectionCounts clients;
 
-  public NetworkPrometheusMetrics(ApiHandlerRegistry handlers, ClientConnectionCounts clients) {
+  public NetworkPrometheusMetrics(
+      KafkaApiHandlerRegistry handlers, ClientConnectionCounts clients) {
     this.handlers = handlers;
     this.clients = clients;
   }
@@ -29,7 +30,7 @@ public final class NetworkPrometheusMetrics {
         "kafka_network_requestmetrics_requests_total",
         "Requests by API and version",
         samples -> {
-          for (ApiHandlerRegistry.ServedApi served : handlers.servedApis()) {
+          for (KafkaApiHandlerRegistry.ServedApi served : handlers.servedApis()) {
             for (int version = served.minVersion(); version <= served.maxVersion(); version++) {
               long count = served.count(version);
               if (count > 0) {
@@ -48,7 +49,7 @@ public final class NetworkPrometheusMetrics {
         "kafka_network_requestmetrics_totaltimems",
         "Request latency in milliseconds, as quantiles since startup",
         samples -> {
-          for (ApiHandlerRegistry.ServedApi served : handlers.servedApis()) {
+          for (KafkaApiHandlerRegistry.ServedApi served : handlers.servedApis()) {
             String request = served.api().displayName();
             addLatencies(samples, request, served.latencies().clientLatency());
             addLatencies(samples, request + "Follower", served.latencies().followerLatency());
@@ -57,7 +58,7 @@ public final class NetworkPrometheusMetrics {
   }
 
   private static void addLatencies(
-      PrometheusTextWriter.Samples samples, String request, SummarySnapshot micros) {
+      PrometheusTextWriter.Samples samples, String request, SummaryMetricSnapshot micros) {
     if (micros.count() > 0) {
       for (double quantile : QUANTILES) {
         samples.accept(

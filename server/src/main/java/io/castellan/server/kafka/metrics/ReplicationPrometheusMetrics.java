@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.metrics;
 
-import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.partition.PartitionRole;
-import io.castellan.server.kafka.partition.ReplicationStats;
 import io.castellan.server.metrics.PrometheusTextWriter;
-import io.castellan.server.metrics.SummarySnapshot;
+import io.castellan.server.metrics.SummaryMetricSnapshot;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -24,8 +24,8 @@ final class ReplicationPrometheusMetrics {
    */
   static void addTo(
       PrometheusTextWriter text,
-      ReplicationStats counts,
-      List<PartitionProxy> partitions,
+      PartitionReplicationStats counts,
+      List<HostedPartitionHandle> partitions,
       long sentBytes) {
     leaderGauge(
         text,
@@ -68,7 +68,7 @@ final class ReplicationPrometheusMetrics {
         text,
         "kafka_server_replicafetchermanager_maxlag",
         "Maximum lag in records of any follower replica on this broker",
-        partitions.stream().mapToLong(PartitionProxy::lag).max().orElse(0));
+        partitions.stream().mapToLong(HostedPartitionHandle::lag).max().orElse(0));
     counter(
         text,
         "castellan_committed_records_lost_total",
@@ -83,8 +83,8 @@ final class ReplicationPrometheusMetrics {
   }
 
   /** Adds the controller's leader election counters. */
-  private static void addElections(PrometheusTextWriter text, ReplicationStats counts) {
-    SummarySnapshot micros = counts.electionMicros();
+  private static void addElections(PrometheusTextWriter text, PartitionReplicationStats counts) {
+    SummaryMetricSnapshot micros = counts.electionMicros();
     counter(
         text,
         ELECTIONS + "leaderelectionrateandtimems_count",
@@ -97,7 +97,7 @@ final class ReplicationPrometheusMetrics {
         counts.uncleanElections());
   }
 
-  private static int replicasAboveMinIsr(PartitionProxy partition) {
+  private static int replicasAboveMinIsr(HostedPartitionHandle partition) {
     PartitionRole role = partition.role();
     return role.isr().size() - role.effectiveMinIsr(partition.config().minInsyncReplicas());
   }
@@ -106,10 +106,10 @@ final class ReplicationPrometheusMetrics {
       PrometheusTextWriter text,
       String name,
       String help,
-      List<PartitionProxy> partitions,
-      Predicate<PartitionProxy> counts) {
+      List<HostedPartitionHandle> partitions,
+      Predicate<HostedPartitionHandle> counts) {
     long count = 0;
-    for (PartitionProxy partition : partitions) {
+    for (HostedPartitionHandle partition : partitions) {
       PartitionRole role = partition.role();
       count += role.isLeader() && counts.test(partition) ? 1 : 0;
     }

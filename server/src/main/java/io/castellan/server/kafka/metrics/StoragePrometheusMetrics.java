@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.metrics;
 
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.partition.PartitionTable;
-import io.castellan.server.kafka.partition.ReplicationStats;
+import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.partition.cleaner.LogCleaner;
 import io.castellan.server.metrics.PrometheusTextWriter;
 import java.util.List;
@@ -16,16 +16,16 @@ public final class StoragePrometheusMetrics {
   private static final String REPLICAS = "kafka_server_replicamanager_";
   private static final String LOG = "kafka_log_log_";
 
-  private final PartitionTable partitions;
+  private final HostedPartitionRegistry partitions;
   private final LogDirectories directories;
-  private final ReplicationStats replication;
+  private final PartitionReplicationStats replication;
   private final @Nullable LogCleaner cleaner;
 
   /** Creates the exporter; {@code cleaner} is null if the log cleaner is disabled. */
   public StoragePrometheusMetrics(
-      PartitionTable partitions,
+      HostedPartitionRegistry partitions,
       LogDirectories directories,
-      ReplicationStats replication,
+      PartitionReplicationStats replication,
       @Nullable LogCleaner cleaner) {
     this.partitions = partitions;
     this.directories = directories;
@@ -35,12 +35,12 @@ public final class StoragePrometheusMetrics {
 
   /** Adds the log and replication metrics, both from the same list of partitions. */
   void addReplicas(PrometheusTextWriter text, long bytesToFollowers) {
-    List<PartitionProxy> all = partitions.all().toList();
+    List<HostedPartitionHandle> all = partitions.all().toList();
     addLogs(text, all);
     ReplicationPrometheusMetrics.addTo(text, replication, all, bytesToFollowers);
   }
 
-  private void addLogs(PrometheusTextWriter text, List<PartitionProxy> all) {
+  private void addLogs(PrometheusTextWriter text, List<HostedPartitionHandle> all) {
     gauge(text, REPLICAS + "partitioncount", "Number of replicas on this broker", all.size());
     gauge(
         text,
@@ -88,13 +88,13 @@ public final class StoragePrometheusMetrics {
       PrometheusTextWriter text,
       String name,
       String help,
-      List<PartitionProxy> all,
-      ToLongFunction<PartitionProxy> value) {
+      List<HostedPartitionHandle> all,
+      ToLongFunction<HostedPartitionHandle> value) {
     text.gauge(
         name,
         help,
         samples -> {
-          for (PartitionProxy partition : all) {
+          for (HostedPartitionHandle partition : all) {
             TopicPartition topicPartition = partition.topicPartition();
             samples.accept(
                 PrometheusTextWriter.label("topic", topicPartition.topic())

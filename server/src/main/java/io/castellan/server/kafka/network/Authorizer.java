@@ -18,7 +18,7 @@ public interface Authorizer {
 
         @Override
         public boolean authorize(
-            ConnectionIdentity identity,
+            KafkaConnectionIdentity identity,
             ApiKey api,
             KafkaAclOperation operation,
             ResourceType type,
@@ -28,7 +28,7 @@ public interface Authorizer {
 
         @Override
         public boolean authorizeWithoutLogging(
-            ConnectionIdentity identity,
+            KafkaConnectionIdentity identity,
             KafkaAclOperation operation,
             ResourceType type,
             String name) {
@@ -37,7 +37,7 @@ public interface Authorizer {
 
         @Override
         public boolean authorizeByResourceType(
-            ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type) {
+            KafkaConnectionIdentity identity, KafkaAclOperation operation, ResourceType type) {
           return true;
         }
       };
@@ -50,7 +50,7 @@ public interface Authorizer {
    * API.
    */
   boolean authorize(
-      ConnectionIdentity identity,
+      KafkaConnectionIdentity identity,
       ApiKey api,
       KafkaAclOperation operation,
       ResourceType type,
@@ -61,9 +61,12 @@ public interface Authorizer {
    * listings.
    */
   boolean authorizeWithoutLogging(
-      ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type, String name);
+      KafkaConnectionIdentity identity,
+      KafkaAclOperation operation,
+      ResourceType type,
+      String name);
 
   /** Returns whether the client may perform the operation on at least one resource of the type. */
   boolean authorizeByResourceType(
-      ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type);
+      KafkaConnectionIdentity identity, KafkaAclOperation operation, ResourceType type);
 }

@@ -9,10 +9,11 @@ public final class ClientConnectionCounts {
   /** Bounds the map, because clients choose their own software names. */
   private static final int MAX_KEYS = 1_000;
 
-  private static final ClientSoftware OTHERS = new ClientSoftware("others", "~");
+  private static final ClientSoftwareNameAndVersion OTHERS =
+      new ClientSoftwareNameAndVersion("others", "~");
 
   /** The listener and client software that a connection is counted under. */
-  public record CountKey(String listener, ClientSoftware software) {}
+  public record CountKey(String listener, ClientSoftwareNameAndVersion software) {}
 
   private final Map<CountKey, Integer> connections = new ConcurrentHashMap<>();
 
@@ -21,7 +22,7 @@ public final class ClientConnectionCounts {
    *
    * @return the key to pass to {@link #decrement}
    */
-  public CountKey increment(String listener, ClientSoftware software) {
+  public CountKey increment(String listener, ClientSoftwareNameAndVersion software) {
     CountKey key = new CountKey(listener, software);
     if (connections.size() >= MAX_KEYS && !connections.containsKey(key)) {
       key = new CountKey(listener, OTHERS);

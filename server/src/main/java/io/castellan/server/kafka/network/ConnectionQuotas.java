@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.network;
 
 import io.castellan.server.lane.Clock;
-import io.castellan.server.net.AcceptGate;
+import io.castellan.server.net.ConnectionAcceptThrottle;
 import io.castellan.server.net.FileDescriptorBudget.Priority;
 import io.netty.channel.Channel;
 import java.net.InetAddress;
@@ -89,14 +89,14 @@ public final class ConnectionQuotas {
    *
    * @param resumeAccepting makes the listener accept again; called from any thread
    */
-  public AcceptGate newListenerGate(String listener, Runnable resumeAccepting) {
+  public ConnectionAcceptThrottle newListenerGate(String listener, Runnable resumeAccepting) {
     ListenerGate gate = new ListenerGate(listener, resumeAccepting);
     gates.add(gate);
     return gate;
   }
 
   /** Removes the gate of a listener that stopped accepting. Its open connections still count. */
-  public void remove(AcceptGate gate) {
+  public void remove(ConnectionAcceptThrottle gate) {
     gates.remove(gate);
   }
 
@@ -148,7 +148,7 @@ public final class ConnectionQuotas {
     return Math.max(0, consumedUntil - nowMicros + 999) / 1000;
   }
 
-  private final class ListenerGate implements AcceptGate {
+  private final class ListenerGate implements ConnectionAcceptThrottle {
     private final String listener;
     private final Runnable resumeAccepting;
     private final AtomicInteger count = new AtomicInteger();

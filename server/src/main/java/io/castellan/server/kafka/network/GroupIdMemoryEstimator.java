@@ -20,7 +20,7 @@ final class GroupIdMemoryEstimator {
   /** Below this number of entries, even the longest group ID is harmless. */
   private static final int MIN_ENTRIES = 64;
 
-  /** The group ID length that {@link RequestLimits#BYTES_PER_ENTRY} already covers. */
+  /** The group ID length that {@link KafkaRequestResourceLimits#BYTES_PER_ENTRY} already covers. */
   private static final int TYPICAL_ID_LENGTH = 64;
 
   private GroupIdMemoryEstimator() {}

@@ -18,7 +18,7 @@ final class InterBrokerApiAuthorization {
    * body.
    */
   static @Nullable String denialReason(
-      Authorizer authorizer, ConnectionIdentity identity, ApiKey api) {
+      Authorizer authorizer, KafkaConnectionIdentity identity, ApiKey api) {
     return !isInterBrokerApi(api)
             || authorizer.authorize(
                 identity,

@@ -9,8 +9,8 @@ import io.castellan.kafka.protocol.schema.Codec;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.kafka.quota.ClientQuotaType;
+import io.castellan.server.net.InboundBackpressureHandler;
 import io.castellan.server.net.InputShutdownEvent;
-import io.castellan.server.net.RequestGate;
 import io.castellan.server.net.ResponseQueue;
 import io.castellan.server.net.ResponseSlot;
 import io.netty.buffer.ByteBuf;
@@ -72,34 +72,34 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
   private static final Logger log = LoggerFactory.getLogger(KafkaConnection.class);
 
-  private final ApiHandlerRegistry handlers;
+  private final KafkaApiHandlerRegistry handlers;
   private final Codecs codecs;
-  private final ConnectionAuthenticator authenticator;
+  private final KafkaConnectionAuthenticator authenticator;
   private final ResponseQueue replies;
   private final ListenerContext listenerContext;
-  private final ProduceRequestBudget budget;
+  private final QueuedProduceRequestLimiter budget;
   private final ConnectionCloseHooks closeHooks = new ConnectionCloseHooks();
   private final LaneTaskBatcher taskBatcher = new LaneTaskBatcher();
   private final StartupGate startupGate;
-  private final HalfClosedRebalanceTimeouts rebalanceTimeouts;
+  private final HalfClosedConnectionRebalanceTimer rebalanceTimeouts;
   private boolean inputDrained;
 
   /** Null once the broker serves clients. */
-  private @Nullable StartupRequestQueue startupQueue;
+  private @Nullable BrokerStartupRequestQueue startupQueue;
 
   private @Nullable String lastClientId;
   private boolean closing;
-  private final RequestTimeMeter requestTimeMeter;
-  private final ReadPauseCounter pauses;
+  private final RequestQuotaTimeMeter requestTimeMeter;
+  private final SocketReadPauseCounter pauses;
   private boolean waitingForBudget;
   private boolean sentOtherRequest;
   private ClientConnectionCounts.@Nullable CountKey countKey;
 
   KafkaConnection(
-      ApiHandlerRegistry handlers,
+      KafkaApiHandlerRegistry handlers,
       Codecs codecs,
-      ConnectionAuthenticator authenticator,
-      RequestGate gate,
+      KafkaConnectionAuthenticator authenticator,
+      InboundBackpressureHandler gate,
       Executor eventLoop,
       ListenerContext listenerContext) {
     this.handlers = handlers;
@@ -113,13 +113,13 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             KafkaConnection::memoryBytes,
             frame -> ((OutboundFrame) frame).release(),
             eventLoop);
-    this.rebalanceTimeouts = new HalfClosedRebalanceTimeouts(codecs);
+    this.rebalanceTimeouts = new HalfClosedConnectionRebalanceTimer(codecs);
     this.listenerContext = listenerContext;
     this.budget = listenerContext.budget();
     this.startupGate = listenerContext.startupGate();
-    this.requestTimeMeter = new RequestTimeMeter(listenerContext.quotas());
-    this.pauses = new ReadPauseCounter(replies);
-    this.startupQueue = startupGate.isOpen() ? null : new StartupRequestQueue();
+    this.requestTimeMeter = new RequestQuotaTimeMeter(listenerContext.quotas());
+    this.pauses = new SocketReadPauseCounter(replies);
+    this.startupQueue = startupGate.isOpen() ? null : new BrokerStartupRequestQueue();
   }
 
   /**
@@ -142,7 +142,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       onRawToken(ctx, frame);
       return;
     }
-    StartupRequestQueue queue = startupQueue;
+    BrokerStartupRequestQueue queue = startupQueue;
     if (queue != null && !queue.canBypass(frame)) {
       if (queue.enqueue(frame)) {
         pauses.pause();
@@ -178,7 +178,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       closeWithReason(rejectionReason);
       return;
     }
-    ApiHandlerRegistry.ServedApi served = handlers.find(header.apiKey());
+    KafkaApiHandlerRegistry.ServedApi served = handlers.find(header.apiKey());
     if (served != null && served.serves(header.apiVersion())) {
       served.counts().increment(header.apiVersion());
       dispatch(ctx, served.route(), served.latencies(), header, frame);
@@ -201,7 +201,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void processStartupQueue(ChannelHandlerContext ctx, StartupRequestQueue queue) {
+  private void processStartupQueue(ChannelHandlerContext ctx, BrokerStartupRequestQueue queue) {
     startupQueue = null;
     pauses.resume();
     ByteBuf frame;
@@ -216,8 +216,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
   private <Q extends Record, R extends Record> void dispatch(
       ChannelHandlerContext ctx,
-      ApiRoute<Q, R> route,
-      RequestLatencies latencies,
+      KafkaApiHandlerBinding<Q, R> route,
+      KafkaApiLatencyStats latencies,
       RequestHeader header,
       ByteBuf frame) {
     int requestBytes = frame.readableBytes();
@@ -239,10 +239,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     Q request;
     try {
       request = context.decode(codecs.of(route.requestType(), header.apiVersion()));
-    } catch (RequestRejectedException e) {
+    } catch (RequestLimitExceededException e) {
       context.releaseFrame();
       closing |=
-          RequestRejector.reject(
+          OverLimitKafkaRequestRejector.reject(
               context,
               e,
               codecs.of(route.responseType(), header.apiVersion()),
@@ -262,8 +262,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     Codec<R> codec = codecs.of(route.responseType(), header.apiVersion());
     ResponseSlot reply = replies.next(context.weightBytes(), isProduce ? 1 : NON_PRODUCE_WEIGHT);
     rebalanceTimeouts.onRequest(ctx.channel(), header, request, reply);
-    ConnectionResponder<R> responder =
-        new ConnectionResponder<>(
+    KafkaConnectionResponder<R> responder =
+        new KafkaConnectionResponder<>(
             context,
             codec,
             ctx.alloc(),
@@ -305,7 +305,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private void trackClient(ChannelHandlerContext ctx, RequestHeader header, Record request) {
     ApiKey api = header.apiKey();
     if (countKey == null || api == ApiKey.API_VERSIONS) {
-      ClientSoftware software = ClientSoftware.of(header, request);
+      ClientSoftwareNameAndVersion software = ClientSoftwareNameAndVersion.of(header, request);
       if (countKey == null || !countKey.software().equals(software)) {
         untrackClient();
         countKey = listenerContext.clients().increment(identity().listenerName(), software);
@@ -324,7 +324,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private ConnectionIdentity identity() {
+  private KafkaConnectionIdentity identity() {
     return authenticator.identity();
   }
 
@@ -383,7 +383,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
    * the client can retry (KIP-511).
    */
   private void sendUnsupportedApiVersions(
-      ChannelHandlerContext ctx, RequestHeader header, ApiHandlerRegistry.ServedApi served) {
+      ChannelHandlerContext ctx, RequestHeader header, KafkaApiHandlerRegistry.ServedApi served) {
     ApiVersions.Response response =
         new ApiVersions.Response(
             ErrorCode.UNSUPPORTED_VERSION.code(),

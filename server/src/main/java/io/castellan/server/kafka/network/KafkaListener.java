@@ -5,11 +5,11 @@ import io.castellan.kafka.protocol.net.KafkaFrameEncoder;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.net.AcceptGate;
-import io.castellan.server.net.Listener;
-import io.castellan.server.net.NetworkTransport;
-import io.castellan.server.net.RequestFraming;
-import io.castellan.server.net.RequestGate;
+import io.castellan.server.net.ConnectionAcceptThrottle;
+import io.castellan.server.net.InboundBackpressureHandler;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.net.RequestBoundaryFinder;
+import io.castellan.server.net.ServerSocketListener;
 import io.castellan.server.net.TcpCorkHandler;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -39,7 +39,7 @@ public final class KafkaListener implements AutoCloseable {
   public record Config(
       String name,
       InetSocketAddress address,
-      Listener.SocketOptions socket,
+      ServerSocketListener.SocketOptions socket,
       int maxRequestBytes,
       long maxIdleMs,
       Supplier<ListenerAuthConfig> authConfig) {}
@@ -47,13 +47,16 @@ public final class KafkaListener implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(KafkaListener.class);
 
   private final Config config;
-  private final Listener listener;
+  private final ServerSocketListener listener;
   private final ConnectionQuotas limits;
-  private final AcceptGate acceptGate;
+  private final ConnectionAcceptThrottle acceptGate;
   private final AtomicBoolean accepting = new AtomicBoolean();
 
   private KafkaListener(
-      Config config, Listener listener, ConnectionQuotas limits, AcceptGate acceptGate) {
+      Config config,
+      ServerSocketListener listener,
+      ConnectionQuotas limits,
+      ConnectionAcceptThrottle acceptGate) {
     this.config = config;
     this.listener = listener;
     this.limits = limits;
@@ -67,18 +70,18 @@ public final class KafkaListener implements AutoCloseable {
    */
   public static KafkaListener bind(
       Config config,
-      NetworkTransport transport,
-      ApiHandlerRegistry handlers,
+      NettyTransport transport,
+      KafkaApiHandlerRegistry handlers,
       Codecs codecs,
       ListenerContext listenerContext)
       throws IOException {
-    AtomicReference<@Nullable Listener> bound = new AtomicReference<>();
+    AtomicReference<@Nullable ServerSocketListener> bound = new AtomicReference<>();
     ConnectionQuotas limits = listenerContext.limits();
-    AcceptGate acceptGate =
+    ConnectionAcceptThrottle acceptGate =
         limits.newListenerGate(config.name(), () -> resumeAccepting(bound.get()));
     try {
-      Listener listener =
-          Listener.bindPaused(
+      ServerSocketListener listener =
+          ServerSocketListener.bindPaused(
               transport,
               config.address(),
               config.socket(),
@@ -97,7 +100,7 @@ public final class KafkaListener implements AutoCloseable {
     }
   }
 
-  private static void resumeAccepting(@Nullable Listener listener) {
+  private static void resumeAccepting(@Nullable ServerSocketListener listener) {
     if (listener != null) {
       listener.accept();
     }
@@ -106,7 +109,7 @@ public final class KafkaListener implements AutoCloseable {
   private static void initConnection(
       Channel channel,
       Config config,
-      ApiHandlerRegistry handlers,
+      KafkaApiHandlerRegistry handlers,
       Codecs codecs,
       ListenerContext listenerContext) {
     ConnectionQuotas limits = listenerContext.limits();
@@ -135,17 +138,18 @@ public final class KafkaListener implements AutoCloseable {
     if (config.maxIdleMs() > 0) {
       channel.pipeline().addLast(new IdleConnectionTimer(config.maxIdleMs()));
     }
-    ConnectionIdentity identity =
-        new ConnectionIdentity(config.name(), remote, Principal.ANONYMOUS);
+    KafkaConnectionIdentity identity =
+        new KafkaConnectionIdentity(config.name(), remote, Principal.ANONYMOUS);
     ListenerAuthConfig authConfig = config.authConfig().get();
-    ConnectionAuthenticator authenticator =
-        new ConnectionAuthenticator(identity, authConfig.sasl(), Clock.SYSTEM);
+    KafkaConnectionAuthenticator authenticator =
+        new KafkaConnectionAuthenticator(identity, authConfig.sasl(), Clock.SYSTEM);
     if (authConfig.tls() != null) {
       authConfig.tls().prepare(channel, authConfig.handshakeListener(authenticator));
     } else {
       TcpCorkHandler.install(channel);
     }
-    RequestGate gate = new RequestGate(channel, RequestFraming.lengthPrefixed(1));
+    InboundBackpressureHandler gate =
+        new InboundBackpressureHandler(channel, RequestBoundaryFinder.lengthPrefixed(1));
     gate.install(authConfig.tls() != null);
     channel
         .pipeline()

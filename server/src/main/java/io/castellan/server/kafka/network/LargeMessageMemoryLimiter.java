@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.network;
 
-import io.castellan.kafka.protocol.schema.LimitExceededException;
+import io.castellan.kafka.protocol.schema.MessageLimitExceededException;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -29,13 +29,15 @@ final class LargeMessageMemoryLimiter {
    * Counts a decoded request until {@link #releaseRequest}. A request is always admitted if no
    * other is counted.
    *
-   * @throws RequestRejectedException if other requests already hold too much memory
+   * @throws RequestLimitExceededException if other requests already hold too much memory
    */
-  void reserveRequest(long bytes, RequestLimits limits) throws RequestRejectedException {
+  void reserveRequest(long bytes, KafkaRequestResourceLimits limits)
+      throws RequestLimitExceededException {
     long before = requestBytes.getAndAdd(bytes);
     if (before > 0 && before + bytes > limits.maxHeldBytes()) {
       releaseRequest(bytes);
-      throw new RequestRejectedException(limits.memoryExhaustedMessage("requests in flight"), true);
+      throw new RequestLimitExceededException(
+          limits.memoryExhaustedMessage("requests in flight"), true);
     }
   }
 
@@ -47,12 +49,13 @@ final class LargeMessageMemoryLimiter {
    * Encodes a large response, which counts until its buffer is released.
    *
    * @param encoder applies the given size limit, or the lower one for repeated results
-   * @throws RequestRejectedException if the response is too large, or other responses already hold
-   *     too much memory
+   * @throws RequestLimitExceededException if the response is too large, or other responses already
+   *     hold too much memory
    */
   OutboundFrame encode(
-      BiFunction<ByteBufAllocator, Integer, OutboundFrame> encoder, RequestLimits limits)
-      throws RequestRejectedException {
+      BiFunction<ByteBufAllocator, Integer, OutboundFrame> encoder,
+      KafkaRequestResourceLimits limits)
+      throws RequestLimitExceededException {
     long held = responseBuffers.metric().usedDirectMemory();
     int maxBytes =
         held == 0
@@ -60,13 +63,14 @@ final class LargeMessageMemoryLimiter {
             : (int) Math.max(0, Math.min(limits.maxResponseBytes(), limits.maxHeldBytes() - held));
     try {
       return encoder.apply(responseBuffers, maxBytes);
-    } catch (LimitExceededException e) {
+    } catch (MessageLimitExceededException e) {
       if (e.max() < maxBytes) {
-        throw new RequestRejectedException(RequestLimits.tooManyRepeatsMessage(e.max()), false);
+        throw new RequestLimitExceededException(
+            KafkaRequestResourceLimits.tooManyRepeatsMessage(e.max()), false);
       }
       throw maxBytes == limits.maxResponseBytes()
-          ? new RequestRejectedException(limits.responseTooLargeMessage(), false)
-          : new RequestRejectedException(
+          ? new RequestLimitExceededException(limits.responseTooLargeMessage(), false)
+          : new RequestLimitExceededException(
               limits.memoryExhaustedMessage("responses that clients have not read"), true);
     }
   }

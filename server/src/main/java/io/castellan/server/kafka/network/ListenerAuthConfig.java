@@ -2,8 +2,8 @@ package io.castellan.server.kafka.network;
 
 import io.castellan.server.auth.Principal;
 import io.castellan.server.auth.SslPrincipalMapper;
+import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsHandshakeListener;
-import io.castellan.server.tls.TlsPort;
 import java.security.cert.X509Certificate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -17,7 +17,9 @@ import org.slf4j.LoggerFactory;
  * @param sasl null if the listener does not use SASL
  */
 public record ListenerAuthConfig(
-    @Nullable TlsPort tls, SslPrincipalMapper principalMapper, @Nullable ListenerSaslConfig sasl) {
+    @Nullable ListenerTlsMode tls,
+    SslPrincipalMapper principalMapper,
+    @Nullable ListenerSaslConfig sasl) {
   private static final Logger log = LoggerFactory.getLogger(ListenerAuthConfig.class);
 
   /** Plaintext without authentication. */
@@ -25,12 +27,12 @@ public record ListenerAuthConfig(
       new ListenerAuthConfig(null, SslPrincipalMapper.parse("DEFAULT"), null);
 
   /** Returns a copy with a different TLS config. */
-  public ListenerAuthConfig withTls(TlsPort other) {
+  public ListenerAuthConfig withTls(ListenerTlsMode other) {
     return new ListenerAuthConfig(other, principalMapper, sasl);
   }
 
   /** Returns a TLS handshake callback that sets the principal from the client's certificate. */
-  TlsHandshakeListener handshakeListener(ConnectionAuthenticator authenticator) {
+  TlsHandshakeListener handshakeListener(KafkaConnectionAuthenticator authenticator) {
     return new TlsHandshakeListener() {
       @Override
       public void onSuccess(@Nullable X509Certificate certificate) {

@@ -15,7 +15,7 @@ import io.castellan.server.kafka.quota.ClientQuotaManager;
  */
 public record ListenerContext(
     ConnectionQuotas limits,
-    ProduceRequestBudget budget,
+    QueuedProduceRequestLimiter budget,
     UnfinishedFrames partialFrames,
     ClientConnectionCounts clients,
     AdvertisedListenerChecker advertisedChecker,
@@ -25,12 +25,14 @@ public record ListenerContext(
   /** Returns a context without limits. */
   public static ListenerContext unlimited() {
     return of(
-        ConnectionQuotas.none(), ProduceRequestBudget.unbounded(), UnfinishedFrames.unbounded());
+        ConnectionQuotas.none(),
+        QueuedProduceRequestLimiter.unbounded(),
+        UnfinishedFrames.unbounded());
   }
 
   /** Returns a context with these limits and no ACLs or client quotas. */
   public static ListenerContext of(
-      ConnectionQuotas limits, ProduceRequestBudget budget, UnfinishedFrames partialFrames) {
+      ConnectionQuotas limits, QueuedProduceRequestLimiter budget, UnfinishedFrames partialFrames) {
     return new ListenerContext(
         limits,
         budget,

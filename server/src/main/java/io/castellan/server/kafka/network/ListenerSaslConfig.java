@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.network;
 
-import io.castellan.server.auth.SaslMechanism;
 import io.castellan.server.auth.SaslServerExchange;
+import io.castellan.server.auth.SaslServerMechanism;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -16,27 +16,27 @@ import org.jspecify.annotations.Nullable;
  * @param maxTokenBytes the maximum size of a SASL message
  */
 public record ListenerSaslConfig(
-    List<SaslMechanism> mechanisms,
+    List<SaslServerMechanism> mechanisms,
     Map<String, Long> maxSessionMs,
     int failureDelayMs,
     int maxTokenBytes) {
 
   public List<String> mechanismNames() {
-    return mechanisms.stream().map(SaslMechanism::name).toList();
+    return mechanisms.stream().map(SaslServerMechanism::name).toList();
   }
 
   /**
    * Returns the session lifetime for a completed exchange, or {@code Long.MAX_VALUE} if it does not
    * expire.
    */
-  long sessionLifetimeMs(SaslMechanism mechanism, SaslServerExchange exchange) {
+  long sessionLifetimeMs(SaslServerMechanism mechanism, SaslServerExchange exchange) {
     long maxMs = maxSessionMs.getOrDefault(mechanism.name(), 0L);
     return maxMs > 0 ? Math.min(maxMs, exchange.lifetimeMs()) : exchange.lifetimeMs();
   }
 
   /** Returns the mechanism with this name, or null. */
-  @Nullable SaslMechanism find(String name) {
-    for (SaslMechanism mechanism : mechanisms) {
+  @Nullable SaslServerMechanism find(String name) {
+    for (SaslServerMechanism mechanism : mechanisms) {
       if (mechanism.name().equals(name)) {
         return mechanism;
       }

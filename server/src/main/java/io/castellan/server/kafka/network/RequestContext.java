@@ -3,7 +3,7 @@ package io.castellan.server.kafka.network;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.RequestHeader;
 import io.castellan.kafka.protocol.schema.Codec;
-import io.castellan.kafka.protocol.schema.LimitExceededException;
+import io.castellan.kafka.protocol.schema.MessageLimitExceededException;
 import io.castellan.kafka.protocol.schema.WireReader;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RequestContext {
   private final RequestHeader header;
-  private final ConnectionIdentity connection;
-  private final ConnectionAuthenticator authenticator;
+  private final KafkaConnectionIdentity connection;
+  private final KafkaConnectionAuthenticator authenticator;
   private final Authorizer authorizer;
   private final ClientQuotaManager quotas;
   private final EventLoop eventLoop;
@@ -33,7 +33,7 @@ public final class RequestContext {
   private final LaneTaskBatcher taskBatcher;
   private final ByteBuf frame;
   private final int frameBytes;
-  private final @Nullable ProduceRequestBudget budget;
+  private final @Nullable QueuedProduceRequestLimiter budget;
   private final AtomicBoolean frameReleased = new AtomicBoolean();
   private volatile int throttleMs;
 
@@ -47,7 +47,7 @@ public final class RequestContext {
   private volatile ClientQuotaType throttledBy = ClientQuotaType.REQUEST_PERCENTAGE;
 
   private volatile boolean exempt;
-  private ClientSoftware software = ClientSoftware.UNKNOWN;
+  private ClientSoftwareNameAndVersion software = ClientSoftwareNameAndVersion.UNKNOWN;
 
   /**
    * Creates the context of a request that was read from a connection.
@@ -57,13 +57,13 @@ public final class RequestContext {
    */
   public RequestContext(
       RequestHeader header,
-      ConnectionAuthenticator authenticator,
+      KafkaConnectionAuthenticator authenticator,
       ListenerContext listenerContext,
       EventLoop eventLoop,
       ConnectionCloseHooks closeHooks,
       LaneTaskBatcher taskBatcher,
       ByteBuf frame,
-      @Nullable ProduceRequestBudget budget) {
+      @Nullable QueuedProduceRequestLimiter budget) {
     this.header = header;
     this.connection = authenticator.identity();
     this.authenticator = authenticator;
@@ -79,10 +79,10 @@ public final class RequestContext {
 
   /** Creates a context for a request that did not arrive in a frame. */
   public static RequestContext withoutFrame(
-      RequestHeader header, ConnectionIdentity connection, EventLoop eventLoop) {
+      RequestHeader header, KafkaConnectionIdentity connection, EventLoop eventLoop) {
     return new RequestContext(
         header,
-        new ConnectionAuthenticator(connection, null, Clock.SYSTEM),
+        new KafkaConnectionAuthenticator(connection, null, Clock.SYSTEM),
         ListenerContext.unlimited(),
         eventLoop,
         new ConnectionCloseHooks(),
@@ -92,25 +92,27 @@ public final class RequestContext {
   }
 
   /**
-   * Decodes the frame within the {@link RequestLimits}. Called once, on the event loop.
+   * Decodes the frame within the {@link KafkaRequestResourceLimits}. Called once, on the event
+   * loop.
    *
-   * @throws RequestRejectedException if the request exceeds a limit
+   * @throws RequestLimitExceededException if the request exceeds a limit
    */
-  <Q extends Record> Q decode(Codec<Q> codec) throws RequestRejectedException {
-    RequestLimits limits = RequestLimits.get();
+  <Q extends Record> Q decode(Codec<Q> codec) throws RequestLimitExceededException {
+    KafkaRequestResourceLimits limits = KafkaRequestResourceLimits.get();
     WireReader reader = new WireReader(frame, limits.forApi(api()));
     Q request;
     try {
       request = codec.read(reader);
-    } catch (LimitExceededException e) {
-      throw new RequestRejectedException(RequestLimits.describe(e), false);
+    } catch (MessageLimitExceededException e) {
+      throw new RequestLimitExceededException(KafkaRequestResourceLimits.describe(e), false);
     }
     long fieldBytes =
         reader.copiedBytes() + GroupIdMemoryEstimator.extraBytes(request, reader.entries());
     if (fieldBytes > limits.forApi(api()).maxCopiedBytes()) {
-      throw new RequestRejectedException(limits.repeatedGroupIdMessage(), false);
+      throw new RequestLimitExceededException(limits.repeatedGroupIdMessage(), false);
     }
-    decodedBytes = (long) reader.entries() * RequestLimits.BYTES_PER_ENTRY + fieldBytes;
+    decodedBytes =
+        (long) reader.entries() * KafkaRequestResourceLimits.BYTES_PER_ENTRY + fieldBytes;
     if (decodedBytes > LargeMessageMemoryLimiter.THRESHOLD_BYTES
         && isRetainedUntilResponse(api())) {
       LargeMessageMemoryLimiter.INSTANCE.reserveRequest(decodedBytes, limits);
@@ -124,7 +126,7 @@ public final class RequestContext {
    * only its distinct, existing partitions.
    */
   private static boolean isRetainedUntilResponse(ApiKey api) {
-    return api != ApiKey.FETCH && !RequestLimits.isControlPlane(api);
+    return api != ApiKey.FETCH && !KafkaRequestResourceLimits.isControlPlane(api);
   }
 
   /**
@@ -167,7 +169,7 @@ public final class RequestContext {
     return clientId == null ? "" : clientId;
   }
 
-  public ConnectionIdentity connection() {
+  public KafkaConnectionIdentity connection() {
     return connection;
   }
 
@@ -245,11 +247,11 @@ public final class RequestContext {
   }
 
   /** Returns the client software, if known. Must be called on the event loop. */
-  public ClientSoftware software() {
+  public ClientSoftwareNameAndVersion software() {
     return software;
   }
 
-  void setSoftware(ClientSoftware clientSoftware) {
+  void setSoftware(ClientSoftwareNameAndVersion clientSoftware) {
     software = clientSoftware;
   }
 
@@ -295,7 +297,7 @@ public final class RequestContext {
   }
 
   /** Returns the connection's current authentication state. Use it only on the event loop. */
-  public ConnectionAuthenticator authenticator() {
+  public KafkaConnectionAuthenticator authenticator() {
     return authenticator;
   }
 

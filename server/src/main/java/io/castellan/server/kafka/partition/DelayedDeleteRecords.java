@@ -2,7 +2,7 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.lane.Timer;
+import io.castellan.server.lane.ScheduledTaskHandle;
 import io.castellan.server.storage.StorageException;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,7 +79,7 @@ final class DelayedDeleteRecords {
     } else {
       PendingRequest request = new PendingRequest(targetOffset, callback);
       pending.add(request);
-      Timer unused = partition.lane().schedule(timeoutMs, () -> expire(request));
+      ScheduledTaskHandle unused = partition.lane().schedule(timeoutMs, () -> expire(request));
     }
   }
 

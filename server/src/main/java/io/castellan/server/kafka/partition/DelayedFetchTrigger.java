@@ -26,8 +26,8 @@ public final class DelayedFetchTrigger {
    * The state of one partition before the fetch read it.
    *
    * @param partition the partition to watch
-   * @param readableBytes {@link DelayedFetchSource#readableBytes} before the read, or {@link
-   *     DelayedFetchSource#appendedBytes} for a follower
+   * @param readableBytes {@link DelayedFetchPartitionView#readableBytes} before the read, or {@link
+   *     DelayedFetchPartitionView#appendedBytes} for a follower
    * @param follower whether the reader may read up to the log end offset
    * @param lastStableOffset the last stable offset before the read for a read_committed consumer,
    *     otherwise -1
@@ -35,7 +35,7 @@ public final class DelayedFetchTrigger {
    *     high watermark, which a small marker can make readable
    */
   public record Watch(
-      DelayedFetchSource partition,
+      DelayedFetchPartitionView partition,
       long readableBytes,
       boolean follower,
       long lastStableOffset,

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.Timer;
+import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -24,7 +24,7 @@ final class DelayedProduceQueue {
 
   private final Lane lane;
   private final ArrayDeque<Entry> waiting = new ArrayDeque<>();
-  private @Nullable Timer timeoutTimer;
+  private @Nullable ScheduledTaskHandle timeoutTimer;
   private long timerDeadlineMs = Long.MAX_VALUE;
 
   DelayedProduceQueue(Lane lane) {

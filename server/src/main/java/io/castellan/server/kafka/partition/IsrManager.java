@@ -3,9 +3,9 @@ package io.castellan.server.kafka.partition;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.replication.core.InitialLeaderPartitionState;
+import io.castellan.server.kafka.replication.core.IsrAndHighWatermarkTracker;
 import io.castellan.server.kafka.replication.core.IsrChange;
-import io.castellan.server.kafka.replication.core.LeaderEpochState;
-import io.castellan.server.kafka.replication.core.ReplicaTracker;
 import io.castellan.server.lane.Lane;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the ISR of a replicated partition on its leader. {@link ReplicaTracker} decides which
- * changes to propose; this class submits them and retries until they are committed or the
- * controller sends new state. Owned by the partition's lane.
+ * Manages the ISR of a replicated partition on its leader. {@link IsrAndHighWatermarkTracker}
+ * decides which changes to propose; this class submits them and retries until they are committed or
+ * the controller sends new state. Owned by the partition's lane.
  */
 final class IsrManager {
   private static final Logger log = LoggerFactory.getLogger(IsrManager.class);
@@ -27,8 +27,8 @@ final class IsrManager {
   private final TopicPartition topicPartition;
   private final int brokerId;
   private final Lane lane;
-  private final ReplicationContext context;
-  private final ReplicaTracker tracker;
+  private final PartitionReplicationContext context;
+  private final IsrAndHighWatermarkTracker tracker;
   private final Runnable onIsrUpdate;
   private Uuid topicId = Uuid.ZERO;
   private long expandBackoffUntilMs = Long.MIN_VALUE;
@@ -42,13 +42,14 @@ final class IsrManager {
       TopicPartition topicPartition,
       int brokerId,
       Lane lane,
-      ReplicationContext context,
+      PartitionReplicationContext context,
       Runnable onIsrUpdate) {
     this.topicPartition = topicPartition;
     this.brokerId = brokerId;
     this.lane = lane;
     this.context = context;
-    this.tracker = new ReplicaTracker(brokerId, context.maxLagMs(), context.isrEligibility());
+    this.tracker =
+        new IsrAndHighWatermarkTracker(brokerId, context.maxLagMs(), context.isrEligibility());
     this.onIsrUpdate = onIsrUpdate;
   }
 
@@ -56,7 +57,7 @@ final class IsrManager {
     topicId = partitionState.topicId();
     expandBackoffUntilMs = Long.MIN_VALUE;
     tracker.becomeLeader(
-        new LeaderEpochState(
+        new InitialLeaderPartitionState(
             partitionState.leaderEpoch(),
             partitionState.partitionEpoch(),
             partitionState.isr(),
@@ -79,19 +80,19 @@ final class IsrManager {
     return tracker.partitionEpoch();
   }
 
-  /** Returns the new high watermark; see {@link ReplicaTracker#highWatermark}. */
+  /** Returns the new high watermark; see {@link IsrAndHighWatermarkTracker#highWatermark}. */
   long highWatermark(long current, long logEndOffset, int minInsyncReplicas) {
     return tracker.highWatermark(current, logEndOffset, minInsyncReplicas, nowMs());
   }
 
-  /** Returns the low watermark; see {@link ReplicaTracker#lowWatermark}. */
+  /** Returns the low watermark; see {@link IsrAndHighWatermarkTracker#lowWatermark}. */
   long lowWatermark(long logStartOffset) {
     return tracker.lowWatermark(logStartOffset);
   }
 
   /**
    * Returns the highest log start offset in the ISR; see {@link
-   * ReplicaTracker#maxIsrLogStartOffset}.
+   * IsrAndHighWatermarkTracker#maxIsrLogStartOffset}.
    */
   long maxIsrLogStartOffset(long logStartOffset) {
     return tracker.maxIsrLogStartOffset(logStartOffset);

@@ -118,7 +118,7 @@ public final class LogDirectories implements AutoCloseable {
         missing.size(),
         missing.entrySet().stream().limit(10).toList());
     try {
-      LostLogGuard.recordPossiblyLost(directory, missing.keySet());
+      MissingReplicaLogGuard.recordPossiblyLost(directory, missing.keySet());
       directory.markPossibleDataLoss();
     } catch (StorageException e) {
       log.warn(
@@ -244,7 +244,7 @@ public final class LogDirectories implements AutoCloseable {
     for (LogDirectory directory : online()) {
       MetaProperties meta = directory.meta();
       if (isNew(directory) && !assigned.isEmpty()) {
-        LostLogGuard.recordPossiblyLost(directory, assigned);
+        MissingReplicaLogGuard.recordPossiblyLost(directory, assigned);
         // persisted, because the directory no longer looks new at the next startup
         directory.markPossibleDataLoss();
         possibleDataLoss = true;

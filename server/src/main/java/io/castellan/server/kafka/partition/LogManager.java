@@ -2,7 +2,7 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.CheckpointOffsets;
+import io.castellan.server.kafka.log.LogCheckpointOffsets;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
@@ -42,10 +42,10 @@ public final class LogManager implements AutoCloseable {
   private final LaneGroup lanes;
   private final Clock clock;
   private final Executor diskExecutor;
-  private final CheckpointWriter checkpoints;
+  private final LogDirCheckpointWriter checkpoints;
   private final Map<Lane, StorageLane> storageLanes = new HashMap<>();
   private final Map<LogDirectory, DiskSpaceMonitor> diskSpaceMonitors = new ConcurrentHashMap<>();
-  private final DeletedLogTracker deletedLogs = new DeletedLogTracker();
+  private final StaleLogCheckpointTracker deletedLogs = new StaleLogCheckpointTracker();
   private final Set<LogDirectory> uncleanDirectories = ConcurrentHashMap.newKeySet();
 
   /**
@@ -63,7 +63,7 @@ public final class LogManager implements AutoCloseable {
     this.lanes = lanes;
     this.clock = checkpointLane.clock();
     this.diskExecutor = diskExecutor;
-    this.checkpoints = new CheckpointWriter(this, checkpointLane);
+    this.checkpoints = new LogDirCheckpointWriter(this, checkpointLane);
     int maxOpenSegments = OpenSegmentCache.defaultMaxOpenSegments() / lanes.all().size();
     for (Lane lane : lanes.all()) {
       storageLanes.put(lane, new StorageLane(lane, maxOpenSegments, checkpoints));
@@ -86,11 +86,11 @@ public final class LogManager implements AutoCloseable {
     return clock;
   }
 
-  CheckpointWriter checkpoints() {
+  LogDirCheckpointWriter checkpoints() {
     return checkpoints;
   }
 
-  DeletedLogTracker deletedLogs() {
+  StaleLogCheckpointTracker deletedLogs() {
     return deletedLogs;
   }
 
@@ -194,7 +194,7 @@ public final class LogManager implements AutoCloseable {
     }
   }
 
-  /** See {@link CheckpointWriter#refresh}. */
+  /** See {@link LogDirCheckpointWriter#refresh}. */
   public void refreshCheckpoints(
       LogDirectory directory, Runnable onWritten, @Nullable Runnable onDiskFull) {
     checkpoints.refresh(directory, onWritten, onDiskFull);
@@ -293,7 +293,7 @@ public final class LogManager implements AutoCloseable {
    */
   @Override
   public void close() {
-    Map<LogDirectory, List<CheckpointOffsets>> closed = new ConcurrentHashMap<>();
+    Map<LogDirectory, List<LogCheckpointOffsets>> closed = new ConcurrentHashMap<>();
     directories.online().forEach(directory -> closed.put(directory, new ArrayList<>()));
     CountDownLatch pending = new CountDownLatch(storageLanes.size());
     for (StorageLane owner : storageLanes.values()) {
@@ -369,7 +369,7 @@ public final class LogManager implements AutoCloseable {
     }
   }
 
-  private void checkpointAndMarkClean(LogDirectory directory, List<CheckpointOffsets> offsets) {
+  private void checkpointAndMarkClean(LogDirectory directory, List<LogCheckpointOffsets> offsets) {
     if (directories.isOffline(directory)) {
       return;
     }

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.AppendResult;
+import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
@@ -44,21 +44,21 @@ public final class Partition {
   private final int brokerId;
   private final Lane lane;
   private final LogManager logManager;
-  private final ReplicationContext context;
+  private final PartitionReplicationContext context;
   private final StorageLane storage;
-  private final StagedAppends staged = new StagedAppends();
+  private final StagedPartitionAppends staged = new StagedPartitionAppends();
   private volatile PartitionLog partitionLog;
   private volatile Path logDirectory;
   private volatile DiskSpaceMonitor diskSpace;
   private final DelayedProduceQueue delayedProduces;
-  private final DataLossHandler dataLossHandler;
+  private final ReplicaDataLossHandler dataLossHandler;
   private final DelayedFetchQueue delayedFetches = new DelayedFetchQueue();
   private final DelayedDeleteRecords delayedDeleteRecords = new DelayedDeleteRecords(this);
-  private final PartitionProxy proxy;
+  private final HostedPartitionHandle proxy;
 
   private volatile PartitionRole role = PartitionRole.UNASSIGNED;
   private volatile TopicConfig config;
-  private final TopicIdState topicIdState = new TopicIdState();
+  private final PartitionTopicIdState topicIdState = new PartitionTopicIdState();
   private volatile long readableBytes;
   private volatile long appendedBytes;
 
@@ -69,7 +69,7 @@ public final class Partition {
   private @Nullable IsrManager isrManager;
 
   /** Null unless another broker is the leader. */
-  private volatile @Nullable FollowerReplicator replicator;
+  private volatile @Nullable FollowerPartitionReplicator replicator;
 
   /** Whether the high watermark must be recomputed at the end of the lane's current drain. */
   private boolean highWatermarkUpdatePending;
@@ -97,13 +97,13 @@ public final class Partition {
       LogManager logManager,
       LogDirectory directory,
       PartitionLog partitionLog,
-      ReplicationContext context,
+      PartitionReplicationContext context,
       Runnable reportToController) {
     this.topicPartition = partitionLog.topicPartition();
     this.brokerId = brokerId;
     this.logManager = logManager;
     this.storage = logManager.owner(topicPartition);
-    this.dataLossHandler = new DataLossHandler(this, storage, brokerId, reportToController);
+    this.dataLossHandler = new ReplicaDataLossHandler(this, storage, brokerId, reportToController);
     this.lane = storage.lane();
     this.partitionLog = partitionLog;
     this.config = partitionLog.config();
@@ -111,7 +111,7 @@ public final class Partition {
     this.diskSpace = logManager.diskSpace(directory);
     this.context = context;
     this.delayedProduces = new DelayedProduceQueue(lane);
-    this.proxy = new PartitionProxy(this);
+    this.proxy = new HostedPartitionHandle(this);
   }
 
   public TopicPartition topicPartition() {
@@ -122,7 +122,7 @@ public final class Partition {
     return lane;
   }
 
-  PartitionProxy proxy() {
+  HostedPartitionHandle proxy() {
     return proxy;
   }
 
@@ -194,7 +194,7 @@ public final class Partition {
     return topicIdState.id();
   }
 
-  DataLossHandler dataLossHandler() {
+  ReplicaDataLossHandler dataLossHandler() {
     return dataLossHandler;
   }
 
@@ -216,7 +216,7 @@ public final class Partition {
     return first;
   }
 
-  TopicIdState topicIdState() {
+  PartitionTopicIdState topicIdState() {
     return topicIdState;
   }
 
@@ -237,7 +237,7 @@ public final class Partition {
    * leader. Thread-safe.
    */
   long lag() {
-    FollowerReplicator follower = replicator;
+    FollowerPartitionReplicator follower = replicator;
     return follower == null
         ? 0
         : Math.max(0, follower.leaderHighWatermark() - view().logEndOffset());
@@ -282,9 +282,10 @@ public final class Partition {
     stopLeading();
     stopFollowing();
     if (partitionState.leader() >= 0) {
-      FollowerReplicator started = new FollowerReplicator(this, storage, partitionState, context);
+      FollowerPartitionReplicator started =
+          new FollowerPartitionReplicator(this, storage, partitionState, context);
       replicator = started;
-      context.fetchers().addPartition(new FollowerPartitionProxy(this, started));
+      context.fetchers().addPartition(new ReplicaFetcherPartitionHandle(this, started));
     }
   }
 
@@ -296,7 +297,7 @@ public final class Partition {
   }
 
   private void stopFollowing() {
-    FollowerReplicator ended = replicator;
+    FollowerPartitionReplicator ended = replicator;
     if (ended != null) {
       replicator = null;
       ended.stop();
@@ -353,22 +354,23 @@ public final class Partition {
    * @param follower the replicator that the step belongs to; one from an earlier leader epoch is
    *     told to stop
    */
-  FollowerAction runFollowerStep(
-      FollowerReplicator follower, Function<FollowerReplicator, FollowerAction> step) {
+  ReplicaFetcherAction runFollowerStep(
+      FollowerPartitionReplicator follower,
+      Function<FollowerPartitionReplicator, ReplicaFetcherAction> step) {
     lane.assertOwner();
     if (replicator != follower || isOffline()) {
-      return new FollowerAction.Stop();
+      return new ReplicaFetcherAction.Stop();
     }
     if (diskSpace.isFull(lane.clock())) {
-      return new FollowerAction.BackOff();
+      return new ReplicaFetcherAction.BackOff();
     }
     long highWatermark = partitionLog.highWatermark();
-    FollowerAction next;
+    ReplicaFetcherAction next;
     try {
       next = step.apply(follower);
     } catch (StorageException e) {
       onFailure(e);
-      return e.isRetriable() ? new FollowerAction.BackOff() : new FollowerAction.Stop();
+      return e.isRetriable() ? new ReplicaFetcherAction.BackOff() : new ReplicaFetcherAction.Stop();
     }
     if (partitionLog.highWatermark() > highWatermark) {
       readableBytes = appendedBytes;
@@ -400,7 +402,7 @@ public final class Partition {
    * Validates and stages an append. {@link #commitAppends} writes and acknowledges it with the
    * others.
    */
-  void onAppend(AppendRequest append) {
+  void onAppend(PartitionAppendRequest append) {
     lane.assertOwner();
     PartitionRole current = role;
     PartitionRole.Rejection rejection =
@@ -413,7 +415,7 @@ public final class Partition {
       append.onComplete().accept(rejected(ErrorCode.KAFKA_STORAGE_ERROR, DISK_FULL_MESSAGE));
       return;
     }
-    AppendResult result;
+    LogAppendResult result;
     try {
       topicIdState.awaitPersisted();
       result =
@@ -424,7 +426,7 @@ public final class Partition {
               append.origin(),
               append.guard());
     } catch (StorageException e) {
-      List<StagedAppends.Entry> unwritten =
+      List<StagedPartitionAppends.Entry> unwritten =
           e.isRetriable() ? takeUnwrittenAppends() : staged.takeAll();
       String reason = onFailure(e);
       fail(unwritten, reason);
@@ -448,8 +450,8 @@ public final class Partition {
    * roll writes the staged appends before it can fail to create the next segment, and rejecting
    * those would cause duplicates on retry.
    */
-  private List<StagedAppends.Entry> takeUnwrittenAppends() {
-    List<StagedAppends.Entry> unwritten = staged.takeFrom(partitionLog.logEndOffset());
+  private List<StagedPartitionAppends.Entry> takeUnwrittenAppends() {
+    List<StagedPartitionAppends.Entry> unwritten = staged.takeFrom(partitionLog.logEndOffset());
     commitAppends();
     return unwritten;
   }
@@ -485,16 +487,16 @@ public final class Partition {
       return;
     }
     diskSpace.onWritten();
-    List<StagedAppends.Entry> written = staged.takeAll();
+    List<StagedPartitionAppends.Entry> written = staged.takeAll();
     long bytes = appendedBytes;
-    for (StagedAppends.Entry entry : written) {
+    for (StagedPartitionAppends.Entry entry : written) {
       if (!entry.result().duplicate()) {
         bytes += entry.append().records().readableBytes();
       }
     }
     appendedBytes = bytes;
     advanceHighWatermark();
-    for (StagedAppends.Entry entry : written) {
+    for (StagedPartitionAppends.Entry entry : written) {
       completeOrDelay(entry.append(), entry.result());
     }
   }
@@ -552,13 +554,13 @@ public final class Partition {
         });
   }
 
-  private void fail(List<StagedAppends.Entry> unwritten, String reason) {
-    AppendResult result = rejected(ErrorCode.KAFKA_STORAGE_ERROR, reason);
+  private void fail(List<StagedPartitionAppends.Entry> unwritten, String reason) {
+    LogAppendResult result = rejected(ErrorCode.KAFKA_STORAGE_ERROR, reason);
     unwritten.forEach(entry -> entry.append().onComplete().accept(result));
   }
 
-  private void completeOrDelay(AppendRequest append, AppendResult result) {
-    if (append.acks() != AppendRequest.ACKS_ALL
+  private void completeOrDelay(PartitionAppendRequest append, LogAppendResult result) {
+    if (append.acks() != PartitionAppendRequest.ACKS_ALL
         || partitionLog.highWatermark() > result.lastOffset()) {
       append.onComplete().accept(result);
       return;
@@ -580,8 +582,9 @@ public final class Partition {
                                 + error)));
   }
 
-  private AppendResult rejected(ErrorCode error, String message) {
-    return AppendResult.rejected(error, topicPartition + ": " + message, view().logStartOffset());
+  private LogAppendResult rejected(ErrorCode error, String message) {
+    return LogAppendResult.rejected(
+        error, topicPartition + ": " + message, view().logStartOffset());
   }
 
   private void advanceHighWatermark() {

@@ -142,7 +142,8 @@ public record PartitionRole(
    * @param brokerId this broker's id
    * @return the rejection, or null if the append is allowed
    */
-  @Nullable Rejection checkAppend(AppendRequest append, int brokerId, int minInsyncReplicas) {
+  @Nullable Rejection checkAppend(
+      PartitionAppendRequest append, int brokerId, int minInsyncReplicas) {
     if (!isLeader()) {
       return new Rejection(error, "broker " + brokerId + " is not the leader of this partition");
     }
@@ -151,7 +152,7 @@ public record PartitionRole(
           ErrorCode.NOT_LEADER_OR_FOLLOWER,
           "the leader epoch changed before the records could be appended");
     }
-    return append.acks() == AppendRequest.ACKS_ALL
+    return append.acks() == PartitionAppendRequest.ACKS_ALL
             && isr.size() < effectiveMinIsr(minInsyncReplicas)
         ? new Rejection(
             ErrorCode.NOT_ENOUGH_REPLICAS,

@@ -11,14 +11,14 @@ public interface ReplicaFetcherService {
   boolean truncateOnFetch();
 
   /**
-   * Starts fetching for a partition, until {@link FollowerPartitionProxy#isCurrent} turns false
-   * because its leader or leader epoch changed or it was stopped.
+   * Starts fetching for a partition, until {@link ReplicaFetcherPartitionHandle#isCurrent} turns
+   * false because its leader or leader epoch changed or it was stopped.
    */
-  void addPartition(FollowerPartitionProxy follower);
+  void addPartition(ReplicaFetcherPartitionHandle follower);
 
   /**
-   * Reports that {@link FollowerPartitionProxy#isCurrent} has turned false for a partition that
-   * followed this leader.
+   * Reports that {@link ReplicaFetcherPartitionHandle#isCurrent} has turned false for a partition
+   * that followed this leader.
    */
   void onPartitionRemoved(TopicPartition partition, int leader);
 }

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.partition;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.LogRecovery;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.PartitionLogRecovery;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -30,7 +30,7 @@ import org.slf4j.event.Level;
  * <p>All work on a partition runs on its storage lane, which is chosen by the partition's name.
  * This class holds only tables that any thread may read.
  */
-public final class ReplicaManager implements ReplicaLifecycle {
+public final class ReplicaManager implements ReplicaStateChangeApplier {
   private static final Logger log = LoggerFactory.getLogger(ReplicaManager.class);
 
   /** The leader epoch of a StopReplica request for a topic that is being deleted. */
@@ -65,22 +65,22 @@ public final class ReplicaManager implements ReplicaLifecycle {
   private final Config managerConfig;
   private final LogDirectories directories;
   private final Clock clock;
-  private final LostLogGuard lostLogGuard;
+  private final MissingReplicaLogGuard lostLogGuard;
   private final LogManager logManager;
-  private final PartitionTable table;
+  private final HostedPartitionRegistry table;
   private final Listener listener;
   private final Runnable requestLeaderAndIsr;
-  private final ReplicationContext replicationContext;
+  private final PartitionReplicationContext replicationContext;
   private final Map<TopicPartition, String> corruptLogs = new ConcurrentHashMap<>();
-  private final DeletedLogTracker deletedLogs;
+  private final StaleLogCheckpointTracker deletedLogs;
   private final AtomicBoolean reportScheduled = new AtomicBoolean();
   private final AtomicInteger stopsInFlight = new AtomicInteger();
 
   private ReplicaManager(
       Config managerConfig,
       LogManager logManager,
-      PartitionTable table,
-      ReplicationContext replicationContext,
+      HostedPartitionRegistry table,
+      PartitionReplicationContext replicationContext,
       Listener listener,
       Runnable requestLeaderAndIsr) {
     this.managerConfig = managerConfig;
@@ -92,7 +92,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
     this.directories = logManager.directories();
     this.deletedLogs = logManager.deletedLogs();
     this.clock = logManager.clock();
-    this.lostLogGuard = new LostLogGuard(directories);
+    this.lostLogGuard = new MissingReplicaLogGuard(directories);
   }
 
   /**
@@ -108,8 +108,8 @@ public final class ReplicaManager implements ReplicaLifecycle {
   public static ReplicaManager open(
       Config managerConfig,
       LogManager logManager,
-      PartitionTable table,
-      ReplicationContext replicationContext,
+      HostedPartitionRegistry table,
+      PartitionReplicationContext replicationContext,
       Listener listener,
       Runnable requestLeaderAndIsr) {
     ReplicaManager replicaManager =
@@ -121,14 +121,15 @@ public final class ReplicaManager implements ReplicaLifecycle {
   }
 
   private void recoverLogs() {
-    StartupLogLoader loader =
-        new StartupLogLoader(directories, logManager::owner, managerConfig.defaults(), clock);
+    PartitionLogStartupLoader loader =
+        new PartitionLogStartupLoader(
+            directories, logManager::owner, managerConfig.defaults(), clock);
     loader.run(managerConfig.recoveryThreadsPerDirectory());
     loader
         .corruptLogs()
         .forEach(
             (partition, cause) -> corruptLogs.put(partition, String.valueOf(cause.getMessage())));
-    for (StartupLogLoader.LoadedLog entry : loader.loadedLogs()) {
+    for (PartitionLogStartupLoader.LoadedLog entry : loader.loadedLogs()) {
       Partition partition = newPartition(entry.directory(), entry.partitionLog());
       entry.owner().put(entry.directory(), partition);
       partition.dataLossHandler().restore();
@@ -183,7 +184,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
   }
 
   /** Returns the table of served partitions. */
-  public PartitionTable table() {
+  public HostedPartitionRegistry table() {
     return table;
   }
 
@@ -233,7 +234,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
     if (stopsInFlight.get() > 0) {
       return false; // a queued StopReplica may remove the role before this state is applied
     }
-    PartitionProxy served = table.find(partitionState.topicPartition());
+    HostedPartitionHandle served = table.find(partitionState.topicPartition());
     LogDirectory currentDirectory = directories.directoryOf(partitionState.topicPartition());
     return served != null
         && currentDirectory != null
@@ -372,7 +373,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
             config,
             owner.deletions(),
             owner.lane()::assertOwner,
-            LogRecovery.ProgressListener.NONE,
+            PartitionLogRecovery.ProgressListener.NONE,
             clock.wallClockMs());
     owner.put(directory, newPartition(directory, created));
     if (hasStaleCheckpoint) {
@@ -520,7 +521,7 @@ public final class ReplicaManager implements ReplicaLifecycle {
   @Override
   public void updateTopicConfig(String topic, Map<String, String> topicConfig) {
     TopicConfig config = managerConfig.topicConfig().apply(topic, topicConfig);
-    for (PartitionProxy partition : table.ofTopic(topic)) {
+    for (HostedPartitionHandle partition : table.ofTopic(topic)) {
       partition.updateConfig(config);
     }
   }

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.CheckpointOffsets;
 import io.castellan.server.kafka.log.FileDeletionQueue;
+import io.castellan.server.kafka.log.LogCheckpointOffsets;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.kafka.log.dir.LogDirectory;
@@ -45,7 +45,7 @@ final class StorageLane {
   private final LeaderAndIsrRetryQueue retryQueue;
   private final StateChangeLogger stateChangeLogger;
   private final RateLimitedPartitionLogger logger;
-  private final CheckpointWriter checkpoints;
+  private final LogDirCheckpointWriter checkpoints;
   private volatile boolean slow;
   private long lastSlowWriteNanos;
 
@@ -54,7 +54,7 @@ final class StorageLane {
    *
    * @param maxOpenSegments the limit on segments with open files
    */
-  StorageLane(Lane lane, int maxOpenSegments, CheckpointWriter checkpoints) {
+  StorageLane(Lane lane, int maxOpenSegments, LogDirCheckpointWriter checkpoints) {
     this.lane = lane;
     this.retryQueue = new LeaderAndIsrRetryQueue(lane);
     this.stateChangeLogger = new StateChangeLogger(lane);
@@ -169,9 +169,9 @@ final class StorageLane {
   }
 
   /** Returns the checkpoint offsets of this lane's logs in a directory. */
-  List<CheckpointOffsets> checkpointOffsets(LogDirectory directory) {
+  List<LogCheckpointOffsets> checkpointOffsets(LogDirectory directory) {
     lane.assertOwner();
-    List<CheckpointOffsets> offsets = new ArrayList<>();
+    List<LogCheckpointOffsets> offsets = new ArrayList<>();
     for (HostedPartition entry : hosted.values()) {
       if (entry.directory() == directory) {
         offsets.add(entry.partition().log().checkpointOffsets());
@@ -196,7 +196,7 @@ final class StorageLane {
     }
   }
 
-  /** See {@link CheckpointWriter#probeDisk}. */
+  /** See {@link LogDirCheckpointWriter#probeDisk}. */
   void probeDisk(TopicPartition topicPartition) {
     HostedPartition entry = get(topicPartition);
     if (entry != null) {
@@ -212,7 +212,7 @@ final class StorageLane {
    * @param onUnclean receives the directory of each log that needs recovery at the next startup
    */
   void closeLogs(
-      BiConsumer<LogDirectory, CheckpointOffsets> onClosed,
+      BiConsumer<LogDirectory, LogCheckpointOffsets> onClosed,
       BiConsumer<PartitionLog, StorageException> onFailure,
       Consumer<LogDirectory> onUnclean) {
     lane.assertOwner();

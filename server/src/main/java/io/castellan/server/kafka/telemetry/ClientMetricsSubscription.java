@@ -2,7 +2,7 @@ package io.castellan.server.kafka.telemetry;
 
 import io.castellan.server.config.ConfigTable;
 import io.castellan.server.config.Settings;
-import io.castellan.server.kafka.admin.BoundedRegex;
+import io.castellan.server.kafka.admin.CostLimitedRegex;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,7 @@ import java.util.Set;
  * @param match the patterns by client attribute, all of which must match
  */
 public record ClientMetricsSubscription(
-    Set<String> metrics, int intervalMs, Map<String, BoundedRegex> match) {
+    Set<String> metrics, int intervalMs, Map<String, CostLimitedRegex> match) {
   /** Selects all metrics. */
   public static final String ALL = "*";
 
@@ -78,14 +78,14 @@ public record ClientMetricsSubscription(
         Set.copyOf(settings.getList("metrics")), intervalMs, patterns(settings.getList("match")));
   }
 
-  private static Map<String, BoundedRegex> patterns(List<String> texts)
+  private static Map<String, CostLimitedRegex> patterns(List<String> texts)
       throws InvalidSubscriptionException {
-    Map<String, BoundedRegex> patterns = new LinkedHashMap<>();
+    Map<String, CostLimitedRegex> patterns = new LinkedHashMap<>();
     for (String text : texts) {
       String[] parts = text.split("=", -1);
-      BoundedRegex pattern =
+      CostLimitedRegex pattern =
           parts.length == 2 && MATCH_ATTRIBUTES.contains(parts[0].strip())
-              ? BoundedRegex.compile(parts[1].strip())
+              ? CostLimitedRegex.compile(parts[1].strip())
               : null;
       if (pattern == null) {
         throw new InvalidSubscriptionException("Illegal client matching pattern: " + text, true);

@@ -3,16 +3,16 @@ package io.castellan.server.kafka.tool;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.JaasSection;
-import io.castellan.server.auth.SaslLogin;
-import io.castellan.server.config.ClientSecurityConfig;
+import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.kafka.interbroker.InterBrokerCallback;
 import io.castellan.server.kafka.interbroker.InterBrokerChannelSecurity;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.InterBrokerLoginFactory;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.util.HashMap;
@@ -35,8 +35,8 @@ final class BlockingKafkaClient implements AutoCloseable {
   private static final String JAAS_SECTION = "KafkaClient";
 
   private final Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
-  private final NetworkTransport loops = NetworkTransport.open("broker", 1);
-  private final NetworkTransport transport;
+  private final NettyTransport loops = NettyTransport.open("broker", 1);
+  private final NettyTransport transport;
   private final Map<HostPort, InterBrokerClient> clients = new HashMap<>();
 
   /**
@@ -45,18 +45,19 @@ final class BlockingKafkaClient implements AutoCloseable {
    * @throws ConfigException if the security config is invalid; the message names the key
    * @throws IOException if a file cannot be read or a login fails
    */
-  BlockingKafkaClient(ClientSecurityConfig security) throws IOException {
-    SaslLogin login = login(security);
+  BlockingKafkaClient(KafkaClientSecurityConfig security) throws IOException {
+    SaslClientLogin login = login(security);
     TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
     this.transport = loops.withSecurity(new InterBrokerChannelSecurity(tls, login, 0, codecs));
   }
 
-  private static @Nullable SaslLogin login(ClientSecurityConfig security) throws IOException {
+  private static @Nullable SaslClientLogin login(KafkaClientSecurityConfig security)
+      throws IOException {
     String mechanism = security.mechanism();
     if (mechanism == null) {
       return null;
     }
-    SaslLogin login =
+    SaslClientLogin login =
         InterBrokerLoginFactory.create(
             mechanism, section(security.jaas()), security.kerberosService());
     if (login == null) {

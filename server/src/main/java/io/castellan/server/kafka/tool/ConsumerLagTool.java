@@ -30,15 +30,15 @@ public final class ConsumerLagTool {
    */
   public static int run(List<String> args, PrintStream out, PrintStream err)
       throws InterruptedException {
-    LagToolOptions options;
+    ConsumerLagToolOptions options;
     try {
-      options = LagToolOptions.parse(args, warning -> err.println("castellan: " + warning));
+      options = ConsumerLagToolOptions.parse(args, warning -> err.println("castellan: " + warning));
     } catch (ConfigException e) {
       err.println("castellan: " + e.getMessage());
       return EXIT_USAGE;
     }
     try (BlockingKafkaClient client = new BlockingKafkaClient(options.security())) {
-      LagToolFetcher collector = new LagToolFetcher(client, options.servers());
+      ConsumerLagFetcher collector = new ConsumerLagFetcher(client, options.servers());
       return options.isWatchMode()
           ? watch(collector, options, out)
           : printOnce(collector, options, out, err);
@@ -49,27 +49,31 @@ public final class ConsumerLagTool {
   }
 
   private static int printOnce(
-      LagToolFetcher collector, LagToolOptions options, PrintStream out, PrintStream err)
+      ConsumerLagFetcher collector,
+      ConsumerLagToolOptions options,
+      PrintStream out,
+      PrintStream err)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + RETRY_TIMEOUT_NANOS;
-    LagToolFetcher.LagResult result = collector.collect(options.group());
+    ConsumerLagFetcher.LagResult result = collector.collect(options.group());
     while (result.retriable() && System.nanoTime() < deadline) {
       TimeUnit.MILLISECONDS.sleep(RETRY_MS);
       result = collector.collect(options.group());
     }
-    new LagTablePrinter(options, out).print(result.lags(), System.nanoTime());
+    new ConsumerLagTablePrinter(options, out).print(result.lags(), System.nanoTime());
     out.flush();
     result.errors().forEach(error -> err.println("castellan: lag unavailable for " + error));
     return result.errors().isEmpty() ? 0 : EXIT_FAILURE;
   }
 
   /** Refreshes the table until the thread is interrupted or the process exits. */
-  private static int watch(LagToolFetcher collector, LagToolOptions options, PrintStream out)
+  private static int watch(
+      ConsumerLagFetcher collector, ConsumerLagToolOptions options, PrintStream out)
       throws InterruptedException {
-    LagTablePrinter table = new LagTablePrinter(options, out);
+    ConsumerLagTablePrinter table = new ConsumerLagTablePrinter(options, out);
     while (!Thread.currentThread().isInterrupted()) {
       try {
-        LagToolFetcher.LagResult result = collector.collect(options.group());
+        ConsumerLagFetcher.LagResult result = collector.collect(options.group());
         out.print(CLEAR_SCREEN);
         table.print(result.lags(), System.nanoTime());
         result.errors().forEach(error -> out.println("lag unavailable for " + error));

@@ -1,10 +1,10 @@
 package io.castellan.server.zk.admin;
 
-import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpListener;
-import io.castellan.server.http.HttpService;
-import io.castellan.server.net.NetworkTransport;
-import io.castellan.server.tls.TlsPort;
+import io.castellan.server.http.HttpRequestContext;
+import io.castellan.server.http.HttpRequestHandler;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.zk.protocol.data.Id;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Apache ZooKeeper, an unknown or failed command normally returns status 200 with an {@code error}
  * field, while the privileged commands use HTTP error codes.
  */
-public final class AdminServer implements HttpService, AutoCloseable {
+public final class AdminServer implements HttpRequestHandler, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(AdminServer.class);
   private static final String JSON = "application/json";
   private static final int METHOD_NOT_ALLOWED = 405;
@@ -37,8 +37,8 @@ public final class AdminServer implements HttpService, AutoCloseable {
 
   private static final String ALLOW = "GET, HEAD, POST, OPTIONS";
 
-  private final AdminContext context;
-  private final AdminCommandRegistry commands;
+  private final ZkAdminCommandContext context;
+  private final AdminServerCommandRegistry commands;
   private final AdminServerAuthorizer authorizer;
   private final String url;
   private final AtomicInteger largeResponsesInFlight = new AtomicInteger();
@@ -50,17 +50,17 @@ public final class AdminServer implements HttpService, AutoCloseable {
    * @param url the path prefix of all commands, such as {@code /commands}
    */
   public AdminServer(
-      AdminContext context,
+      ZkAdminCommandContext context,
       AdminServerAuthorizer authorizer,
-      SnapshotCommands snapshots,
+      AdminServerSnapshotCommands snapshots,
       String url) {
     this.context = context;
     this.authorizer = authorizer;
     this.url = url.endsWith("/") ? url.substring(0, url.length() - 1) : url;
-    List<AdminCommand> all = new ArrayList<>(new ServerCommands(context).all());
-    all.addAll(new ConnectionCommands(context).all());
+    List<AdminServerCommand> all = new ArrayList<>(new AdminServerStatusCommands(context).all());
+    all.addAll(new AdminServerConnectionCommands(context).all());
     all.addAll(snapshots.all());
-    this.commands = new AdminCommandRegistry(all);
+    this.commands = new AdminServerCommandRegistry(all);
   }
 
   /**
@@ -71,10 +71,10 @@ public final class AdminServer implements HttpService, AutoCloseable {
    * @throws IOException if the port cannot be bound; the message includes the address
    */
   public void listen(
-      NetworkTransport transport,
+      NettyTransport transport,
       InetSocketAddress address,
       int idleTimeoutMs,
-      @Nullable TlsPort tls)
+      @Nullable ListenerTlsMode tls)
       throws IOException {
     listener = HttpListener.bind(transport, address, idleTimeoutMs, tls, this);
   }
@@ -85,7 +85,7 @@ public final class AdminServer implements HttpService, AutoCloseable {
   }
 
   @Override
-  public void handle(HttpCall call) {
+  public void handle(HttpRequestContext call) {
     String path = call.path();
     if (path.equals(url) || path.equals(url + "/")) {
       handleListing(call);
@@ -96,7 +96,7 @@ public final class AdminServer implements HttpService, AutoCloseable {
     }
   }
 
-  private void handleListing(HttpCall call) {
+  private void handleListing(HttpRequestContext call) {
     switch (call.method()) {
       case "GET", "HEAD" -> call.respond(CommandResponse.OK, "text/html;charset=utf-8", listing());
       default -> rejectMethod(call);
@@ -112,8 +112,8 @@ public final class AdminServer implements HttpService, AutoCloseable {
     return html.toString();
   }
 
-  private void handleCommand(HttpCall call, String name) {
-    AdminCommand command = commands.find(name);
+  private void handleCommand(HttpRequestContext call, String name) {
+    AdminServerCommand command = commands.find(name);
     switch (call.method()) {
       case "GET", "HEAD", "POST" -> {}
       default -> {
@@ -132,7 +132,7 @@ public final class AdminServer implements HttpService, AutoCloseable {
             if (serving) {
               dispatch(call, command);
             } else {
-              respond(call, name, CommandResponse.error(AdminContext.NOT_SERVING));
+              respond(call, name, CommandResponse.error(ZkAdminCommandContext.NOT_SERVING));
             }
           },
           () -> respond(call, name, CommandResponse.failed()));
@@ -141,7 +141,7 @@ public final class AdminServer implements HttpService, AutoCloseable {
     }
   }
 
-  private void dispatch(HttpCall call, AdminCommand command) {
+  private void dispatch(HttpRequestContext call, AdminServerCommand command) {
     if (command.privileged()) {
       runPrivileged(call, command);
     } else if (command.large()) {
@@ -155,7 +155,7 @@ public final class AdminServer implements HttpService, AutoCloseable {
    * Handles a method that no command supports. TRACE is forbidden because it would echo request
    * headers.
    */
-  private static void rejectMethod(HttpCall call) {
+  private static void rejectMethod(HttpRequestContext call) {
     switch (call.method()) {
       case "OPTIONS" -> call.respond(CommandResponse.OK, null, Map.of("Allow", ALLOW), "");
       case "TRACE" -> call.respond(AdminServerAuthorizer.FORBIDDEN, null, "");
@@ -167,7 +167,7 @@ public final class AdminServer implements HttpService, AutoCloseable {
    * Runs a command under the concurrency limit. With a hundred thousand watches, the response and
    * the data it is built from each take megabytes.
    */
-  private void runLarge(HttpCall call, AdminCommand command) {
+  private void runLarge(HttpRequestContext call, AdminServerCommand command) {
     if (largeResponsesInFlight.incrementAndGet() > MAX_LARGE_RESPONSES_IN_FLIGHT) {
       largeResponsesInFlight.decrementAndGet();
       respond(
@@ -184,7 +184,7 @@ public final class AdminServer implements HttpService, AutoCloseable {
     run(call, command);
   }
 
-  private void runPrivileged(HttpCall call, AdminCommand command) {
+  private void runPrivileged(HttpRequestContext call, AdminServerCommand command) {
     List<Id> identities = authorizer.authenticate(call);
     if (identities == null) {
       respond(call, command.name(), authorizer.unauthorizedResponse(call));
@@ -206,11 +206,11 @@ public final class AdminServer implements HttpService, AutoCloseable {
         });
   }
 
-  private static void run(HttpCall call, AdminCommand command) {
+  private static void run(HttpRequestContext call, AdminServerCommand command) {
     command.action().run(call, response -> respond(call, command.name(), response));
   }
 
-  private static void respond(HttpCall call, String name, CommandResponse response) {
+  private static void respond(HttpRequestContext call, String name, CommandResponse response) {
     Path file = response.file();
     if (file != null) {
       call.respondWithFile("application/octet-stream", response.headers(), file);
@@ -221,7 +221,7 @@ public final class AdminServer implements HttpService, AutoCloseable {
     fields.put("error", response.error());
     String text;
     try {
-      text = AdminJsonWriter.of(fields);
+      text = AdminServerJsonWriter.of(fields);
     } catch (UncheckedIOException e) {
       // An exception that reached the lane would stop the server, which a read-only command must
       // not do.

@@ -1,10 +1,10 @@
 package io.castellan.server.zk.admin;
 
-import io.castellan.server.http.HttpCall;
-import io.castellan.server.zk.auth.AuthScheme;
+import io.castellan.server.http.HttpRequestContext;
 import io.castellan.server.zk.auth.IpAuthScheme;
 import io.castellan.server.zk.auth.X509AuthScheme;
 import io.castellan.server.zk.auth.ZkAclChecker;
+import io.castellan.server.zk.auth.ZkAuthScheme;
 import io.castellan.zk.protocol.Permission;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
@@ -46,14 +46,14 @@ public final class AdminServerAuthorizer {
    * @return its ids, or null if authentication failed, in which case {@link #unauthorizedResponse}
    *     gives the response
    */
-  @Nullable List<Id> authenticate(HttpCall call) {
+  @Nullable List<Id> authenticate(HttpRequestContext call) {
     String header = call.header(AUTHORIZATION);
     if (header == null) {
       return null;
     }
     String[] parts = header.trim().split("\\s+", 2);
     byte[] credentials = parts.length < 2 ? new byte[0] : parts[1].getBytes(StandardCharsets.UTF_8);
-    AuthScheme scheme = acls.schemes().find(parts[0]);
+    ZkAuthScheme scheme = acls.schemes().find(parts[0]);
     X500Principal subject = call.certificateSubject();
     if (scheme instanceof X509AuthScheme certificates && subject != null) {
       return certificates.identities(subject);
@@ -67,13 +67,13 @@ public final class AdminServerAuthorizer {
     return ids == null || ids.isEmpty() ? null : ids; // some schemes yield no id
   }
 
-  private String clientAddress(HttpCall call) {
+  private String clientAddress(HttpRequestContext call) {
     String forwarded = trustForwardedFor ? call.header(X_FORWARDED_FOR) : null;
     return forwarded == null ? call.remoteAddress() : forwarded.split(",", 2)[0].trim();
   }
 
   /** Returns the 401 response for a caller that failed to authenticate. */
-  CommandResponse unauthorizedResponse(HttpCall call) {
+  CommandResponse unauthorizedResponse(HttpRequestContext call) {
     return CommandResponse.error(
         UNAUTHORIZED,
         call.header(AUTHORIZATION) == null

@@ -2,8 +2,8 @@ package io.castellan.server.zk.admin;
 
 import io.castellan.server.config.FourLetterWhitelist;
 import io.castellan.server.config.TextRelease;
-import io.castellan.server.zk.pipeline.QuorumPeerView;
-import io.castellan.server.zk.tree.DigestHistory;
+import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
+import io.castellan.server.zk.tree.DataTreeDigestHistory;
 import io.castellan.zk.protocol.net.FourLetterWord;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -13,9 +13,9 @@ import java.util.function.Supplier;
 /** Executes four-letter words. Its methods may be called from any thread. */
 public final class FourLetterCommands {
   /** The output on an ensemble member that has no leader. */
-  private static final String NOT_SERVING = AdminContext.NOT_SERVING + "\n";
+  private static final String NOT_SERVING = ZkAdminCommandContext.NOT_SERVING + "\n";
 
-  private final AdminContext context;
+  private final ZkAdminCommandContext context;
   private final FourLetterWhitelist whitelist;
   private final TextRelease release;
 
@@ -24,7 +24,7 @@ public final class FourLetterCommands {
    *
    * @param whitelist the allowed commands, and the ZooKeeper release whose output format is used
    */
-  public FourLetterCommands(AdminContext context, FourLetterWhitelist whitelist) {
+  public FourLetterCommands(ZkAdminCommandContext context, FourLetterWhitelist whitelist) {
     this.context = context;
     this.whitelist = whitelist;
     this.release = whitelist.texts();
@@ -60,7 +60,7 @@ public final class FourLetterCommands {
     switch (word) {
       case RUOK -> output.accept("imok");
       case ISRO -> context.lane().execute(() -> output.accept(readWriteMode()));
-      case ENVI -> output.accept(EnvironmentReport.text(release));
+      case ENVI -> output.accept(EnviCommandReport.text(release));
       case GTMK -> output.accept(Long.toString(context.traceMask().get()));
       case CONF ->
           whileServing(
@@ -68,19 +68,23 @@ public final class FourLetterCommands {
               this::ensembleConfigText,
               ensembleText -> context.config().text(release) + ensembleText);
       case DIRS -> whileServing(output, context::config, ZkConfigSummary::directoriesText);
-      case SRVR -> onLane(output, () -> StatCommandFormatter.server(release, clients, ensemble));
+      case SRVR -> onLane(output, () -> FourLetterStatFormatter.server(release, clients, ensemble));
       case STAT ->
-          onLane(output, () -> StatCommandFormatter.serverAndClients(release, clients, ensemble));
-      case CONS -> onLane(output, () -> StatCommandFormatter.connections(clients));
-      case DUMP -> onLane(output, () -> DumpCommandFormatter.of(release, clients, ensemble));
+          onLane(
+              output, () -> FourLetterStatFormatter.serverAndClients(release, clients, ensemble));
+      case CONS -> onLane(output, () -> FourLetterStatFormatter.connections(clients));
+      case DUMP -> onLane(output, () -> FourLetterDumpFormatter.of(release, clients, ensemble));
       // For this command only, Apache ZooKeeper omits the newline after the not-serving message.
       case HASH ->
           onLane(
-              text -> output.accept(text.equals(NOT_SERVING) ? AdminContext.NOT_SERVING : text),
+              text ->
+                  output.accept(
+                      text.equals(NOT_SERVING) ? ZkAdminCommandContext.NOT_SERVING : text),
               this::digests);
-      case WCHS -> onLane(output, () -> WatchCommandFormatter.summary(clients, ensemble.watches()));
-      case WCHC -> onLane(output, () -> WatchCommandFormatter.bySession(clients));
-      case WCHP -> onLane(output, () -> WatchCommandFormatter.byPath(ensemble.watches()));
+      case WCHS ->
+          onLane(output, () -> FourLetterWatchFormatter.summary(clients, ensemble.watches()));
+      case WCHC -> onLane(output, () -> FourLetterWatchFormatter.bySession(clients));
+      case WCHP -> onLane(output, () -> FourLetterWatchFormatter.byPath(ensemble.watches()));
       case MNTR -> monitor(output);
       case CRST ->
           onLane(
@@ -107,7 +111,7 @@ public final class FourLetterCommands {
    * trailing newline.
    */
   private String ensembleConfigText() {
-    QuorumPeerView peers = context.ensemble().peerView();
+    QuorumPeerMonitoringView peers = context.ensemble().peerView();
     EnsembleConfigSummary summary = context.config().ensemble();
     return peers == null || summary == null
         ? ""
@@ -154,7 +158,7 @@ public final class FourLetterCommands {
     context
         .lane()
         .execute(
-            AdminContext.guarded(
+            ZkAdminCommandContext.guarded(
                 () ->
                     output.accept(
                         context.ensemble().isAcceptingClients() ? text.get() : NOT_SERVING),
@@ -163,7 +167,7 @@ public final class FourLetterCommands {
 
   private String digests() {
     StringBuilder text = new StringBuilder();
-    for (DigestHistory.Entry entry : context.ensemble().tree().digests().entries()) {
+    for (DataTreeDigestHistory.Entry entry : context.ensemble().tree().digests().entries()) {
       text.append(Long.toHexString(entry.zxid())).append(": ").append(entry.digest()).append('\n');
     }
     return text.toString();

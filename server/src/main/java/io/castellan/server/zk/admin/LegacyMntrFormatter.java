@@ -11,11 +11,11 @@ final class LegacyMntrFormatter {
   private LegacyMntrFormatter() {}
 
   /** Returns the lines for state that the ensemble lane owns. Call on that lane. */
-  static String serverMetrics(TextRelease release, AdminContext context) {
+  static String serverMetrics(TextRelease release, ZkAdminCommandContext context) {
     var stats = context.clients().stats();
     StringBuilder text = new StringBuilder(512);
     appendLine(text, "version", ZkServerVersion.forRelease(release));
-    appendLine(text, "avg_latency", StatCommandFormatter.average(release, stats.latency()));
+    appendLine(text, "avg_latency", FourLetterStatFormatter.average(release, stats.latency()));
     appendLine(text, "max_latency", stats.latency().maxMs());
     appendLine(text, "min_latency", stats.latency().minMs());
     appendLine(text, "packets_received", stats.received());
@@ -33,7 +33,7 @@ final class LegacyMntrFormatter {
   /**
    * Returns the remaining lines, whose values are slow to obtain or safe to read from any thread.
    */
-  static String systemMetrics(TextRelease release, AdminContext context) {
+  static String systemMetrics(TextRelease release, ZkAdminCommandContext context) {
     StringBuilder text = new StringBuilder(128);
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
       appendLine(text, "open_file_descriptor_count", unix.getOpenFileDescriptorCount());

@@ -4,14 +4,15 @@ package io.castellan.server.zk.admin;
 final class MntrFormatter {
   private MntrFormatter() {}
 
-  static String of(MonitorSnapshot snapshot) {
+  static String of(MntrMetricsSnapshot snapshot) {
     StringBuilder text = new StringBuilder(16 * 1024);
     appendLine(text, "version", ZkServerVersion.TEXT);
     appendLine(text, "server_state", snapshot.mode());
     if (snapshot.peerState() != null) {
       appendLine(text, "peer_state", snapshot.peerState());
     }
-    MetricsFlattener.forEach(snapshot.reading(), (name, value) -> appendLine(text, name, value));
+    MntrMetricsFlattener.forEach(
+        snapshot.reading(), (name, value) -> appendLine(text, name, value));
     return text.toString();
   }
 

@@ -1,12 +1,12 @@
 package io.castellan.server.zk.admin;
 
-import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpListener;
-import io.castellan.server.http.HttpService;
+import io.castellan.server.http.HttpRequestContext;
+import io.castellan.server.http.HttpRequestHandler;
 import io.castellan.server.metrics.JvmMetrics;
 import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.metrics.PrometheusTextWriter;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
  * Serves {@code GET /metrics} with the metric names and types of Apache ZooKeeper's
  * PrometheusMetricsProvider (ZOOKEEPER-3092).
  */
-public final class ZkPrometheusEndpoint implements HttpService, AutoCloseable {
+public final class ZkPrometheusEndpoint implements HttpRequestHandler, AutoCloseable {
   private static final String PATH = "/metrics";
   private static final long IDLE_TIMEOUT_MS = 30_000;
   private static final int OK = 200;
   private static final int NOT_FOUND = 404;
   private static final int METHOD_NOT_ALLOWED = 405;
 
-  private final AdminContext context;
+  private final ZkAdminCommandContext context;
   private final boolean includeJvmMetrics;
   private @Nullable HttpListener listener;
 
@@ -31,7 +31,7 @@ public final class ZkPrometheusEndpoint implements HttpService, AutoCloseable {
    *
    * @param includeJvmMetrics whether to export JVM metrics too
    */
-  public ZkPrometheusEndpoint(AdminContext context, boolean includeJvmMetrics) {
+  public ZkPrometheusEndpoint(ZkAdminCommandContext context, boolean includeJvmMetrics) {
     this.context = context;
     this.includeJvmMetrics = includeJvmMetrics;
   }
@@ -41,7 +41,7 @@ public final class ZkPrometheusEndpoint implements HttpService, AutoCloseable {
    *
    * @throws IOException if the port cannot be bound; the message includes the address
    */
-  public void listen(NetworkTransport transport, InetSocketAddress address) throws IOException {
+  public void listen(NettyTransport transport, InetSocketAddress address) throws IOException {
     listener = HttpListener.bind(transport, address, IDLE_TIMEOUT_MS, this);
   }
 
@@ -51,7 +51,7 @@ public final class ZkPrometheusEndpoint implements HttpService, AutoCloseable {
   }
 
   @Override
-  public void handle(HttpCall call) {
+  public void handle(HttpRequestContext call) {
     if (!call.path().equals(PATH)) {
       call.respond(NOT_FOUND, "text/plain", "Not found. Metrics are served at " + PATH + "\n");
       return;
@@ -66,7 +66,7 @@ public final class ZkPrometheusEndpoint implements HttpService, AutoCloseable {
     }
   }
 
-  private void respond(HttpCall call, MetricsSnapshot reading) {
+  private void respond(HttpRequestContext call, MetricsSnapshot reading) {
     PrometheusTextWriter text = new PrometheusTextWriter().add(reading);
     if (includeJvmMetrics) {
       JvmMetrics.addTo(text);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param superDigest the id of the super user ({@code
  *     zookeeper.DigestAuthenticationProvider.superDigest}), or empty if there is none
  */
-public record DigestAuthScheme(String algorithm, String superDigest) implements AuthScheme {
+public record DigestAuthScheme(String algorithm, String superDigest) implements ZkAuthScheme {
   /**
    * Validates the algorithm.
    *

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param names the names of this ensemble; if empty, any name is accepted
  */
-public record EnsembleAuthScheme(Set<String> names) implements AuthScheme {
+public record EnsembleAuthScheme(Set<String> names) implements ZkAuthScheme {
   public static final String NAME = "ensemble";
 
   @Override

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The {@code ip} scheme, which matches the client's address against an address or a CIDR range. */
-public record IpAuthScheme() implements AuthScheme {
+public record IpAuthScheme() implements ZkAuthScheme {
   public static final String NAME = "ip";
 
   @Override

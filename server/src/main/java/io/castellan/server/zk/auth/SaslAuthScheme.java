@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param anyUser an ACL id that matches every SASL user ({@code zookeeper.letAnySaslUserDoX}), or
  *     empty if there is none
  */
-public record SaslAuthScheme(String anyUser) implements AuthScheme {
+public record SaslAuthScheme(String anyUser) implements ZkAuthScheme {
   public static final String NAME = "sasl";
 
   private static final String SUPER = "super";

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param superUser the subject that passes every permission check ({@code
  *     zookeeper.X509AuthenticationProvider.superUser}), or empty if there is none
  */
-public record X509AuthScheme(String superUser) implements AuthScheme {
+public record X509AuthScheme(String superUser) implements ZkAuthScheme {
   public static final String NAME = "x509";
 
   @Override

@@ -4,7 +4,7 @@ import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.Permission;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
-import io.castellan.zk.protocol.jute.NullString;
+import io.castellan.zk.protocol.jute.JuteNullStringMarker;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,7 +19,7 @@ import java.util.TreeSet;
  * @param skipAcl whether all permission checks pass ({@code zookeeper.skipACL=yes})
  * @param schemes the authentication schemes that ACL entries may use
  */
-public record ZkAclChecker(boolean skipAcl, AuthSchemeRegistry schemes) {
+public record ZkAclChecker(boolean skipAcl, ZkAuthSchemeRegistry schemes) {
   private static final String WORLD = "world";
   private static final String AUTH = "auth";
 
@@ -127,10 +127,10 @@ public record ZkAclChecker(boolean skipAcl, AuthSchemeRegistry schemes) {
       Set<String> earlier =
           schemesByPerms.computeIfAbsent(entry.perms(), perms -> new HashSet<>(2));
       Id id = entry.id();
-      if (NullString.is(id.scheme()) && !earlier.isEmpty()) {
+      if (JuteNullStringMarker.is(id.scheme()) && !earlier.isEmpty()) {
         return true;
       }
-      if (!earlier.add(id.scheme()) && NullString.is(id.id())) {
+      if (!earlier.add(id.scheme()) && JuteNullStringMarker.is(id.id())) {
         return true;
       }
     }
@@ -138,7 +138,7 @@ public record ZkAclChecker(boolean skipAcl, AuthSchemeRegistry schemes) {
   }
 
   private boolean isAuthenticated(Id id) {
-    AuthScheme scheme = schemes.find(id.scheme());
+    ZkAuthScheme scheme = schemes.find(id.scheme());
     return scheme != null && scheme.isAuthenticated();
   }
 
@@ -146,12 +146,12 @@ public record ZkAclChecker(boolean skipAcl, AuthSchemeRegistry schemes) {
     if (id.equals(Id.ANYONE)) {
       return KeeperError.OK;
     }
-    AuthScheme scheme = schemes.find(id.scheme());
+    ZkAuthScheme scheme = schemes.find(id.scheme());
     if (scheme == null) {
-      boolean nullWorld = id.scheme().equals(WORLD) && NullString.is(id.id());
+      boolean nullWorld = id.scheme().equals(WORLD) && JuteNullStringMarker.is(id.id());
       return nullWorld ? KeeperError.MARSHALLING_ERROR : KeeperError.INVALID_ACL;
     }
-    if (NullString.is(id.id())) {
+    if (JuteNullStringMarker.is(id.id())) {
       return scheme.nullIdError();
     }
     return scheme.isValid(id.id()) ? KeeperError.OK : KeeperError.INVALID_ACL;
@@ -161,7 +161,7 @@ public record ZkAclChecker(boolean skipAcl, AuthSchemeRegistry schemes) {
     if (aclId.scheme().equals(WORLD)) {
       return aclId.id().equals(Id.ANYONE.id());
     }
-    AuthScheme scheme = schemes.find(aclId.scheme());
+    ZkAuthScheme scheme = schemes.find(aclId.scheme());
     if (scheme == null) {
       return false;
     }

@@ -1,22 +1,22 @@
 package io.castellan.server.zk.metrics;
 
-import static io.castellan.server.metrics.Summary.Detail.BASIC;
+import static io.castellan.server.metrics.SummaryMetric.Detail.BASIC;
 
+import io.castellan.server.metrics.ConcurrentCounter;
 import io.castellan.server.metrics.MetricRegistry;
-import io.castellan.server.metrics.SharedCounter;
-import io.castellan.server.metrics.Summary;
+import io.castellan.server.metrics.SummaryMetric;
 
 /**
  * The AdminServer's metrics. The counters are thread-safe; the restore time is updated only on the
  * admin lane.
  */
 public final class AdminServerMetrics {
-  private final SharedCounter snapshotFailures;
-  private final SharedCounter snapshotsLimited;
-  private final SharedCounter restoreFailures;
-  private final SharedCounter restoresLimited;
-  private final SharedCounter insecure;
-  private final Summary restoreMs;
+  private final ConcurrentCounter snapshotFailures;
+  private final ConcurrentCounter snapshotsLimited;
+  private final ConcurrentCounter restoreFailures;
+  private final ConcurrentCounter restoresLimited;
+  private final ConcurrentCounter insecure;
+  private final SummaryMetric restoreMs;
 
   AdminServerMetrics(MetricRegistry registry) {
     snapshotFailures = registry.sharedCounter("snapshot_error_count");

@@ -1,15 +1,15 @@
 package io.castellan.server.zk.metrics;
 
 import io.castellan.server.metrics.MetricRegistry;
-import io.castellan.server.metrics.Summary;
+import io.castellan.server.metrics.SummaryMetric;
 
 /** The JVM pause time metric. Owned by the pause monitor's lane. */
 public final class JvmPauseMetrics {
-  private final Summary pauseMs;
+  private final SummaryMetric pauseMs;
 
   /** Registers the metric. Called only if the pause monitor is enabled. */
   public JvmPauseMetrics(MetricRegistry registry) {
-    pauseMs = registry.summary("jvm_pause_time_ms", Summary.Detail.ADVANCED);
+    pauseMs = registry.summary("jvm_pause_time_ms", SummaryMetric.Detail.ADVANCED);
   }
 
   /** Records the length of a pause, which is usually zero. */

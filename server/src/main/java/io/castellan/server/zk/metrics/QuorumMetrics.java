@@ -1,29 +1,29 @@
 package io.castellan.server.zk.metrics;
 
-import static io.castellan.server.metrics.Summary.Detail.BASIC;
+import static io.castellan.server.metrics.SummaryMetric.Detail.BASIC;
 
-import io.castellan.server.metrics.Counter;
 import io.castellan.server.metrics.MetricRegistry;
-import io.castellan.server.metrics.Summary;
+import io.castellan.server.metrics.SingleWriterCounter;
+import io.castellan.server.metrics.SummaryMetric;
 
 /** The election, sync and broadcast metrics of an ensemble member. Owned by the ensemble lane. */
 public final class QuorumMetrics {
   private final ProposalSizeStats proposalSizes = new ProposalSizeStats();
-  private final Counter lookingCount;
-  private final Summary electionMs;
-  private final Summary unavailableMs;
-  private final Summary leaderUnavailableMs;
-  private final Counter diffs;
-  private final Counter snapshots;
-  private final Counter proposals;
-  private final Counter commits;
-  private final Counter proposalsReceived;
-  private final Counter commitsReceived;
-  private final Counter revalidations;
-  private final Summary diffsInFlight;
-  private final Summary snapshotsInFlight;
-  private final Summary followerSyncMs;
-  private final Summary observerSyncMs;
+  private final SingleWriterCounter lookingCount;
+  private final SummaryMetric electionMs;
+  private final SummaryMetric unavailableMs;
+  private final SummaryMetric leaderUnavailableMs;
+  private final SingleWriterCounter diffs;
+  private final SingleWriterCounter snapshots;
+  private final SingleWriterCounter proposals;
+  private final SingleWriterCounter commits;
+  private final SingleWriterCounter proposalsReceived;
+  private final SingleWriterCounter commitsReceived;
+  private final SingleWriterCounter revalidations;
+  private final SummaryMetric diffsInFlight;
+  private final SummaryMetric snapshotsInFlight;
+  private final SummaryMetric followerSyncMs;
+  private final SummaryMetric observerSyncMs;
   private long lastElectionMs;
 
   /** Registers the metrics, which a standalone server does not have. */

@@ -1,24 +1,24 @@
 package io.castellan.server.zk.metrics;
 
+import io.castellan.server.metrics.ConcurrentCounter;
 import io.castellan.server.metrics.MetricRegistry;
-import io.castellan.server.metrics.SharedCounter;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The metrics that the event loops of client connections update. Thread-safe. */
 public final class ZkConnectionMetrics {
-  private final SharedCounter bytesReceived;
-  private final SharedCounter responseBytes;
-  private final SharedCounter eventBytes;
-  private final SharedCounter rejected;
-  private final SharedCounter sessionless;
-  private final SharedCounter handshakesFailed;
-  private final SharedCounter handshakesRejected;
-  private final SharedCounter largeRequestsRejected;
+  private final ConcurrentCounter bytesReceived;
+  private final ConcurrentCounter responseBytes;
+  private final ConcurrentCounter eventBytes;
+  private final ConcurrentCounter rejected;
+  private final ConcurrentCounter sessionless;
+  private final ConcurrentCounter handshakesFailed;
+  private final ConcurrentCounter handshakesRejected;
+  private final ConcurrentCounter largeRequestsRejected;
   private final AtomicInteger handshakes = new AtomicInteger();
   private final AtomicLong localPlaintextCount = new AtomicLong();
   private final AtomicLong remotePlaintextCount = new AtomicLong();
-  private final ResponseSizeStats responseSizes = new ResponseSizeStats();
+  private final ZkResponseSizeStats responseSizes = new ZkResponseSizeStats();
 
   ZkConnectionMetrics(MetricRegistry registry) {
     bytesReceived = registry.sharedCounter("bytes_received_count");
@@ -111,7 +111,7 @@ public final class ZkConnectionMetrics {
     largeRequestsRejected.increment();
   }
 
-  public ResponseSizeStats responseSizes() {
+  public ZkResponseSizeStats responseSizes() {
     return responseSizes;
   }
 }

@@ -1,21 +1,21 @@
 package io.castellan.server.zk.metrics;
 
-import static io.castellan.server.metrics.Summary.Detail.ADVANCED;
-import static io.castellan.server.metrics.Summary.Detail.BASIC;
+import static io.castellan.server.metrics.SummaryMetric.Detail.ADVANCED;
+import static io.castellan.server.metrics.SummaryMetric.Detail.BASIC;
 
-import io.castellan.server.metrics.Counter;
 import io.castellan.server.metrics.MetricRegistry;
-import io.castellan.server.metrics.Summary;
+import io.castellan.server.metrics.SingleWriterCounter;
+import io.castellan.server.metrics.SummaryMetric;
 
 /** The metrics of the connection throttle and the request throttle. Owned by the ensemble lane. */
 public final class ZkThrottleMetrics {
-  private final Summary tokenDeficit;
-  private final Counter waits;
-  private final Summary waitMs;
-  private final Counter stale;
-  private final Counter staleDropped;
-  private final Counter staleReplies;
-  private final Counter throttledOps;
+  private final SummaryMetric tokenDeficit;
+  private final SingleWriterCounter waits;
+  private final SummaryMetric waitMs;
+  private final SingleWriterCounter stale;
+  private final SingleWriterCounter staleDropped;
+  private final SingleWriterCounter staleReplies;
+  private final SingleWriterCounter throttledOps;
 
   ZkThrottleMetrics(MetricRegistry registry) {
     tokenDeficit = registry.summary("connection_token_deficit", BASIC);

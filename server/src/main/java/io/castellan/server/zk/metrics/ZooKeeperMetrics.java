@@ -5,10 +5,10 @@ import io.castellan.server.metrics.MetricRegistry;
 /** All metrics of one ZooKeeper server, grouped by the thread that updates them. */
 public final class ZooKeeperMetrics {
   private final MetricRegistry registry = new MetricRegistry();
-  private final EnsembleLaneMetrics lane = new EnsembleLaneMetrics(registry);
+  private final ZkRequestProcessingMetrics lane = new ZkRequestProcessingMetrics(registry);
   private final ZkThrottleMetrics throttles = new ZkThrottleMetrics(registry);
-  private final TxnLogMetrics log = new TxnLogMetrics(registry);
-  private final SnapshotMetrics store = new SnapshotMetrics(registry);
+  private final ZkTxnLogMetrics log = new ZkTxnLogMetrics(registry);
+  private final ZkSnapshotMetrics store = new ZkSnapshotMetrics(registry);
   private final AdminServerMetrics admin = new AdminServerMetrics(registry);
   private final ZkConnectionMetrics connections = new ZkConnectionMetrics(registry);
 
@@ -23,7 +23,7 @@ public final class ZooKeeperMetrics {
     connections.responseSizes().reset();
   }
 
-  public EnsembleLaneMetrics lane() {
+  public ZkRequestProcessingMetrics lane() {
     return lane;
   }
 
@@ -31,11 +31,11 @@ public final class ZooKeeperMetrics {
     return throttles;
   }
 
-  public TxnLogMetrics log() {
+  public ZkTxnLogMetrics log() {
     return log;
   }
 
-  public SnapshotMetrics store() {
+  public ZkSnapshotMetrics store() {
     return store;
   }
 

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.pipeline;
 
-import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.server.zk.txn.ZkWriteRequest;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.message.DeleteContainer;
 import java.util.Iterator;
@@ -21,10 +21,10 @@ public final class ContainerManager {
   /** The number of nodes to check before yielding the lane. */
   private static final int NODES_PER_TASK = 1000;
 
-  private final EnsembleDriver ensemble;
-  private final ContainerManagerConfig config;
+  private final ZkWritePipeline ensemble;
+  private final ContainerZnodeCleanupConfig config;
 
-  public ContainerManager(EnsembleDriver ensemble, ContainerManagerConfig config) {
+  public ContainerManager(ZkWritePipeline ensemble, ContainerZnodeCleanupConfig config) {
     this.ensemble = ensemble;
     this.config = config;
   }
@@ -65,8 +65,8 @@ public final class ContainerManager {
   private void delete(String path) {
     log.debug("Deleting an empty container or expired TTL node path={}", path);
     ensemble.propose(
-        new WriteRequest(
+        new ZkWriteRequest(
             0, 0, OpCode.DELETE_CONTAINER, new DeleteContainer.Request(path), List.of()),
-        WriteCallback.NO_OP);
+        ZkWriteCallback.NO_OP);
   }
 }

@@ -2,7 +2,7 @@ package io.castellan.server.zk.pipeline;
 
 import io.castellan.server.lane.Clock;
 import io.castellan.server.zk.session.SessionTracker;
-import io.castellan.server.zk.session.TrackedSession;
+import io.castellan.server.zk.session.TrackedZkSession;
 import io.castellan.server.zk.zab.LeaderSessionTracker;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.function.LongPredicate;
@@ -23,7 +23,7 @@ public record LeaderSessionTrackerAdapter(
 
   @Override
   public KeeperError check(long sessionId) {
-    KeeperError result = EnsembleDriver.check(tracker, sessionId);
+    KeeperError result = ZkWritePipeline.check(tracker, sessionId);
     return result != KeeperError.OK
             && tracker.find(sessionId) == null
             && mayBeRemoteLocalSession.test(sessionId)
@@ -33,13 +33,13 @@ public record LeaderSessionTrackerAdapter(
 
   @Override
   public boolean isGlobal(long sessionId) {
-    TrackedSession session = tracker.find(sessionId);
+    TrackedZkSession session = tracker.find(sessionId);
     return session != null && !session.isLocal();
   }
 
   @Override
   public boolean touch(long sessionId, int timeoutMs) {
-    TrackedSession session = tracker.find(sessionId);
+    TrackedZkSession session = tracker.find(sessionId);
     if (session == null || session.isClosing()) {
       return false;
     }
@@ -49,7 +49,7 @@ public record LeaderSessionTrackerAdapter(
 
   @Override
   public void setClosing(long sessionId) {
-    TrackedSession session = tracker.find(sessionId);
+    TrackedZkSession session = tracker.find(sessionId);
     if (session != null) {
       tracker.setClosing(session);
     }

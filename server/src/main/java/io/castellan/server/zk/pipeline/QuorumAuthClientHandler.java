@@ -1,6 +1,6 @@
 package io.castellan.server.zk.pipeline;
 
-import io.castellan.server.auth.SaslLogin;
+import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.quorum.QuorumAuthPacket;
@@ -28,14 +28,14 @@ final class QuorumAuthClientHandler extends ChannelDuplexHandler {
 
   private record PendingWrite(Object message, ChannelPromise promise) {}
 
-  private final SaslLogin login;
+  private final SaslClientLogin login;
   private final String host;
   private final ArrayDeque<PendingWrite> pendingWrites = new ArrayDeque<>();
   private @Nullable ChannelPromise helloPromise;
-  private SaslLogin.@Nullable ClientExchange attempt;
+  private SaslClientLogin.@Nullable ClientExchange attempt;
   private @Nullable ByteBuf partial;
 
-  QuorumAuthClientHandler(SaslLogin login, String host) {
+  QuorumAuthClientHandler(SaslClientLogin login, String host) {
     this.login = login;
     this.host = host;
   }
@@ -55,7 +55,7 @@ final class QuorumAuthClientHandler extends ChannelDuplexHandler {
     } else {
       pendingWrites.add(new PendingWrite(message, promise));
     }
-    SaslLogin.ClientExchange started = login.newExchange(host);
+    SaslClientLogin.ClientExchange started = login.newExchange(host);
     attempt = started;
     sendAuthPacket(context, started.evaluateChallenge(new byte[0]));
   }
@@ -69,7 +69,7 @@ final class QuorumAuthClientHandler extends ChannelDuplexHandler {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) throws SaslException {
     ByteBuf in = (ByteBuf) message;
-    SaslLogin.ClientExchange current = attempt;
+    SaslClientLogin.ClientExchange current = attempt;
     if (partial != null) {
       in = partial.writeBytes(in);
       ReferenceCountUtil.release(message);

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.pipeline;
 
-import io.castellan.server.auth.SaslMechanism;
 import io.castellan.server.auth.SaslServerExchange;
+import io.castellan.server.auth.SaslServerMechanism;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.quorum.ElectionHello;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 final class QuorumAuthHandler extends ByteToMessageDecoder {
   private static final Logger log = LoggerFactory.getLogger(QuorumAuthHandler.class);
 
-  private final SaslMechanism mechanism;
+  private final SaslServerMechanism mechanism;
   private final boolean required;
   private @Nullable ByteBuf hello;
   private @Nullable SaslServerExchange exchange;
@@ -36,7 +36,7 @@ final class QuorumAuthHandler extends ByteToMessageDecoder {
    *
    * @param required whether to reject unauthenticated peers
    */
-  QuorumAuthHandler(SaslMechanism mechanism, boolean required) {
+  QuorumAuthHandler(SaslServerMechanism mechanism, boolean required) {
     this.mechanism = mechanism;
     this.required = required;
   }

@@ -3,20 +3,20 @@ package io.castellan.server.zk.pipeline;
 import io.castellan.server.auth.DigestMd5SaslMechanism;
 import io.castellan.server.auth.GssapiSaslMechanism;
 import io.castellan.server.auth.JaasSection;
-import io.castellan.server.auth.JdkPasswordLogin;
-import io.castellan.server.auth.KerberosLogin;
+import io.castellan.server.auth.KerberosClientLogin;
 import io.castellan.server.auth.KerberosName;
-import io.castellan.server.auth.SaslLogin;
-import io.castellan.server.auth.SaslMechanism;
+import io.castellan.server.auth.PasswordSaslClientLogin;
+import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.auth.SaslServerMechanism;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.config.ZooQuorumSasl;
 import io.castellan.server.config.ZooTls;
-import io.castellan.server.net.ChannelSecurity;
+import io.castellan.server.net.ChannelSecurityInitializer;
+import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
 import io.castellan.server.tls.TlsHandshakeListener;
-import io.castellan.server.tls.TlsPort;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -30,23 +30,23 @@ import org.jspecify.annotations.Nullable;
  * restarts: first all servers accept both modes, then each uses the new one, and finally the old
  * one is rejected.
  */
-public final class QuorumChannelSecurity implements ChannelSecurity {
+public final class QuorumChannelSecurity implements ChannelSecurityInitializer {
   /** The protocol and server name that both sides include in the DIGEST-MD5 hash. */
   private static final String PROTOCOL = "zookeeper-quorum";
 
   private static final String SERVER_NAME = "zk-quorum-sasl-md5";
 
   private final @Nullable TlsContext outboundTls;
-  private final @Nullable TlsPort inboundTls;
-  private final @Nullable SaslLogin login;
-  private final @Nullable SaslMechanism serverMechanism;
+  private final @Nullable ListenerTlsMode inboundTls;
+  private final @Nullable SaslClientLogin login;
+  private final @Nullable SaslServerMechanism serverMechanism;
   private final boolean required;
 
   private QuorumChannelSecurity(ZooTls.Quorum tls, @Nullable ZooQuorumSasl sasl, Membership members)
       throws IOException {
     TlsContext opened = tls.speaksTls() || tls.acceptsPlain() ? TlsContext.open(tls.tls()) : null;
     this.outboundTls = tls.speaksTls() ? opened : null;
-    this.inboundTls = opened == null ? null : new TlsPort(opened, tls.acceptsPlain());
+    this.inboundTls = opened == null ? null : new ListenerTlsMode(opened, tls.acceptsPlain());
     this.login = sasl == null || !sasl.proves() ? null : login(sasl);
     this.serverMechanism = sasl == null ? null : serverMechanism(sasl, members);
     this.required = sasl != null && sasl.requires();
@@ -60,18 +60,18 @@ public final class QuorumChannelSecurity implements ChannelSecurity {
    * @throws ConfigException with a one-line message that names the key or JAAS section
    * @throws IOException if a file cannot be read
    */
-  public static ChannelSecurity of(
+  public static ChannelSecurityInitializer of(
       ZooTls.Quorum tls, @Nullable ZooQuorumSasl sasl, Membership members) throws IOException {
     return new QuorumChannelSecurity(tls, sasl, members);
   }
 
-  private static SaslLogin login(ZooQuorumSasl sasl) throws IOException {
+  private static SaslClientLogin login(ZooQuorumSasl sasl) throws IOException {
     JaasSection section = section(sasl, sasl.learnerSection());
     if (section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {
       String given = sasl.servicePrincipal();
       // without a realm, the whole string would be parsed as the service name
       String principal = given.contains("@") ? given : given + "@";
-      return new KerberosLogin(
+      return new KerberosClientLogin(
           section, host -> KerberosName.parse(principal.replace("_HOST", host)));
     }
     String user = section.option("username");
@@ -80,10 +80,10 @@ public final class QuorumChannelSecurity implements ChannelSecurity {
       throw new ConfigException(
           "JAAS section " + section + " must define username and password for quorum SASL");
     }
-    return new JdkPasswordLogin("DIGEST-MD5", PROTOCOL, SERVER_NAME, user, password);
+    return new PasswordSaslClientLogin("DIGEST-MD5", PROTOCOL, SERVER_NAME, user, password);
   }
 
-  private static SaslMechanism serverMechanism(ZooQuorumSasl sasl, Membership members)
+  private static SaslServerMechanism serverMechanism(ZooQuorumSasl sasl, Membership members)
       throws IOException {
     JaasSection section = section(sasl, sasl.serverSection());
     if (section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {

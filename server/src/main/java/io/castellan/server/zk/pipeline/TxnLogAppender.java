@@ -1,23 +1,23 @@
 package io.castellan.server.zk.pipeline;
 
 import io.castellan.server.lane.Lane;
-import io.castellan.server.zk.metrics.TxnLogMetrics;
+import io.castellan.server.zk.metrics.ZkTxnLogMetrics;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.List;
 
 /**
  * Appends transactions to the log, groups their fsyncs, and rolls the log when a snapshot is due,
  * like Apache ZooKeeper's SyncRequestProcessor. Owned by the txnlog lane; the ensemble lane reaches
- * it through {@link TxnLogProxy}.
+ * it through {@link AsyncZkTxnLogAppender}.
  */
 public final class TxnLogAppender {
   private final Lane lane;
-  private final TxnLogWriter log;
-  private final SnapshotTrigger trigger;
+  private final ZkTxnLogWriter log;
+  private final ZkSnapshotThresholdPolicy trigger;
   private final GroupCommitPolicy groupCommitPolicy;
-  private final TxnLogMetrics metrics;
+  private final ZkTxnLogMetrics metrics;
   private final FsyncLatencyTracker fsyncLatency = new FsyncLatencyTracker();
-  private final BlockedTimeTracker blockedTime = new BlockedTimeTracker();
+  private final EventLoopBlockedTimeTracker blockedTime = new EventLoopBlockedTimeTracker();
   private long appendedZxid;
   private int unsyncedCount;
   private boolean snapshotDue;
@@ -29,10 +29,10 @@ public final class TxnLogAppender {
    */
   public TxnLogAppender(
       Lane lane,
-      TxnLogWriter log,
-      SnapshotTrigger trigger,
+      ZkTxnLogWriter log,
+      ZkSnapshotThresholdPolicy trigger,
       GroupCommitPolicy groupCommitPolicy,
-      TxnLogMetrics metrics) {
+      ZkTxnLogMetrics metrics) {
     this.lane = lane;
     this.log = log;
     this.trigger = trigger;
@@ -50,7 +50,7 @@ public final class TxnLogAppender {
   }
 
   /** Returns the time that fsyncs have blocked event loops, which the ensemble lane may take. */
-  BlockedTimeTracker blockedTime() {
+  EventLoopBlockedTimeTracker blockedTime() {
     return blockedTime;
   }
 

@@ -3,10 +3,10 @@ package io.castellan.server.zk.quorum;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
-import io.castellan.server.zk.pipeline.EnsembleDriver;
-import io.castellan.server.zk.quorum.election.ElectionAddresses;
-import io.castellan.server.zk.store.DynamicConfigWriter;
-import io.castellan.server.zk.zab.ZabStep;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.quorum.election.QuorumElectionAddresses;
+import io.castellan.server.zk.store.ZkDynamicConfigFileWriter;
+import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.Zxid;
 import io.castellan.server.zk.zab.quorum.QuorumConfigState;
 import java.net.InetSocketAddress;
@@ -25,15 +25,15 @@ import org.slf4j.LoggerFactory;
 final class QuorumConfigManager {
   private static final Logger log = LoggerFactory.getLogger(QuorumConfigManager.class);
 
-  private final EnsembleDriver ensemble;
+  private final ZkWritePipeline ensemble;
   private final QuorumConfigState quorumConfig;
   private final long serverId;
-  private final @Nullable DynamicConfigWriter files;
-  private final ElectionAddresses electionAddresses;
+  private final @Nullable ZkDynamicConfigFileWriter files;
+  private final QuorumElectionAddresses electionAddresses;
   private Consumer<ServerLine> onLocalServerLine = line -> {};
   private String lastRejectedText = "";
 
-  QuorumConfigManager(EnsembleDriver ensemble, QuorumPeerConfig config) {
+  QuorumConfigManager(ZkWritePipeline ensemble, QuorumPeerConfig config) {
     this.ensemble = ensemble;
     this.quorumConfig = config.quorumConfig();
     this.serverId = config.serverId();
@@ -150,11 +150,11 @@ final class QuorumConfigManager {
   }
 
   /** Starts a step that persists a config. The next step runs once the config is durable. */
-  void begin(ZabStep step, Runnable next) {
+  void begin(ZabAction step, Runnable next) {
     electionAddresses.update(quorumConfig.active(), quorumConfig.lastSeen());
-    if (step instanceof ZabStep.WriteNextConfig proposal) {
+    if (step instanceof ZabAction.WriteNextConfig proposal) {
       persist(writer -> writer.writeProposed(proposal.next()), next);
-    } else if (step instanceof ZabStep.ActivateConfig activation) {
+    } else if (step instanceof ZabAction.ActivateConfig activation) {
       Membership active = activation.active();
       log.info(
           "Activated ensemble config version={} servers={}",
@@ -170,8 +170,8 @@ final class QuorumConfigManager {
     }
   }
 
-  private void persist(Consumer<DynamicConfigWriter> write, Runnable next) {
-    DynamicConfigWriter writer = files;
+  private void persist(Consumer<ZkDynamicConfigFileWriter> write, Runnable next) {
+    ZkDynamicConfigFileWriter writer = files;
     ensemble.onLogLane(
         () -> {
           if (writer != null) {

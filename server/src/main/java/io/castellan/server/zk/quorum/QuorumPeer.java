@@ -3,16 +3,16 @@ package io.castellan.server.zk.quorum;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.metrics.QuorumMetrics;
-import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.pipeline.LearnerConnectionStats;
-import io.castellan.server.zk.pipeline.QuorumPeerView;
-import io.castellan.server.zk.pipeline.QuorumStepExecutor;
-import io.castellan.server.zk.store.TxnLogSyncSource;
-import io.castellan.server.zk.zab.LearnerTable;
+import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
+import io.castellan.server.zk.pipeline.QuorumZabActionExecutor;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.store.TxnLogDiffSyncSource;
+import io.castellan.server.zk.zab.ConnectedLearnerRegistry;
+import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.ZabMessage;
-import io.castellan.server.zk.zab.ZabStep;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -27,22 +27,23 @@ import org.slf4j.LoggerFactory;
  * This server as a member of an ensemble: passes messages from peers to the current role and
  * executes the role's steps. Owned by the ensemble lane.
  */
-public final class QuorumPeer implements QuorumStepExecutor, QuorumPeerView, AutoCloseable {
+public final class QuorumPeer
+    implements QuorumZabActionExecutor, QuorumPeerMonitoringView, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(QuorumPeer.class);
   private static final int CLOSE_TIMEOUT_SECONDS = 5;
 
   private final Lane lane;
   private final Lane historyLane;
-  private final EnsembleDriver ensemble;
+  private final ZkWritePipeline ensemble;
   private final QuorumPeerConfig config;
-  private final PeerDiskStateManager storage;
-  private final TxnLogSyncSource syncSource;
+  private final QuorumPeerDiskStateManager storage;
+  private final TxnLogDiffSyncSource syncSource;
   private final QuorumConfigManager quorumConfig;
   private final ZabConnectionManager connections;
   private final QuorumPeerLifecycle lifecycle;
   private final QuorumMetrics metrics;
-  private final ZabTrafficRecorder trafficRecorder;
-  private final QuorumListeners listeners;
+  private final ZabMetricsRecorder trafficRecorder;
+  private final QuorumAndElectionPortListeners listeners;
   private final int observerMasterPort;
 
   /**
@@ -51,13 +52,13 @@ public final class QuorumPeer implements QuorumStepExecutor, QuorumPeerView, Aut
    * @param historyLane reads the transaction log for learners
    */
   public QuorumPeer(
-      EnsembleDriver ensemble,
+      ZkWritePipeline ensemble,
       QuorumPeerConfig config,
-      PeerDiskStateManager storage,
+      QuorumPeerDiskStateManager storage,
       Lane historyLane,
       RoleFactory roleFactory,
       QuorumMetrics metrics,
-      NetworkTransport transport) {
+      NettyTransport transport) {
     this.lane = ensemble.lane();
     this.historyLane = historyLane;
     this.ensemble = ensemble;
@@ -68,12 +69,12 @@ public final class QuorumPeer implements QuorumStepExecutor, QuorumPeerView, Aut
     this.observerMasterPort = config.roles().observerMasterPort();
     this.quorumConfig = new QuorumConfigManager(ensemble, config);
     this.connections = new ZabConnectionManager(ensemble, transport, config, quorumConfig, this);
-    this.trafficRecorder = new ZabTrafficRecorder(metrics, connections::nameOf, this::syncing);
+    this.trafficRecorder = new ZabMetricsRecorder(metrics, connections::nameOf, this::syncing);
     this.lifecycle =
         new QuorumPeerLifecycle(
             ensemble, config, storage, quorumConfig, roleFactory, connections, metrics, transport);
     this.listeners =
-        new QuorumListeners(
+        new QuorumAndElectionPortListeners(
             lifecycle.electionDriver().port(),
             connections.port(),
             observerMasterPort,
@@ -170,7 +171,7 @@ public final class QuorumPeer implements QuorumStepExecutor, QuorumPeerView, Aut
   }
 
   private int syncing(boolean snap) {
-    LearnerTable learners = ensemble.role().learners();
+    ConnectedLearnerRegistry learners = ensemble.role().learners();
     return learners == null ? 0 : learners.syncing(snap);
   }
 
@@ -190,31 +191,32 @@ public final class QuorumPeer implements QuorumStepExecutor, QuorumPeerView, Aut
   }
 
   @Override
-  public boolean begin(ZabStep step, Runnable next) {
-    if (step instanceof ZabStep.Send send) {
+  public boolean begin(ZabAction step, Runnable next) {
+    if (step instanceof ZabAction.Send send) {
       boolean held =
           send.message() instanceof ZabMessage.Proposal proposal
               && ensemble.isHeldForBatching(proposal.txn().zxid());
       trafficRecorder.onSent(
           send.to(), send.message(), connections.send(send.to(), send.message(), held));
-    } else if (step instanceof ZabStep.DropLearner drop) {
+    } else if (step instanceof ZabAction.DropLearner drop) {
       log.warn("Disconnecting a follower or observer: {}", drop.reason());
       connections.close(drop.connection());
-    } else if (step instanceof ZabStep.StartServing serve) {
+    } else if (step instanceof ZabAction.StartServing serve) {
       serve(serve);
-    } else if (step instanceof ZabStep.LeaveRole leave) {
+    } else if (step instanceof ZabAction.LeaveRole leave) {
       lifecycle.leave(leave.reason());
-    } else if (step instanceof ZabStep.LeaveOnStaleLeaderEpoch staleEpoch) {
+    } else if (step instanceof ZabAction.LeaveOnStaleLeaderEpoch staleEpoch) {
       lifecycle.leaveOnStaleLeaderEpoch(staleEpoch.epoch());
-    } else if (step instanceof ZabStep.SwitchLeader switchLeader) {
+    } else if (step instanceof ZabAction.SwitchLeader switchLeader) {
       lifecycle.switchLeader(switchLeader.leader());
-    } else if (step instanceof ZabStep.WriteNextConfig || step instanceof ZabStep.ActivateConfig) {
+    } else if (step instanceof ZabAction.WriteNextConfig
+        || step instanceof ZabAction.ActivateConfig) {
       quorumConfig.begin(step, next);
       lifecycle.electionDriver().onReconfigured();
       return false;
-    } else if (step instanceof ZabStep.SearchTxnLog search) {
+    } else if (step instanceof ZabAction.SearchTxnLog search) {
       search(search.connection(), search.zxid());
-    } else if (step instanceof ZabStep.SendFromTxnLog logged) {
+    } else if (step instanceof ZabAction.SendFromTxnLog logged) {
       connections.sendLogged(logged, historyLane, syncSource);
     } else {
       return storage.begin(step, next);
@@ -245,8 +247,8 @@ public final class QuorumPeer implements QuorumStepExecutor, QuorumPeerView, Aut
         });
   }
 
-  private void serve(ZabStep.StartServing serve) {
-    if (serve.lastZxid() != ZabStep.StartServing.KEEP_ZXID) {
+  private void serve(ZabAction.StartServing serve) {
+    if (serve.lastZxid() != ZabAction.StartServing.KEEP_ZXID) {
       ensemble.tree().beginEpoch(serve.lastZxid());
     } else {
       Membership active = config.quorumConfig().active();

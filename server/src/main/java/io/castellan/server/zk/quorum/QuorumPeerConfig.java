@@ -1,8 +1,8 @@
 package io.castellan.server.zk.quorum;
 
 import io.castellan.server.config.ZooRoles;
-import io.castellan.server.zk.quorum.election.ElectionAddresses;
-import io.castellan.server.zk.store.DynamicConfigWriter;
+import io.castellan.server.zk.quorum.election.QuorumElectionAddresses;
+import io.castellan.server.zk.store.ZkDynamicConfigFileWriter;
 import io.castellan.server.zk.zab.QuorumTimeouts;
 import io.castellan.server.zk.zab.ZabLeaderConfig;
 import io.castellan.server.zk.zab.quorum.QuorumConfigState;
@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 public record QuorumPeerConfig(
     long serverId,
     QuorumConfigState quorumConfig,
-    @Nullable DynamicConfigWriter files,
+    @Nullable ZkDynamicConfigFileWriter files,
     ZooRoles roles,
     ZabLeaderConfig leaderConfig,
-    ElectionAddresses electionAddresses,
+    QuorumElectionAddresses electionAddresses,
     boolean onAllInterfaces,
     int addressTimeoutMs,
     int maxLearnerPacketBytes) {

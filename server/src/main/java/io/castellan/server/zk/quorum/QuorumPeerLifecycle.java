@@ -2,18 +2,18 @@ package io.castellan.server.zk.quorum;
 
 import io.castellan.server.config.ZooRoles;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.QuorumMetrics;
-import io.castellan.server.zk.pipeline.EnsembleDriver;
-import io.castellan.server.zk.zab.FollowerRole;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.zab.ForeignEpochDetector;
-import io.castellan.server.zk.zab.LeaderRole;
-import io.castellan.server.zk.zab.LookingRole;
-import io.castellan.server.zk.zab.ObserverRole;
-import io.castellan.server.zk.zab.PeerDiskState;
+import io.castellan.server.zk.zab.PeerEpochAndZxidState;
+import io.castellan.server.zk.zab.ZabAction;
+import io.castellan.server.zk.zab.ZabFollowerRole;
+import io.castellan.server.zk.zab.ZabLeaderRole;
+import io.castellan.server.zk.zab.ZabLookingRole;
+import io.castellan.server.zk.zab.ZabObserverRole;
 import io.castellan.server.zk.zab.ZabRole;
-import io.castellan.server.zk.zab.ZabStep;
 import io.castellan.server.zk.zab.Zxid;
 import io.castellan.server.zk.zab.election.ZabElectionResult;
 import io.castellan.zk.protocol.quorum.PeerState;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * The life cycle of a quorum peer: run an election, assume the resulting role, and start another
  * election when the role ends. Owned by the ensemble lane.
  */
-final class QuorumPeerLifecycle implements ElectionDriver.Listener {
+final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
   private static final Logger log = LoggerFactory.getLogger(QuorumPeerLifecycle.class);
 
   /** The minimum time before read-only mode starts, by which most elections have finished. */
@@ -39,14 +39,14 @@ final class QuorumPeerLifecycle implements ElectionDriver.Listener {
   private static final int STALE_LEADER_BACKOFF_MS = 1000;
 
   private final Lane lane;
-  private final EnsembleDriver ensemble;
+  private final ZkWritePipeline ensemble;
   private final QuorumPeerConfig config;
   private final ZooRoles roleConfig;
-  private final PeerDiskStateManager storage;
+  private final QuorumPeerDiskStateManager storage;
   private final QuorumConfigManager quorumConfig;
   private final RoleFactory roleFactory;
   private final ZabConnectionManager connections;
-  private final ElectionDriver electionDriver;
+  private final FastLeaderElectionDriver electionDriver;
   private final QuorumMetrics metrics;
   private final ForeignEpochDetector foreignEpochDetector;
   private long lookingSinceMs;
@@ -65,14 +65,14 @@ final class QuorumPeerLifecycle implements ElectionDriver.Listener {
   private long term;
 
   QuorumPeerLifecycle(
-      EnsembleDriver ensemble,
+      ZkWritePipeline ensemble,
       QuorumPeerConfig config,
-      PeerDiskStateManager storage,
+      QuorumPeerDiskStateManager storage,
       QuorumConfigManager quorumConfig,
       RoleFactory roleFactory,
       ZabConnectionManager connections,
       QuorumMetrics metrics,
-      NetworkTransport transport) {
+      NettyTransport transport) {
     this.lane = ensemble.lane();
     this.ensemble = ensemble;
     this.config = config;
@@ -84,10 +84,10 @@ final class QuorumPeerLifecycle implements ElectionDriver.Listener {
     this.metrics = metrics;
     this.foreignEpochDetector = new ForeignEpochDetector(config.timeouts());
     this.electionDriver =
-        new ElectionDriver(ensemble, config, quorumConfig, storage, transport, this);
+        new FastLeaderElectionDriver(ensemble, config, quorumConfig, storage, transport, this);
   }
 
-  ElectionDriver electionDriver() {
+  FastLeaderElectionDriver electionDriver() {
     return electionDriver;
   }
 
@@ -144,7 +144,7 @@ final class QuorumPeerLifecycle implements ElectionDriver.Listener {
         result.vote().peerEpoch(),
         result.round());
     metrics.onElected(nowMs() - lookingSinceMs);
-    PeerDiskState diskState = storage.diskState(config.serverId());
+    PeerEpochAndZxidState diskState = storage.diskState(config.serverId());
     if (result.state() == PeerState.LEADING) {
       becomeLeader(diskState);
     } else {
@@ -163,22 +163,22 @@ final class QuorumPeerLifecycle implements ElectionDriver.Listener {
     tick(term);
   }
 
-  private void becomeLeader(PeerDiskState diskState) {
-    LeaderRole leaderRole = roleFactory.newLeader(diskState);
+  private void becomeLeader(PeerEpochAndZxidState diskState) {
+    ZabLeaderRole leaderRole = roleFactory.newLeader(diskState);
     leaderRole.setElectionView(electionDriver::historyEpoch, electionDriver::wasLookingSince);
     ensemble.setRole(leaderRole);
     ensemble.execute(leaderRole.begin(nowMs(), lane.clock().wallClockMs()));
     connections.setAcceptMode(ZabConnectionManager.AcceptMode.ACCEPTING);
   }
 
-  private void becomeLearner(PeerDiskState diskState, long leader) {
+  private void becomeLearner(PeerEpochAndZxidState diskState, long leader) {
     syncStartMs = nowMs();
     if (quorumConfig.isObserver()) {
-      ObserverRole observerRole = roleFactory.newObserver(diskState, leader);
+      ZabObserverRole observerRole = roleFactory.newObserver(diskState, leader);
       ensemble.setRole(observerRole);
       ensemble.execute(observerRole.begin());
     } else {
-      FollowerRole followerRole = roleFactory.newFollower(diskState, leader);
+      ZabFollowerRole followerRole = roleFactory.newFollower(diskState, leader);
       ensemble.setRole(followerRole);
       ensemble.execute(followerRole.begin());
     }
@@ -204,12 +204,12 @@ final class QuorumPeerLifecycle implements ElectionDriver.Listener {
     }
     ZabRole role = ensemble.role();
     electionDriver.onEpochEstablished(epoch);
-    ensemble.serve(roleConfig.leaderServes() || !(role instanceof LeaderRole));
-    connections.setAcceptsObservers(role instanceof FollowerRole);
+    ensemble.serve(roleConfig.leaderServes() || !(role instanceof ZabLeaderRole));
+    connections.setAcceptsObservers(role instanceof ZabFollowerRole);
     foreignEpochDetector.reset();
-    metrics.onServing(nowMs() - lookingSinceMs, role instanceof LeaderRole);
-    if (!(role instanceof LeaderRole)) {
-      metrics.onSynced(nowMs() - syncStartMs, role instanceof ObserverRole);
+    metrics.onServing(nowMs() - lookingSinceMs, role instanceof ZabLeaderRole);
+    if (!(role instanceof ZabLeaderRole)) {
+      metrics.onSynced(nowMs() - syncStartMs, role instanceof ZabObserverRole);
     }
     log.info(
         "Joined the quorum and started serving mode={} leader={} epoch={} zxid={}",
@@ -258,8 +258,8 @@ final class QuorumPeerLifecycle implements ElectionDriver.Listener {
     log.error("Digest mismatch with the leader, requesting a full sync zxid={}", Zxid.hex(zxid));
     ensemble.execute(
         List.of(
-            new ZabStep.RequireFullSync(),
-            new ZabStep.LeaveRole("digest mismatch with the leader")));
+            new ZabAction.RequireFullSync(),
+            new ZabAction.LeaveRole("digest mismatch with the leader")));
   }
 
   /** Ends the current role and starts an election. */
@@ -288,19 +288,19 @@ final class QuorumPeerLifecycle implements ElectionDriver.Listener {
   }
 
   private void afterLeaving(ZabRole role, Runnable next) {
-    List<ZabStep> finalSteps = role.onRoleEnded();
-    ensemble.setRole(new LookingRole());
+    List<ZabAction> finalSteps = role.onRoleEnded();
+    ensemble.setRole(new ZabLookingRole());
     ensemble.execute(finalSteps);
     // The fsync is queued behind any steps that the old role still has pending.
-    ensemble.execute(List.of(new ZabStep.Fsync()));
+    ensemble.execute(List.of(new ZabAction.Fsync()));
     ensemble.afterSteps(
         () -> {
-          if (role instanceof ObserverRole
+          if (role instanceof ZabObserverRole
               && !roleConfig.observerLogs()
               && !quorumConfig.isObserver()) {
             // An observer with syncEnabled=false is becoming a voter, so its in-memory state must
             // be made durable.
-            ensemble.execute(List.of(new ZabStep.InstallSnapshot(ensemble.snapshotImage())));
+            ensemble.execute(List.of(new ZabAction.InstallSnapshot(ensemble.snapshotImage())));
           }
           ensemble.afterSteps(() -> startNextRole(next));
         });

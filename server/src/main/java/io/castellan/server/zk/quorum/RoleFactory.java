@@ -2,28 +2,28 @@ package io.castellan.server.zk.quorum;
 
 import io.castellan.server.config.LocalSessions;
 import io.castellan.server.config.ZooRoles;
-import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
-import io.castellan.server.zk.txn.SessionValidator;
-import io.castellan.server.zk.txn.TxnPlanner;
-import io.castellan.server.zk.zab.CommittedLog;
-import io.castellan.server.zk.zab.FollowerRole;
-import io.castellan.server.zk.zab.LeaderRole;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.txn.ZkSessionValidator;
+import io.castellan.server.zk.txn.ZkTxnPreparer;
+import io.castellan.server.zk.zab.CommittedProposalCache;
 import io.castellan.server.zk.zab.LearnerReconfigHandler;
-import io.castellan.server.zk.zab.LearnerSync;
-import io.castellan.server.zk.zab.ObserverRole;
-import io.castellan.server.zk.zab.PeerDiskState;
+import io.castellan.server.zk.zab.LearnerSyncReceiver;
+import io.castellan.server.zk.zab.PeerEpochAndZxidState;
+import io.castellan.server.zk.zab.ZabFollowerRole;
+import io.castellan.server.zk.zab.ZabLeaderRole;
+import io.castellan.server.zk.zab.ZabObserverRole;
 import java.util.function.Function;
 
 /** Creates the leader, follower and observer roles of a quorum peer. Owned by the ensemble lane. */
 public final class RoleFactory {
   private static final int SERVER_ID_SHIFT = 56;
 
-  private final EnsembleDriver ensemble;
+  private final ZkWritePipeline ensemble;
   private final QuorumPeerConfig config;
   private final ZooRoles roleConfig;
-  private final CommittedLog committedLog;
-  private final Function<SessionValidator, TxnPlanner> planners;
+  private final CommittedProposalCache committedLog;
+  private final Function<ZkSessionValidator, ZkTxnPreparer> planners;
 
   /**
    * Creates the factory.
@@ -32,10 +32,10 @@ public final class RoleFactory {
    * @param planners creates the leader role's planner
    */
   public RoleFactory(
-      EnsembleDriver ensemble,
+      ZkWritePipeline ensemble,
       QuorumPeerConfig config,
-      CommittedLog committedLog,
-      Function<SessionValidator, TxnPlanner> planners) {
+      CommittedProposalCache committedLog,
+      Function<ZkSessionValidator, ZkTxnPreparer> planners) {
     this.ensemble = ensemble;
     this.config = config;
     this.roleConfig = config.roles();
@@ -43,9 +43,9 @@ public final class RoleFactory {
     this.planners = planners;
   }
 
-  LeaderRole newLeader(PeerDiskState diskState) {
+  ZabLeaderRole newLeader(PeerEpochAndZxidState diskState) {
     ensemble.sessions().collectTouches(false);
-    return new LeaderRole(
+    return new ZabLeaderRole(
         diskState,
         config.leaderConfig(),
         config.quorumConfig(),
@@ -65,10 +65,10 @@ public final class RoleFactory {
         && sessionId >>> SERVER_ID_SHIFT != (config.serverId() & 0xff);
   }
 
-  FollowerRole newFollower(PeerDiskState diskState, long leader) {
+  ZabFollowerRole newFollower(PeerEpochAndZxidState diskState, long leader) {
     ensemble.sessions().collectTouches(true);
-    FollowerRole follower =
-        new FollowerRole(
+    ZabFollowerRole follower =
+        new ZabFollowerRole(
             newSync(diskState, leader),
             config.timeouts(),
             ensemble.sessions()::drainTouched,
@@ -79,10 +79,10 @@ public final class RoleFactory {
     return follower;
   }
 
-  ObserverRole newObserver(PeerDiskState diskState, long leader) {
+  ZabObserverRole newObserver(PeerEpochAndZxidState diskState, long leader) {
     ensemble.sessions().collectTouches(true);
-    ObserverRole observer =
-        new ObserverRole(
+    ZabObserverRole observer =
+        new ZabObserverRole(
             newSync(diskState, leader),
             config.timeouts(),
             ensemble.sessions()::drainTouched,
@@ -93,8 +93,8 @@ public final class RoleFactory {
     return observer;
   }
 
-  private LearnerSync newSync(PeerDiskState diskState, long leader) {
-    return new LearnerSync(
+  private LearnerSyncReceiver newSync(PeerEpochAndZxidState diskState, long leader) {
+    return new LearnerSyncReceiver(
         diskState,
         committedLog,
         ensemble.tree().image().rules(),

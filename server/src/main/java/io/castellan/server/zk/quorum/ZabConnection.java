@@ -2,9 +2,9 @@ package io.castellan.server.zk.quorum;
 
 import io.castellan.server.lane.Lane;
 import io.castellan.server.zk.pipeline.LearnerConnectionStats;
-import io.castellan.server.zk.store.TxnLogSyncSource;
+import io.castellan.server.zk.store.TxnLogDiffSyncSource;
 import io.castellan.server.zk.tree.DataTreeOptions;
-import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.tree.ZkSnapshotState;
 import io.castellan.server.zk.zab.ZabMessage;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.jute.JuteReader;
@@ -69,7 +69,7 @@ final class ZabConnection extends ByteToMessageDecoder {
   private final Listener listener;
   private boolean identified;
   private boolean rejected;
-  private @Nullable SnapshotStreamDecoder snapshotDecoder;
+  private @Nullable SnapSyncStreamDecoder snapshotDecoder;
   private boolean historyWritten;
   private long queuedBytes;
 
@@ -188,10 +188,10 @@ final class ZabConnection extends ByteToMessageDecoder {
       in.skipBytes(in.readableBytes()); // the rejection was already logged
       return;
     }
-    SnapshotStreamDecoder decoder = snapshotDecoder;
+    SnapSyncStreamDecoder decoder = snapshotDecoder;
     if (decoder != null) {
       progressed = true;
-      SnapshotImage image = decoder.decode(in);
+      ZkSnapshotState image = decoder.decode(in);
       if (image != null) {
         snapshotDecoder = null;
         receivedBatch.add(new ZabMessage.Snap(image));
@@ -205,7 +205,7 @@ final class ZabConnection extends ByteToMessageDecoder {
     }
     QuorumPacket packet = QuorumPacket.read(new JuteReader(in.readSlice(bytes), maxBytes));
     if (isToLeader() && packet.packetType() == PacketType.SNAP) {
-      snapshotDecoder = new SnapshotStreamDecoder(packet.zxid(), rules, maxBytes);
+      snapshotDecoder = new SnapSyncStreamDecoder(packet.zxid(), rules, maxBytes);
       return;
     }
     ZabMessage message =
@@ -346,16 +346,16 @@ final class ZabConnection extends ByteToMessageDecoder {
   }
 
   /** Queues a snapshot to be streamed ahead of later packets. Called on the ensemble lane. */
-  void send(SnapshotImage image) {
-    add(new SnapshotChunkedInput(image));
+  void send(ZkSnapshotState image) {
+    add(new SnapSyncChunkedInput(image));
   }
 
   /**
    * Queues a range of the transaction log to be streamed ahead of later packets. Called on the
    * ensemble lane.
    */
-  void sendLogged(Lane reader, TxnLogSyncSource syncSource, long afterZxid, long untilZxid) {
-    add(new TxnLogChunkedInput(reader, syncSource, channel, afterZxid, untilZxid));
+  void sendLogged(Lane reader, TxnLogDiffSyncSource syncSource, long afterZxid, long untilZxid) {
+    add(new DiffSyncChunkedInput(reader, syncSource, channel, afterZxid, untilZxid));
   }
 
   /** Marks the end of the learner's sync data. Called on the ensemble lane. */

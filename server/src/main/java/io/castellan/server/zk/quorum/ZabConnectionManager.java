@@ -1,14 +1,14 @@
 package io.castellan.server.zk.quorum;
 
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.NetworkTransport;
-import io.castellan.server.zk.pipeline.EnsembleDriver;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.pipeline.LearnerConnectionStats;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.quorum.election.DuplicateServerIdDetector;
-import io.castellan.server.zk.store.TxnLogSyncSource;
+import io.castellan.server.zk.store.TxnLogDiffSyncSource;
+import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.ZabMessage;
 import io.castellan.server.zk.zab.ZabRole;
-import io.castellan.server.zk.zab.ZabStep;
 import io.castellan.server.zk.zab.Zxid;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -32,11 +32,11 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   private static final Logger log = LoggerFactory.getLogger(ZabConnectionManager.class);
 
   private final Lane lane;
-  private final NetworkTransport transport;
+  private final NettyTransport transport;
   private final QuorumConfigManager quorumConfig;
   private final QuorumPeer peer;
-  private final QuorumPort port;
-  private final LeaderConnector connector;
+  private final QuorumPortTransport port;
+  private final LearnerToLeaderConnector connector;
   private final Map<Long, ZabConnection> learners = new LinkedHashMap<>();
 
   /** The first packet of each learner that is waiting for the local election to finish. */
@@ -64,8 +64,8 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   }
 
   ZabConnectionManager(
-      EnsembleDriver ensemble,
-      NetworkTransport transport,
+      ZkWritePipeline ensemble,
+      NettyTransport transport,
       QuorumPeerConfig config,
       QuorumConfigManager quorumConfig,
       QuorumPeer peer) {
@@ -74,7 +74,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
     this.quorumConfig = quorumConfig;
     this.peer = peer;
     this.port =
-        new QuorumPort(
+        new QuorumPortTransport(
             transport,
             ensemble.tree().image().rules(),
             QuorumPeerConfig.MAX_PACKET_BYTES,
@@ -84,7 +84,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
     long limitMs =
         ticks > 0 ? (long) ticks * config.timeouts().tickMs() : config.timeouts().initMs();
     this.connector =
-        new LeaderConnector(
+        new LearnerToLeaderConnector(
             lane,
             port::connect,
             config.roles().connectPauseMs(),
@@ -92,7 +92,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
             limitMs);
   }
 
-  QuorumPort port() {
+  QuorumPortTransport port() {
     return port;
   }
 
@@ -205,7 +205,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   }
 
   /** Streams a range of the transaction log to a learner, reading it on the given lane. */
-  void sendLogged(ZabStep.SendFromTxnLog part, Lane reader, TxnLogSyncSource syncSource) {
+  void sendLogged(ZabAction.SendFromTxnLog part, Lane reader, TxnLogDiffSyncSource syncSource) {
     ZabConnection connection = learners.get(part.connection());
     if (connection != null) {
       dirty.add(connection);

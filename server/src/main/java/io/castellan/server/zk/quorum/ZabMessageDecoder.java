@@ -1,7 +1,7 @@
 package io.castellan.server.zk.quorum;
 
-import io.castellan.server.zk.txn.WriteRequest;
-import io.castellan.server.zk.txn.WriteRequest.UndecodableBody;
+import io.castellan.server.zk.txn.ZkWriteRequest;
+import io.castellan.server.zk.txn.ZkWriteRequest.UndecodableBody;
 import io.castellan.server.zk.zab.ZabMessage;
 import io.castellan.server.zk.zab.Zxid;
 import io.castellan.zk.protocol.OpCode;
@@ -143,7 +143,7 @@ final class ZabMessageDecoder {
       return new ZabMessage.SyncRequest(sessionId, cxid);
     }
     return new ZabMessage.Request(
-        new WriteRequest(
+        new ZkWriteRequest(
             sessionId,
             cxid,
             op,
@@ -157,7 +157,7 @@ final class ZabMessageDecoder {
    */
   private static Object body(OpCode op, long sessionId, QuorumPacket packet, JuteReader data) {
     try {
-      return ForwardedRequestCodec.read(op, data);
+      return LearnerForwardedRequestCodec.read(op, data);
     } catch (JuteException e) {
       log.warn(
           "Cannot decode a client request forwarded by a learner: {} op={} session=0x{}",

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.quorum;
 
-import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.server.zk.txn.ZkWriteRequest;
 import io.castellan.server.zk.zab.ZabMessage;
 import io.castellan.server.zk.zab.Zxid;
 import io.castellan.zk.protocol.OpCode;
@@ -124,11 +124,11 @@ final class ZabMessageEncoder {
     }
   }
 
-  private void request(WriteRequest request) {
+  private void request(ZkWriteRequest request) {
     head(PacketType.REQUEST, NO_ZXID);
     int mark = writer.beginLength();
     requestHead(request.sessionId(), request.cxid(), request.op());
-    ForwardedRequestCodec.write(request.body(), writer);
+    LearnerForwardedRequestCodec.write(request.body(), writer);
     writer.endLength(mark);
     writer.writeList(request.identities(), Id::write);
   }

@@ -1,11 +1,11 @@
 package io.castellan.server.zk.request;
 
 import io.castellan.server.net.ResponseSlot;
-import io.castellan.server.zk.pipeline.EnsembleDriver;
-import io.castellan.server.zk.session.ConnectionThrottle;
-import io.castellan.server.zk.session.SessionPassword;
-import io.castellan.server.zk.session.TrackedSession;
-import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.session.TrackedZkSession;
+import io.castellan.server.zk.session.ZkConnectionThrottle;
+import io.castellan.server.zk.session.ZkSessionPassword;
+import io.castellan.server.zk.txn.ZkWriteRequest;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.message.Connect;
 import io.castellan.zk.protocol.message.CreateSession;
@@ -21,11 +21,11 @@ import org.slf4j.LoggerFactory;
 final class ConnectRequestHandler {
   private static final Logger log = LoggerFactory.getLogger(ConnectRequestHandler.class);
 
-  private final ZkClientState client;
-  private final ZkClientRegistry clients;
-  private final EnsembleDriver ensemble;
+  private final ZkServerConnectionState client;
+  private final ZkServerConnectionRegistry clients;
+  private final ZkWritePipeline ensemble;
 
-  ConnectRequestHandler(ZkClientState client, ZkClientRegistry clients) {
+  ConnectRequestHandler(ZkServerConnectionState client, ZkServerConnectionRegistry clients) {
     this.client = client;
     this.clients = clients;
     this.ensemble = clients.ensemble();
@@ -43,7 +43,7 @@ final class ConnectRequestHandler {
     int timeoutMs = clients.settings().clampTimeoutMs(request.timeoutMs());
     if (request.sessionId() == 0) {
       createSession(timeoutMs, request.readOnly(), reply);
-    } else if (SessionPassword.isValid(request.sessionId(), request.password())) {
+    } else if (ZkSessionPassword.isValid(request.sessionId(), request.password())) {
       resumeSession(request, timeoutMs, reply);
     } else {
       sendSessionExpired(request, reply);
@@ -71,13 +71,13 @@ final class ConnectRequestHandler {
     return null;
   }
 
-  private ConnectionThrottle.ConnectType purpose(Connect.Request request) {
+  private ZkConnectionThrottle.ConnectType purpose(Connect.Request request) {
     if (request.sessionId() != 0) {
-      return ConnectionThrottle.ConnectType.RECONNECT;
+      return ZkConnectionThrottle.ConnectType.RECONNECT;
     }
     return clients.createsLocalSessions()
-        ? ConnectionThrottle.ConnectType.NEW_LOCAL_SESSION
-        : ConnectionThrottle.ConnectType.NEW_GLOBAL_SESSION;
+        ? ZkConnectionThrottle.ConnectType.NEW_LOCAL_SESSION
+        : ZkConnectionThrottle.ConnectType.NEW_GLOBAL_SESSION;
   }
 
   private void createSession(int timeoutMs, @Nullable Boolean readOnly, ResponseSlot reply) {
@@ -88,8 +88,8 @@ final class ConnectRequestHandler {
       return;
     }
     client.awaitSession();
-    WriteRequest create =
-        new WriteRequest(
+    ZkWriteRequest create =
+        new ZkWriteRequest(
             id, 0, OpCode.CREATE_SESSION, new CreateSession.Request(timeoutMs), List.of());
     ensemble.propose(
         create, planned -> client.onSessionReady(() -> attach(id, timeoutMs, readOnly, reply)));
@@ -97,7 +97,7 @@ final class ConnectRequestHandler {
 
   private void resumeSession(Connect.Request request, int timeoutMs, ResponseSlot reply) {
     long id = request.sessionId();
-    TrackedSession existing = ensemble.sessions().find(id);
+    TrackedZkSession existing = ensemble.sessions().find(id);
     if (existing != null && existing.isLocal()) {
       disconnectPreviousOwner(id);
       attach(id, timeoutMs, request.readOnly(), reply);
@@ -134,7 +134,7 @@ final class ConnectRequestHandler {
    * client without the password cannot disconnect the owner.
    */
   private void disconnectPreviousOwner(long sessionId) {
-    ZkClientState other = clients.findBySession(sessionId);
+    ZkServerConnectionState other = clients.findBySession(sessionId);
     if (other != null && other != client) {
       other.disconnect();
     }
@@ -147,13 +147,13 @@ final class ConnectRequestHandler {
         Long.toHexString(request.sessionId()),
         client.remoteAddress());
     reply.sendAndClose(
-        new ConnectResponseFrame(
+        new ZkConnectResponseFrame(
             new Connect.Response(
-                0, 0, 0, new byte[SessionPassword.BYTES], readOnlyFlag(request.readOnly()))));
+                0, 0, 0, new byte[ZkSessionPassword.BYTES], readOnlyFlag(request.readOnly()))));
   }
 
   private void attach(long id, int timeoutMs, @Nullable Boolean readOnly, ResponseSlot reply) {
-    TrackedSession session = ensemble.sessions().find(id);
+    TrackedZkSession session = ensemble.sessions().find(id);
     if (session == null) {
       reply.close(); // another connection has closed the session meanwhile
       return;
@@ -161,9 +161,9 @@ final class ConnectRequestHandler {
     ensemble.sessions().updateTimeout(session, timeoutMs, clients.nowMs());
     client.attach(session);
     reply.send(
-        new ConnectResponseFrame(
+        new ZkConnectResponseFrame(
             new Connect.Response(
-                0, timeoutMs, id, SessionPassword.of(id), readOnlyFlag(readOnly))));
+                0, timeoutMs, id, ZkSessionPassword.of(id), readOnlyFlag(readOnly))));
   }
 
   /**

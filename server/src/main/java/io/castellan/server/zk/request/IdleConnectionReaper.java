@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request;
 
-import io.castellan.server.zk.session.TrackedSession;
+import io.castellan.server.zk.session.TrackedZkSession;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -24,11 +24,11 @@ public final class IdleConnectionReaper {
    */
   private static final int GRACE_TICKS = 2;
 
-  private final ZkClientRegistry clients;
+  private final ZkServerConnectionRegistry clients;
   private final int tickMs;
 
   /** Creates the reaper, which does nothing until {@link #start} is called. */
-  public IdleConnectionReaper(ZkClientRegistry clients, int tickMs) {
+  public IdleConnectionReaper(ZkServerConnectionRegistry clients, int tickMs) {
     this.clients = clients;
     this.tickMs = tickMs;
   }
@@ -39,9 +39,9 @@ public final class IdleConnectionReaper {
   }
 
   private void closeIdleConnections() {
-    List<ZkClientState> idle = new ArrayList<>();
-    for (ZkClientState client : clients.all()) {
-      TrackedSession session = client.session();
+    List<ZkServerConnectionState> idle = new ArrayList<>();
+    for (ZkServerConnectionState client : clients.all()) {
+      TrackedZkSession session = client.session();
       long idleMs = (long) tickMs * (client.stats().onTick() - GRACE_TICKS);
       if (session != null && idleMs >= session.timeoutMs()) {
         log.info(
@@ -53,7 +53,7 @@ public final class IdleConnectionReaper {
         idle.add(client);
       }
     }
-    idle.forEach(ZkClientState::disconnect);
+    idle.forEach(ZkServerConnectionState::disconnect);
     start();
   }
 }

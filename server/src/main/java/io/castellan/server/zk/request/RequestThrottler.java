@@ -2,7 +2,7 @@ package io.castellan.server.zk.request;
 
 import io.castellan.server.config.ZooThrottle;
 import io.castellan.server.zk.metrics.ZkThrottleMetrics;
-import io.castellan.server.zk.txn.WriteRequest.NoBody;
+import io.castellan.server.zk.txn.ZkWriteRequest.NoBody;
 import io.castellan.zk.protocol.OpCode;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -22,7 +22,8 @@ final class RequestThrottler {
   private int inFlight;
   private boolean releasing;
 
-  private record QueuedRequest(ZkClientState client, ZkClientRequest request, long enqueuedNanos) {
+  private record QueuedRequest(
+      ZkServerConnectionState client, ZkClientRequest request, long enqueuedNanos) {
     long waitedMs(long nowNanos) {
       return TimeUnit.NANOSECONDS.toMillis(nowNanos - enqueuedNanos);
     }
@@ -34,7 +35,7 @@ final class RequestThrottler {
   }
 
   /** Dispatches the request, or queues it if the limit has been reached. */
-  void onRequest(ZkClientState client, ZkClientRequest request, long nowNanos) {
+  void onRequest(ZkServerConnectionState client, ZkClientRequest request, long nowNanos) {
     if (settings.maxUnderWay() <= 0) {
       client.dispatch(request);
       return;
@@ -107,7 +108,7 @@ final class RequestThrottler {
             && request.op() != OpCode.PING
             && request.op() != OpCode.CLOSE_SESSION
             // its error may have to close the connection
-            && !(request.handler() instanceof RejectedRequestHandler);
+            && !(request.handler() instanceof ZkRejectedRequestHandler);
     if (overdue) {
       metrics.onThrottledOp();
     }
@@ -115,7 +116,7 @@ final class RequestThrottler {
         ? new ZkClientRequest(
             request.xid(),
             request.op(),
-            RejectedRequestHandler.THROTTLED,
+            ZkRejectedRequestHandler.THROTTLED,
             NoBody.INSTANCE,
             request.reply(),
             request.bytes(),

@@ -4,7 +4,7 @@ package io.castellan.server.zk.request;
 public final class ServerStats {
   private long received;
   private long sent;
-  private final RequestLatencyStats latency = new RequestLatencyStats();
+  private final ZkRequestLatencyStats latency = new ZkRequestLatencyStats();
 
   void onReceived() {
     received++;
@@ -35,7 +35,7 @@ public final class ServerStats {
     return sent;
   }
 
-  public RequestLatencyStats latency() {
+  public ZkRequestLatencyStats latency() {
     return latency;
   }
 }

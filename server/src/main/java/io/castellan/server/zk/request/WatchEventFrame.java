@@ -7,7 +7,7 @@ import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.message.ReplyHeader;
 
 /** A watch notification to be sent to a client. */
-record WatchEventFrame(WatchEvent event) implements OutgoingFrame {
+record WatchEventFrame(WatchEvent event) implements ZkOutgoingFrame {
   @Override
   public boolean isEvent() {
     return true;

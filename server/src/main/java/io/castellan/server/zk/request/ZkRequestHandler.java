@@ -7,7 +7,7 @@ import io.castellan.zk.protocol.jute.JuteReader;
  *
  * @param <R> the operation's request record
  */
-public sealed interface ZkRequestHandler<R> permits ReadHandler, WriteHandler {
+public sealed interface ZkRequestHandler<R> permits ZkReadRequestHandler, ZkWriteRequestHandler {
   /**
    * Decodes a request body. Called on an event loop.
    *

@@ -8,7 +8,7 @@ import io.castellan.zk.protocol.jute.JuteWriter;
  * @param xid the request's xid
  * @param zxid the last zxid that this server has applied
  */
-record ZkResponseFrame(int xid, long zxid, ResponseBody body) implements OutgoingFrame {
+record ZkResponseFrame(int xid, long zxid, ZkResponseBody body) implements ZkOutgoingFrame {
   @Override
   public void write(JuteWriter writer) {
     writer.writeInt(xid);

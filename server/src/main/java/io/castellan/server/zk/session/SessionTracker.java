@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SessionTracker {
   private final int tickMs;
-  private final Map<Long, TrackedSession> sessions = new HashMap<>();
-  private final NavigableMap<Long, Set<TrackedSession>> byDeadline = new TreeMap<>();
-  private final NavigableMap<Long, Set<TrackedSession>> localByDeadline = new TreeMap<>();
-  private final List<TrackedSession> touched = new ArrayList<>();
+  private final Map<Long, TrackedZkSession> sessions = new HashMap<>();
+  private final NavigableMap<Long, Set<TrackedZkSession>> byDeadline = new TreeMap<>();
+  private final NavigableMap<Long, Set<TrackedZkSession>> localByDeadline = new TreeMap<>();
+  private final List<TrackedZkSession> touched = new ArrayList<>();
   private boolean collectingTouches;
 
   /**
@@ -40,13 +40,13 @@ public final class SessionTracker {
    * Starts tracking a global session with its full timeout. If the session is already tracked as
    * local, it becomes global.
    */
-  public TrackedSession add(long id, int timeoutMs, long nowMs) {
-    TrackedSession existing = sessions.get(id);
+  public TrackedZkSession add(long id, int timeoutMs, long nowMs) {
+    TrackedZkSession existing = sessions.get(id);
     if (existing != null) {
       setGlobal(existing);
       return existing;
     }
-    TrackedSession session = new TrackedSession(id, timeoutMs);
+    TrackedZkSession session = new TrackedZkSession(id, timeoutMs);
     sessions.put(id, session);
     addToBucket(session, deadline(session, nowMs));
     return session;
@@ -54,14 +54,14 @@ public final class SessionTracker {
 
   /** Starts tracking a local session with its full timeout. */
   public void addLocal(long id, int timeoutMs, long nowMs) {
-    TrackedSession session = new TrackedSession(id, timeoutMs);
+    TrackedZkSession session = new TrackedZkSession(id, timeoutMs);
     session.local = true;
     sessions.put(id, session);
     addToBucket(session, deadline(session, nowMs));
   }
 
   /** Upgrades a local session to a global one. */
-  public void setGlobal(TrackedSession session) {
+  public void setGlobal(TrackedZkSession session) {
     if (session.local) {
       removeFromBucket(session);
       session.local = false;
@@ -86,12 +86,12 @@ public final class SessionTracker {
   }
 
   /** Returns the session with the given id, or null. */
-  public @Nullable TrackedSession find(long id) {
+  public @Nullable TrackedZkSession find(long id) {
     return sessions.get(id);
   }
 
   /** Renews the session's deadline after activity from its client. */
-  public void touch(TrackedSession session, long nowMs) {
+  public void touch(TrackedZkSession session, long nowMs) {
     if (collectingTouches && !session.touched && !session.local) {
       session.touched = true;
       touched.add(session);
@@ -115,7 +115,7 @@ public final class SessionTracker {
   /** Returns the timeouts of the sessions touched since the last call, by session id. */
   public Map<Long, Integer> drainTouched() {
     Map<Long, Integer> timeoutsById = new HashMap<>();
-    for (TrackedSession session : touched) {
+    for (TrackedZkSession session : touched) {
       session.touched = false;
       timeoutsById.put(session.id(), session.timeoutMs());
     }
@@ -124,7 +124,7 @@ public final class SessionTracker {
   }
 
   /** Sets the timeout that a reconnecting client negotiated, and touches the session. */
-  public void updateTimeout(TrackedSession session, int timeoutMs, long nowMs) {
+  public void updateTimeout(TrackedZkSession session, int timeoutMs, long nowMs) {
     session.timeoutMs = timeoutMs;
     touch(session, nowMs);
   }
@@ -132,19 +132,19 @@ public final class SessionTracker {
   /** Extends every session's deadline by the given time, rounded up to whole ticks. */
   public void extendAll(long delayMs) {
     long shiftMs = (delayMs + tickMs - 1) / tickMs * tickMs;
-    List<Set<TrackedSession>> buckets = new ArrayList<>(byDeadline.values());
+    List<Set<TrackedZkSession>> buckets = new ArrayList<>(byDeadline.values());
     buckets.addAll(localByDeadline.values());
     byDeadline.clear();
     localByDeadline.clear();
-    for (Set<TrackedSession> bucket : buckets) {
-      for (TrackedSession session : bucket) {
+    for (Set<TrackedZkSession> bucket : buckets) {
+      for (TrackedZkSession session : bucket) {
         addToBucket(session, session.deadlineMs + shiftMs);
       }
     }
   }
 
   /** Marks the session as closing, after which it cannot expire. */
-  public void setClosing(TrackedSession session) {
+  public void setClosing(TrackedZkSession session) {
     if (!session.closing) {
       session.closing = true;
       removeFromBucket(session);
@@ -153,7 +153,7 @@ public final class SessionTracker {
 
   /** Stops tracking a closed session. */
   public void remove(long id) {
-    TrackedSession session = sessions.remove(id);
+    TrackedZkSession session = sessions.remove(id);
     if (session != null) {
       setClosing(session);
     }
@@ -162,18 +162,18 @@ public final class SessionTracker {
   /**
    * Returns the expired global sessions. They are returned again until they are marked as closing.
    */
-  public List<TrackedSession> expired(long nowMs) {
+  public List<TrackedZkSession> expired(long nowMs) {
     return expired(byDeadline, nowMs);
   }
 
   /** Returns the expired local sessions. They are returned again until they are removed. */
-  public List<TrackedSession> expiredLocal(long nowMs) {
+  public List<TrackedZkSession> expiredLocal(long nowMs) {
     return expired(localByDeadline, nowMs);
   }
 
-  private static List<TrackedSession> expired(
-      NavigableMap<Long, Set<TrackedSession>> buckets, long nowMs) {
-    List<TrackedSession> expired = new ArrayList<>();
+  private static List<TrackedZkSession> expired(
+      NavigableMap<Long, Set<TrackedZkSession>> buckets, long nowMs) {
+    List<TrackedZkSession> expired = new ArrayList<>();
     buckets.headMap(nowMs, true).values().forEach(expired::addAll);
     return expired;
   }
@@ -201,27 +201,27 @@ public final class SessionTracker {
   }
 
   /** Returns the global sessions that can expire, keyed by monotonic deadline in milliseconds. */
-  public NavigableMap<Long, Set<TrackedSession>> byDeadline() {
+  public NavigableMap<Long, Set<TrackedZkSession>> byDeadline() {
     return Collections.unmodifiableNavigableMap(byDeadline);
   }
 
-  private long deadline(TrackedSession session, long nowMs) {
+  private long deadline(TrackedZkSession session, long nowMs) {
     return ((nowMs + session.timeoutMs()) / tickMs + 1) * tickMs;
   }
 
-  private void addToBucket(TrackedSession session, long deadlineMs) {
+  private void addToBucket(TrackedZkSession session, long deadlineMs) {
     session.deadlineMs = deadlineMs;
     buckets(session).computeIfAbsent(deadlineMs, at -> new LinkedHashSet<>()).add(session);
   }
 
-  private void removeFromBucket(TrackedSession session) {
-    Set<TrackedSession> bucket = buckets(session).get(session.deadlineMs);
+  private void removeFromBucket(TrackedZkSession session) {
+    Set<TrackedZkSession> bucket = buckets(session).get(session.deadlineMs);
     if (bucket != null && bucket.remove(session) && bucket.isEmpty()) {
       buckets(session).remove(session.deadlineMs);
     }
   }
 
-  private NavigableMap<Long, Set<TrackedSession>> buckets(TrackedSession session) {
+  private NavigableMap<Long, Set<TrackedZkSession>> buckets(TrackedZkSession session) {
     return session.local ? localByDeadline : byDeadline;
   }
 }

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.storage.AppendFile;
+import io.castellan.server.storage.AppendOnlyFile;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
@@ -44,7 +44,7 @@ final class PreallocatedTxnLog {
    *
    * @param executor runs one task at a time, on a thread that may block on the disk
    */
-  PreallocatedTxnLog(ZkDataLayout layout, Executor executor) {
+  PreallocatedTxnLog(ZkDataDirLayout layout, Executor executor) {
     this.path = layout.logDirectory().resolve(NAME);
     this.executor = executor;
     DurableFileOps.delete(path);
@@ -73,11 +73,11 @@ final class PreallocatedTxnLog {
    * Renames the file to a log name and opens it, or returns null if it was deleted. Called on the
    * txnlog lane.
    */
-  @Nullable AppendFile take(Path name) {
+  @Nullable AppendOnlyFile take(Path name) {
     zeroedBytes = 0;
     requested = false;
     try {
-      return AppendFile.recycle(path, name);
+      return AppendOnlyFile.recycle(path, name);
     } catch (StorageException e) {
       if (Files.notExists(path) && Files.notExists(name)) {
         log.warn(

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.store;
 
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.tree.ZkSnapshotState;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.zab.Zxid;
 import java.util.List;
@@ -14,13 +14,13 @@ import java.util.function.LongSupplier;
  * written.
  */
 public final class QuorumPeerStore {
-  private final ZkDataLayout layout;
+  private final ZkDataDirLayout layout;
   private final ZkRecoveryConfig config;
   private final LongSupplier nanoTime;
-  private final Consumer<SnapshotImage> snapshots;
-  private final EpochFiles epochs;
-  private final RecoveryFileTracker recoveryFiles;
-  private final DataVolumeGuard volumes;
+  private final Consumer<ZkSnapshotState> snapshots;
+  private final ZabEpochFiles epochs;
+  private final RequiredSnapshotAndLogTracker recoveryFiles;
+  private final UnmountedDataDirDetector volumes;
 
   /**
    * Creates the store.
@@ -28,10 +28,10 @@ public final class QuorumPeerStore {
    * @param snapshots writes and fsyncs a snapshot
    */
   QuorumPeerStore(
-      ZkDataLayout layout,
+      ZkDataDirLayout layout,
       ZkRecoveryConfig config,
       LongSupplier nanoTime,
-      Consumer<SnapshotImage> snapshots,
+      Consumer<ZkSnapshotState> snapshots,
       TxnLog txnLog) {
     this.volumes = txnLog.volumes();
     this.recoveryFiles = txnLog.recoveryFiles();
@@ -39,10 +39,10 @@ public final class QuorumPeerStore {
     this.config = config;
     this.nanoTime = nanoTime;
     this.snapshots = snapshots;
-    this.epochs = new EpochFiles(layout.snapshotDirectory(), volumes::ensureDirectories);
+    this.epochs = new ZabEpochFiles(layout.snapshotDirectory(), volumes::ensureDirectories);
   }
 
-  public EpochFiles epochs() {
+  public ZabEpochFiles epochs() {
     return epochs;
   }
 
@@ -52,8 +52,8 @@ public final class QuorumPeerStore {
    * @param logSizeFactor the log size up to which a learner is synced from the log, as a fraction
    *     of the snapshot size
    */
-  public TxnLogSyncSource syncSource(double logSizeFactor) {
-    return new TxnLogSyncSource(
+  public TxnLogDiffSyncSource syncSource(double logSizeFactor) {
+    return new TxnLogDiffSyncSource(
         layout, config.maxLengthBytes(), logSizeFactor, recoveryFiles::lostThroughZxid);
   }
 
@@ -65,7 +65,7 @@ public final class QuorumPeerStore {
     volumes.ensureDirectories();
     long lostThroughZxid = recoveryFiles.lostThroughZxid();
     return layout.snapshots().stream()
-        .mapToLong(ZkDataLayout.ZxidFile::zxid)
+        .mapToLong(ZkDataDirLayout.ZxidFile::zxid)
         .filter(zxid -> zxid >= lostThroughZxid)
         .min()
         .orElse(Long.MAX_VALUE);
@@ -79,7 +79,7 @@ public final class QuorumPeerStore {
    */
   public void truncate(long zxid, ZnodeTree empty) {
     TxnLogTruncator.truncate(layout, zxid, config.maxLengthBytes());
-    new ZkDataRecovery(layout, config, nanoTime).recover(new DigestCheckingTreeSink(empty));
+    new ZkDataRecovery(layout, config, nanoTime).recover(new DigestVerifyingDataTreeLoader(empty));
     recoveryFiles.rescan(layout, empty.lastZxid());
     boolean isEpochStart = zxid == Zxid.first(Zxid.epoch(zxid));
     if (empty.lastZxid() != zxid && !isEpochStart) {
@@ -99,10 +99,10 @@ public final class QuorumPeerStore {
    * onto the new snapshot. It then writes the snapshot, and finally deletes the old logs and
    * snapshots.
    */
-  public void install(SnapshotImage image) {
+  public void install(ZkSnapshotState image) {
     volumes.ensureDirectories();
     TxnLogTruncator.truncateLogs(layout, image.zxid(), config.maxLengthBytes());
-    List<ZkDataLayout.ZxidFile> oldSnapshots = layout.snapshots();
+    List<ZkDataDirLayout.ZxidFile> oldSnapshots = layout.snapshots();
     snapshots.accept(image);
     TxnLogTruncator.deleteLogs(layout);
     TxnLogTruncator.deleteSnapshots(oldSnapshots, image.zxid());

@@ -13,7 +13,7 @@ import org.xerial.snappy.Snappy;
  * and recovery would not fall back to an older snapshot.
  */
 final class SnappyBlockInput extends InputStream {
-  /** The magic, which {@link SnapshotProbe} checks, and two version numbers. */
+  /** The magic, which {@link IncompleteZkSnapshotDetector} checks, and two version numbers. */
   private static final int HEADER_BYTES = 16;
 
   /** Apache ZooKeeper and Castellan write blocks of 32 KiB. */

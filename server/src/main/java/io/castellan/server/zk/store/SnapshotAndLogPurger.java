@@ -25,12 +25,12 @@ public final class SnapshotAndLogPurger {
    * @return the number of deleted files
    * @throws io.castellan.server.storage.StorageException if a file cannot be deleted
    */
-  public static int run(ZkDataLayout layout, int retainCount) {
-    List<ZkDataLayout.ZxidFile> obsolete = obsolete(layout, retainCount);
-    for (ZkDataLayout.ZxidFile file : obsolete) {
+  public static int run(ZkDataDirLayout layout, int retainCount) {
+    List<ZkDataDirLayout.ZxidFile> obsolete = obsolete(layout, retainCount);
+    for (ZkDataDirLayout.ZxidFile file : obsolete) {
       delete(file);
       log.info(
-          ZkDataLayout.snapshotZxid(file.path()) >= 0
+          ZkDataDirLayout.snapshotZxid(file.path()) >= 0
               ? "Autopurge deleted a snapshot because newer complete ones are retained file={}"
                   + " autopurge.snapRetainCount={}"
               : "Autopurge deleted a transaction log because it ends before the oldest retained"
@@ -47,21 +47,21 @@ public final class SnapshotAndLogPurger {
    *
    * @param retainCount the number of snapshots to keep; values below 3 count as 3
    */
-  public static List<ZkDataLayout.ZxidFile> obsolete(ZkDataLayout layout, int retainCount) {
-    List<ZkDataLayout.ZxidFile> snapshots = layout.snapshots();
+  public static List<ZkDataDirLayout.ZxidFile> obsolete(ZkDataDirLayout layout, int retainCount) {
+    List<ZkDataDirLayout.ZxidFile> snapshots = layout.snapshots();
     int drop = firstToKeep(snapshots, Math.max(retainCount, MIN_RETAIN_COUNT));
     if (drop <= 0) {
       return List.of();
     }
     long oldestKept = snapshots.get(drop).zxid();
-    List<ZkDataLayout.ZxidFile> logs = layout.logs();
+    List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
     int firstNeeded = 0;
     for (int i = 0; i < logs.size() && logs.get(i).zxid() <= oldestKept; i++) {
       // The last log that starts at or before the snapshot may contain later transactions
       // (ZOOKEEPER-1797).
       firstNeeded = i;
     }
-    List<ZkDataLayout.ZxidFile> obsolete = new ArrayList<>(snapshots.subList(0, drop));
+    List<ZkDataDirLayout.ZxidFile> obsolete = new ArrayList<>(snapshots.subList(0, drop));
     obsolete.addAll(logs.subList(0, firstNeeded));
     return obsolete;
   }
@@ -71,10 +71,11 @@ public final class SnapshotAndLogPurger {
    * partial snapshots left by a crash are not counted; otherwise three of them would displace the
    * last valid ones.
    */
-  private static int firstToKeep(List<ZkDataLayout.ZxidFile> snapshots, int keepCount) {
+  private static int firstToKeep(List<ZkDataDirLayout.ZxidFile> snapshots, int keepCount) {
     int validCount = 0;
     for (int i = snapshots.size() - 1; i > 0; i--) {
-      if (SnapshotProbe.problem(snapshots.get(i).path()) == null && ++validCount == keepCount) {
+      if (IncompleteZkSnapshotDetector.problem(snapshots.get(i).path()) == null
+          && ++validCount == keepCount) {
         return i;
       }
     }
@@ -82,7 +83,7 @@ public final class SnapshotAndLogPurger {
   }
 
   /** Deletes a file durably. */
-  public static void delete(ZkDataLayout.ZxidFile file) {
+  public static void delete(ZkDataDirLayout.ZxidFile file) {
     DurableFileOps.delete(file.path());
   }
 }

@@ -1,10 +1,10 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.storage.AppendFile;
+import io.castellan.server.storage.AppendOnlyFile;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.zk.metrics.TxnLogMetrics;
-import io.castellan.server.zk.pipeline.TxnLogWriter;
+import io.castellan.server.zk.metrics.ZkTxnLogMetrics;
+import io.castellan.server.zk.pipeline.ZkTxnLogWriter;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.netty.buffer.ByteBuf;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p>After an I/O error every later call rethrows that error. Otherwise later transactions could be
  * logged without the failed one.
  */
-public final class TxnLog implements TxnLogWriter {
+public final class TxnLog implements ZkTxnLogWriter {
   private static final Logger log = LoggerFactory.getLogger(TxnLog.class);
 
   /** The buffered size at which data is written, without an fsync. */
@@ -48,17 +48,17 @@ public final class TxnLog implements TxnLogWriter {
   /** The typical size of a log with the default config and small nodes. */
   private static final int TYPICAL_FILE_BYTES = 1 << 24;
 
-  private final ZkDataLayout layout;
+  private final ZkDataDirLayout layout;
   private final ZkTxnLogConfig config;
   private final LongSupplier nanoTime;
-  private final TxnLogMetrics metrics;
+  private final ZkTxnLogMetrics metrics;
   private final ByteBuf buffer = Unpooled.directBuffer(WRITE_BUFFER_BYTES);
   private final JuteWriter writer = new JuteWriter(buffer);
-  private final RecoveryFileTracker recoveryFiles = new RecoveryFileTracker();
-  private final DataVolumeGuard volumes;
+  private final RequiredSnapshotAndLogTracker recoveryFiles = new RequiredSnapshotAndLogTracker();
+  private final UnmountedDataDirDetector volumes;
   private long lastZxid;
   private @Nullable PreallocatedTxnLog preallocated;
-  private @Nullable AppendFile file;
+  private @Nullable AppendOnlyFile file;
   private @Nullable StorageException failure;
   private long fileSize;
   private long zeroedUntil;
@@ -82,20 +82,23 @@ public final class TxnLog implements TxnLogWriter {
    * @param nanoTime a monotonic clock for detecting slow fsyncs
    */
   public TxnLog(
-      ZkDataLayout layout, ZkTxnLogConfig config, LongSupplier nanoTime, TxnLogMetrics metrics) {
+      ZkDataDirLayout layout,
+      ZkTxnLogConfig config,
+      LongSupplier nanoTime,
+      ZkTxnLogMetrics metrics) {
     this.layout = layout;
-    this.volumes = new DataVolumeGuard(layout);
+    this.volumes = new UnmountedDataDirDetector(layout);
     this.config = config;
     this.nanoTime = nanoTime;
     this.metrics = metrics;
   }
 
   /** Returns the tracker of the files that a restart needs, which this log keeps up to date. */
-  RecoveryFileTracker recoveryFiles() {
+  RequiredSnapshotAndLogTracker recoveryFiles() {
     return recoveryFiles;
   }
 
-  DataVolumeGuard volumes() {
+  UnmountedDataDirDetector volumes() {
     return volumes;
   }
 
@@ -138,7 +141,7 @@ public final class TxnLog implements TxnLogWriter {
   @Override
   public void fsync() {
     checkUsable();
-    AppendFile current = file;
+    AppendOnlyFile current = file;
     if (current == null) {
       return;
     }
@@ -156,7 +159,7 @@ public final class TxnLog implements TxnLogWriter {
   @Override
   public void roll() {
     checkUsable();
-    AppendFile current = file;
+    AppendOnlyFile current = file;
     if (current == null) {
       return;
     }
@@ -190,7 +193,7 @@ public final class TxnLog implements TxnLogWriter {
 
   /** Encodes the transaction directly into the write buffer. */
   private int doAppend(LoggedTxn txn) {
-    AppendFile current = file == null ? create(txn.zxid()) : file;
+    AppendOnlyFile current = file == null ? create(txn.zxid()) : file;
     lastZxid = txn.zxid();
     int start = buffer.writerIndex();
     buffer.writeLong(0);
@@ -211,7 +214,7 @@ public final class TxnLog implements TxnLogWriter {
 
   /**
    * Adds the batch marker to an entry that extends beyond the first page of its fsync batch,
-   * because pages can reach the disk in any order. See {@link TornBatchDetector}.
+   * because pages can reach the disk in any order. See {@link TxnLogTornWriteDetector}.
    *
    * @param first the entry's start position in the file
    * @param last the position of its end byte without the marker
@@ -226,15 +229,15 @@ public final class TxnLog implements TxnLogWriter {
     batchCount++;
   }
 
-  private AppendFile create(long zxid) {
+  private AppendOnlyFile create(long zxid) {
     volumes.ensureDirectories();
     Path path = layout.log(zxid);
     PreallocatedTxnLog next = preallocated;
     zeroedUntil = next == null ? 0 : next.zeroedBytes();
-    AppendFile created = next == null || zeroedUntil == 0 ? null : next.take(path);
+    AppendOnlyFile created = next == null || zeroedUntil == 0 ? null : next.take(path);
     if (created == null) {
       zeroedUntil = 0;
-      created = AppendFile.create(path);
+      created = AppendOnlyFile.create(path);
     }
     file = created;
     checkedPosition = 0;
@@ -251,14 +254,14 @@ public final class TxnLog implements TxnLogWriter {
    * zeros before it. So this reads the byte that ended the last entry at the previous check, and
    * the one that ends it now.
    */
-  private boolean wasTruncated(AppendFile current) {
+  private boolean wasTruncated(AppendOnlyFile current) {
     truncated |=
         !entryEndsAt(current, checkedPosition) || !entryEndsAt(current, current.position());
     checkedPosition = current.position();
     return truncated;
   }
 
-  private static boolean entryEndsAt(AppendFile current, long position) {
+  private static boolean entryEndsAt(AppendOnlyFile current, long position) {
     if (position == 0) {
       return true;
     }
@@ -284,7 +287,7 @@ public final class TxnLog implements TxnLogWriter {
     }
   }
 
-  private void doFsync(AppendFile current) {
+  private void doFsync(AppendOnlyFile current) {
     write(current);
     if (!config.forceSync()) {
       return;
@@ -304,7 +307,7 @@ public final class TxnLog implements TxnLogWriter {
     }
   }
 
-  private void write(AppendFile current) {
+  private void write(AppendOnlyFile current) {
     if (buffer.isReadable()) {
       preallocate(current, buffer.readableBytes());
       current.append(buffer);
@@ -319,7 +322,7 @@ public final class TxnLog implements TxnLogWriter {
    * Extends and zero-fills the file ahead of the writes, so that most fsyncs need not update its
    * size or block map.
    */
-  private void preallocate(AppendFile current, int bytes) {
+  private void preallocate(AppendOnlyFile current, int bytes) {
     long step = config.preallocBytes();
     if (step <= 0) {
       return;

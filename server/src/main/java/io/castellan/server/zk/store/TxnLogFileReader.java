@@ -20,9 +20,9 @@ public final class TxnLogFileReader implements AutoCloseable {
    */
   private static final int MAX_ZERO_SCAN_BYTES = TxnLogFormat.MAX_FSYNC_BYTES;
 
-  private final BufferedFileWindow file;
-  private final TxnLogEntryScanner scanner;
-  private final TornBatchDetector tornBatchDetector;
+  private final SlidingFileReadBuffer file;
+  private final CorruptTxnLogScanner scanner;
+  private final TxnLogTornWriteDetector tornBatchDetector;
   private final int maxLengthBytes;
   private final boolean newest;
   private final long firstZxid;
@@ -49,14 +49,14 @@ public final class TxnLogFileReader implements AutoCloseable {
    * @param newest whether this is the last log, in which any pages of the final batch may be
    *     missing
    */
-  TxnLogFileReader(ZkDataLayout.ZxidFile file, int maxLengthBytes, boolean newest) {
+  TxnLogFileReader(ZkDataDirLayout.ZxidFile file, int maxLengthBytes, boolean newest) {
     this(file.path(), file.zxid(), maxLengthBytes, newest);
   }
 
   private TxnLogFileReader(Path path, long firstZxid, int maxLengthBytes, boolean newest) {
-    this.file = new BufferedFileWindow(path);
-    this.scanner = new TxnLogEntryScanner(file, maxLengthBytes);
-    this.tornBatchDetector = new TornBatchDetector(file, scanner, maxLengthBytes);
+    this.file = new SlidingFileReadBuffer(path);
+    this.scanner = new CorruptTxnLogScanner(file, maxLengthBytes);
+    this.tornBatchDetector = new TxnLogTornWriteDetector(file, scanner, maxLengthBytes);
     this.newest = newest;
     this.firstZxid = firstZxid;
     this.maxLengthBytes = maxLengthBytes;

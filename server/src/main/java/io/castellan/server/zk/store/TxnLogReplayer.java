@@ -1,6 +1,6 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.storage.AppendFile;
+import io.castellan.server.storage.AppendOnlyFile;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.io.EOFException;
@@ -25,7 +25,7 @@ final class TxnLogReplayer {
   private static final int CHUNK_BYTES = 1 << 18;
   private static final int EPOCH_SHIFT = 32;
 
-  private final TreeSink sink;
+  private final SnapshotAndTxnVisitor sink;
   private final int maxLengthBytes;
   private final LongSupplier nanoTime;
   private long lastZxid;
@@ -33,7 +33,8 @@ final class TxnLogReplayer {
   private long nextProgressNanos;
   private @Nullable Path previousFile;
 
-  TxnLogReplayer(TreeSink sink, int maxLengthBytes, long snapshotZxid, LongSupplier nanoTime) {
+  TxnLogReplayer(
+      SnapshotAndTxnVisitor sink, int maxLengthBytes, long snapshotZxid, LongSupplier nanoTime) {
     this.sink = sink;
     this.maxLengthBytes = maxLengthBytes;
     this.lastZxid = snapshotZxid;
@@ -50,7 +51,7 @@ final class TxnLogReplayer {
   }
 
   /** Replays all transactions after the last applied zxid. */
-  void replay(List<ZkDataLayout.ZxidFile> logs) {
+  void replay(List<ZkDataDirLayout.ZxidFile> logs) {
     int first = 0;
     while (first + 1 < logs.size() && logs.get(first + 1).zxid() <= lastZxid + 1) {
       first++;
@@ -60,7 +61,7 @@ final class TxnLogReplayer {
     }
   }
 
-  private void replayFile(ZkDataLayout.ZxidFile log, boolean newest) {
+  private void replayFile(ZkDataDirLayout.ZxidFile log, boolean newest) {
     Path file = log.path();
     try (TxnLogFileReader reader = new TxnLogFileReader(log, maxLengthBytes, newest)) {
       for (TxnLogFileReader.Entry entry = reader.next(); entry != null; entry = reader.next()) {
@@ -119,7 +120,7 @@ final class TxnLogReplayer {
           newest
               ? Math.max(0, reader.endOfEntries() - TxnLogFormat.MAX_FSYNC_BYTES)
               : reader.endOfEntries();
-      try (AppendFile appendFile = AppendFile.open(file, from)) {
+      try (AppendOnlyFile appendFile = AppendOnlyFile.open(file, from)) {
         rewrite(appendFile, reader.endOfEntries());
         if (reader.tailProblem() != null) {
           log.warn(
@@ -136,7 +137,7 @@ final class TxnLogReplayer {
   }
 
   /** Rewrites the file's existing bytes from its current position up to {@code until}. */
-  private static void rewrite(AppendFile file, long until) {
+  private static void rewrite(AppendOnlyFile file, long until) {
     ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
     while (file.position() < until) {
       chunk.clear().limit((int) Math.min(CHUNK_BYTES, until - file.position()));

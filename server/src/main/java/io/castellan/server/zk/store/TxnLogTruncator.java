@@ -1,6 +1,6 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.storage.AppendFile;
+import io.castellan.server.storage.AppendOnlyFile;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
@@ -26,8 +26,8 @@ public final class TxnLogTruncator {
    * @param zxid the last transaction to keep
    * @throws StorageException if no snapshot would remain, or the disk fails
    */
-  public static void truncate(ZkDataLayout layout, long zxid, int maxLengthBytes) {
-    List<ZkDataLayout.ZxidFile> snapshots = layout.snapshots();
+  public static void truncate(ZkDataDirLayout layout, long zxid, int maxLengthBytes) {
+    List<ZkDataDirLayout.ZxidFile> snapshots = layout.snapshots();
     if (snapshots.isEmpty() || snapshots.get(0).zxid() > zxid) {
       throw StorageException.invalidState(
           layout.snapshotDirectory(),
@@ -41,10 +41,10 @@ public final class TxnLogTruncator {
   }
 
   /** Removes all transactions after {@code zxid}, starting with the newest log. */
-  static void truncateLogs(ZkDataLayout layout, long zxid, int maxLengthBytes) {
-    List<ZkDataLayout.ZxidFile> logs = layout.logs();
+  static void truncateLogs(ZkDataDirLayout layout, long zxid, int maxLengthBytes) {
+    List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
     for (int i = logs.size() - 1; i >= 0; i--) {
-      ZkDataLayout.ZxidFile file = logs.get(i);
+      ZkDataDirLayout.ZxidFile file = logs.get(i);
       if (file.zxid() > zxid) {
         delete(file.path());
       } else {
@@ -55,8 +55,8 @@ public final class TxnLogTruncator {
   }
 
   /** Deletes all logs, newest first. */
-  static void deleteLogs(ZkDataLayout layout) {
-    List<ZkDataLayout.ZxidFile> logs = layout.logs();
+  static void deleteLogs(ZkDataDirLayout layout) {
+    List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
     for (int i = logs.size() - 1; i >= 0; i--) {
       delete(logs.get(i).path());
     }
@@ -65,7 +65,7 @@ public final class TxnLogTruncator {
   /**
    * Deletes the given snapshots, newest first, except the one just rewritten at {@code exceptZxid}.
    */
-  static void deleteSnapshots(List<ZkDataLayout.ZxidFile> snapshots, long exceptZxid) {
+  static void deleteSnapshots(List<ZkDataDirLayout.ZxidFile> snapshots, long exceptZxid) {
     for (int i = snapshots.size() - 1; i >= 0; i--) {
       if (snapshots.get(i).zxid() != exceptZxid) {
         delete(snapshots.get(i).path());
@@ -73,14 +73,14 @@ public final class TxnLogTruncator {
     }
   }
 
-  private static void truncateFile(ZkDataLayout.ZxidFile file, long zxid, int maxLengthBytes) {
+  private static void truncateFile(ZkDataDirLayout.ZxidFile file, long zxid, int maxLengthBytes) {
     try (TxnLogFileReader reader = new TxnLogFileReader(file.path(), maxLengthBytes)) {
       TxnLogFileReader.Entry entry = reader.next();
       while (entry != null && entry.zxid() <= zxid) {
         entry = reader.next();
       }
       long keepBytes = entry == null ? reader.endOfEntries() : entry.position();
-      try (AppendFile kept = AppendFile.open(file.path(), keepBytes)) {
+      try (AppendOnlyFile kept = AppendOnlyFile.open(file.path(), keepBytes)) {
         kept.truncate(keepBytes);
         kept.fsync(true);
       }

@@ -7,10 +7,10 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.DirectoryLock;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.zk.metrics.SnapshotMetrics;
+import io.castellan.server.zk.metrics.ZkSnapshotMetrics;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
-import io.castellan.server.zk.pipeline.TxnLogWriter;
-import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.pipeline.ZkTxnLogWriter;
+import io.castellan.server.zk.tree.ZkSnapshotState;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.txn.LoggedTxn;
@@ -45,17 +45,17 @@ public final class ZkDataDirectories implements AutoCloseable {
 
   private final ZooDisk disk;
   private final Clock clock;
-  private final ZkDataLayout layout;
+  private final ZkDataDirLayout layout;
   private final List<DirectoryLock> locks;
   private final TxnLog txnLog;
-  private final SnapshotMetrics metrics;
+  private final ZkSnapshotMetrics metrics;
   private final ZkSnapshotConfig snapshotConfig;
-  private @Nullable EpochFiles epochs;
+  private @Nullable ZabEpochFiles epochs;
 
   private ZkDataDirectories(
       ZooDisk disk,
       Clock clock,
-      ZkDataLayout layout,
+      ZkDataDirLayout layout,
       List<DirectoryLock> locks,
       ZooKeeperMetrics metrics) {
     this.disk = disk;
@@ -86,7 +86,7 @@ public final class ZkDataDirectories implements AutoCloseable {
       requireExists(dataDir);
       requireExists(dataLogDir);
     }
-    ZkDataLayout layout = ZkDataLayout.open(dataDir, dataLogDir);
+    ZkDataDirLayout layout = ZkDataDirLayout.open(dataDir, dataLogDir);
     List<DirectoryLock> locks = new ArrayList<>();
     try {
       locks.add(DirectoryLock.acquire(dataDir, LOCK));
@@ -101,7 +101,7 @@ public final class ZkDataDirectories implements AutoCloseable {
   }
 
   private static void requireExists(Path directory) {
-    Path version2 = ZkDataLayout.version2(directory);
+    Path version2 = ZkDataDirLayout.version2(directory);
     if (!Files.isDirectory(version2)) {
       throw StorageException.invalidState(
           version2,
@@ -126,7 +126,7 @@ public final class ZkDataDirectories implements AutoCloseable {
   }
 
   /** Returns the transaction log, which may be written only after recovery. */
-  public TxnLogWriter log() {
+  public ZkTxnLogWriter log() {
     return txnLog;
   }
 
@@ -151,7 +151,7 @@ public final class ZkDataDirectories implements AutoCloseable {
     ZkRecoveryConfig config = new ZkRecoveryConfig(MAX_RECORD_BYTES, disk.trustEmptySnapshot());
     ZkDataRecovery.Result recovered =
         new ZkDataRecovery(layout, config, clock::nanoTime)
-            .recover(new DigestCheckingTreeSink(tree, onReplayed));
+            .recover(new DigestVerifyingDataTreeLoader(tree, onReplayed));
     metrics.onRecovered(recovered.snapshotMs(), recovered.replayMs(), recovered.replayedCount());
     if (recovered.snapshot() == null && recovered.replayedCount() == 0) {
       if (!disk.createDatabase() && !layout.mayBeEmpty()) {
@@ -162,7 +162,7 @@ public final class ZkDataDirectories implements AutoCloseable {
                 + disk.dataDir()
                 + " to start empty with zookeeper.db.autocreate=false");
       }
-      writeSnapshot(new SnapshotImage(0, tree.sessions(), tree.image()));
+      writeSnapshot(new ZkSnapshotState(0, tree.sessions(), tree.image()));
     }
     layout.deleteInitialize();
     txnLog.recoveryFiles().rescan(layout, tree.lastZxid());
@@ -207,7 +207,7 @@ public final class ZkDataDirectories implements AutoCloseable {
 
   /**
    * Writes a final snapshot if files that a restart needs were deleted since the last check by
-   * {@link DeletedFileMonitor}. Called after the lanes have stopped.
+   * {@link DeletedZkDataFileMonitor}. Called after the lanes have stopped.
    */
   public void snapshotIfFilesAreMissing(ZnodeTree tree) {
     txnLog.rollIfUsable();
@@ -219,7 +219,7 @@ public final class ZkDataDirectories implements AutoCloseable {
           missing);
       try {
         restoreDerivedFiles();
-        writeSnapshot(new SnapshotImage(tree.lastZxid(), tree.sessions(), tree.image()));
+        writeSnapshot(new ZkSnapshotState(tree.lastZxid(), tree.sessions(), tree.image()));
       } catch (StorageException e) {
         log.error(
             "Failed to write a ZooKeeper snapshot to replace deleted data files at shutdown;"
@@ -234,7 +234,7 @@ public final class ZkDataDirectories implements AutoCloseable {
    * a snapshot.
    */
   public Path restoreFile() {
-    return ZkDataLayout.unfinished(layout.snapshotDirectory().resolve("restore"));
+    return ZkDataDirLayout.unfinished(layout.snapshotDirectory().resolve("restore"));
   }
 
   /**
@@ -247,12 +247,13 @@ public final class ZkDataDirectories implements AutoCloseable {
    */
   public void load(Path file, ZnodeTree tree) {
     Path renamed =
-        file.resolveSibling(file.getFileName() + SnapshotProbe.detectCompression(file).suffix());
-    DigestCheckingTreeSink sink = new DigestCheckingTreeSink(tree);
+        file.resolveSibling(
+            file.getFileName() + IncompleteZkSnapshotDetector.detectCompression(file).suffix());
+    DigestVerifyingDataTreeLoader sink = new DigestVerifyingDataTreeLoader(tree);
     DurableFileOps.rename(file, renamed);
     try {
-      SnapshotReader.read(
-          new ZkDataLayout.ZxidFile(renamed, 0), sink, MAX_RECORD_BYTES, clock::nanoTime);
+      ZkSnapshotReader.read(
+          new ZkDataDirLayout.ZxidFile(renamed, 0), sink, MAX_RECORD_BYTES, clock::nanoTime);
     } finally {
       DurableFileOps.delete(renamed);
     }
@@ -264,7 +265,7 @@ public final class ZkDataDirectories implements AutoCloseable {
   }
 
   /** Writes a snapshot and returns its path. Runs on the snapshot lane. */
-  public Path writeSnapshot(SnapshotImage image) {
+  public Path writeSnapshot(ZkSnapshotState image) {
     return write(image, snapshotConfig, () -> true);
   }
 
@@ -273,7 +274,7 @@ public final class ZkDataDirectories implements AutoCloseable {
    *
    * @param urgent whether a caller is currently waiting
    */
-  public Path writeSnapshot(SnapshotImage image, BooleanSupplier urgent) {
+  public Path writeSnapshot(ZkSnapshotState image, BooleanSupplier urgent) {
     return write(image, snapshotConfig, urgent);
   }
 
@@ -281,16 +282,16 @@ public final class ZkDataDirectories implements AutoCloseable {
    * Writes a snapshot for a restore on another server. It ends with the last zxid even without a
    * digest, as Apache ZooKeeper's does when digests are disabled. Runs on the snapshot lane.
    */
-  public Path writeSnapshotToSend(SnapshotImage image) {
+  public Path writeSnapshotToSend(ZkSnapshotState image) {
     return write(image, snapshotConfig.forExport(), () -> true);
   }
 
-  private Path write(SnapshotImage image, ZkSnapshotConfig config, BooleanSupplier urgent) {
+  private Path write(ZkSnapshotState image, ZkSnapshotConfig config, BooleanSupplier urgent) {
     txnLog.volumes().ensureDirectories();
     txnLog.recoveryFiles().storeGap(layout);
     Path file =
-        SnapshotFileWriter.write(layout, new TreeImageSnapshotSource(image), config, urgent);
-    txnLog.recoveryFiles().onSnapshotWritten(new ZkDataLayout.ZxidFile(file, image.zxid()));
+        ZkSnapshotFileWriter.write(layout, new DataTreeSnapshotSource(image), config, urgent);
+    txnLog.recoveryFiles().onSnapshotWritten(new ZkDataDirLayout.ZxidFile(file, image.zxid()));
     return file;
   }
 

@@ -25,7 +25,7 @@ public final class ZkDataRecovery {
 
   private static final int MAX_INITIAL_SNAPSHOT_BYTES = 4096;
 
-  private final ZkDataLayout layout;
+  private final ZkDataDirLayout layout;
   private final ZkRecoveryConfig config;
   private final LongSupplier nanoTime;
 
@@ -34,7 +34,7 @@ public final class ZkDataRecovery {
    *
    * @param nanoTime a monotonic clock for progress logging
    */
-  public ZkDataRecovery(ZkDataLayout layout, ZkRecoveryConfig config, LongSupplier nanoTime) {
+  public ZkDataRecovery(ZkDataDirLayout layout, ZkRecoveryConfig config, LongSupplier nanoTime) {
     this.layout = layout;
     this.config = config;
     this.nanoTime = nanoTime;
@@ -59,12 +59,12 @@ public final class ZkDataRecovery {
    * @throws StorageException if the directory cannot be read, or transactions are corrupt or
    *     missing; the message gives the file and position
    */
-  public Result recover(TreeSink sink) {
+  public Result recover(SnapshotAndTxnVisitor sink) {
     long startNanos = nanoTime.getAsLong();
     layout.deleteUnfinished();
-    ZkDataLayout.@Nullable ZxidFile snapshot = loadSnapshot(sink);
+    ZkDataDirLayout.@Nullable ZxidFile snapshot = loadSnapshot(sink);
     long loadedNanos = nanoTime.getAsLong();
-    List<ZkDataLayout.ZxidFile> logs = layout.logs();
+    List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
     if (snapshot == null && !config.trustEmptySnapshot()) {
       checkNoLogsWithoutSnapshot(logs);
     }
@@ -89,7 +89,7 @@ public final class ZkDataRecovery {
   }
 
   private void warnIfBehindSnapshot(long recoveredZxid) {
-    for (ZkDataLayout.ZxidFile skipped : layout.snapshots()) {
+    for (ZkDataDirLayout.ZxidFile skipped : layout.snapshots()) {
       // A snapshot at the start of an epoch is named after a zxid that no transaction has.
       if (skipped.zxid() > recoveredZxid && (int) skipped.zxid() != 0) {
         log.error(
@@ -103,13 +103,13 @@ public final class ZkDataRecovery {
     }
   }
 
-  private ZkDataLayout.@Nullable ZxidFile loadSnapshot(TreeSink sink) {
-    List<ZkDataLayout.ZxidFile> snapshots = layout.snapshots();
+  private ZkDataDirLayout.@Nullable ZxidFile loadSnapshot(SnapshotAndTxnVisitor sink) {
+    List<ZkDataDirLayout.ZxidFile> snapshots = layout.snapshots();
     int tried = 0;
     for (int i = snapshots.size() - 1; i >= 0 && tried < MAX_SNAPSHOTS_TRIED; i--, tried++) {
-      ZkDataLayout.ZxidFile candidate = snapshots.get(i);
+      ZkDataDirLayout.ZxidFile candidate = snapshots.get(i);
       try {
-        SnapshotReader.read(candidate, sink, config.maxLengthBytes(), nanoTime);
+        ZkSnapshotReader.read(candidate, sink, config.maxLengthBytes(), nanoTime);
         return candidate;
       } catch (JuteException e) {
         log.warn(
@@ -145,7 +145,7 @@ public final class ZkDataRecovery {
    * The snapshot before the first transaction holds the empty tree, so nothing is lost with it. A
    * large or partly readable file of that name may be a restored backup, and does not count.
    */
-  private static boolean isBlankInitialSnapshot(ZkDataLayout.ZxidFile snapshot) {
+  private static boolean isBlankInitialSnapshot(ZkDataDirLayout.ZxidFile snapshot) {
     try {
       if (snapshot.zxid() != 0 || Files.size(snapshot.path()) > MAX_INITIAL_SNAPSHOT_BYTES) {
         return false;
@@ -160,7 +160,7 @@ public final class ZkDataRecovery {
   /** Returns whether the logs extend at least to the zxid of an unreadable snapshot. */
   private boolean logsReach(long zxid) {
     long lastZxid = 0;
-    List<ZkDataLayout.ZxidFile> logs = layout.logs();
+    List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
     for (int i = logs.size() - 1; i >= 0 && lastZxid <= 0; i--) {
       try (TxnLogFileReader reader =
           new TxnLogFileReader(logs.get(i), config.maxLengthBytes(), i == logs.size() - 1)) {
@@ -173,8 +173,8 @@ public final class ZkDataRecovery {
   }
 
   /** ZOOKEEPER-2325: a log whose snapshots were lost would recover only part of the tree. */
-  private void checkNoLogsWithoutSnapshot(List<ZkDataLayout.ZxidFile> logs) {
-    for (ZkDataLayout.ZxidFile file : logs) {
+  private void checkNoLogsWithoutSnapshot(List<ZkDataDirLayout.ZxidFile> logs) {
+    for (ZkDataDirLayout.ZxidFile file : logs) {
       try (TxnLogFileReader reader = new TxnLogFileReader(file.path(), config.maxLengthBytes())) {
         if (reader.next() != null) {
           throw StorageException.invalidState(

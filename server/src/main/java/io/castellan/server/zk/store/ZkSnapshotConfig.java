@@ -1,7 +1,7 @@
 package io.castellan.server.zk.store;
 
 import io.castellan.server.config.ZooDisk;
-import io.castellan.server.storage.NativeLibraries;
+import io.castellan.server.storage.BundledNativeLibraryLoader;
 import io.castellan.server.storage.NativeLibraryException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,15 +21,15 @@ public record ZkSnapshotConfig(
     boolean digest,
     boolean lastZxid,
     boolean lastZxidWithoutDigest,
-    SnapshotCompression compression) {
+    ZkSnapshotCompression compression) {
   private static final Logger log = LoggerFactory.getLogger(ZkSnapshotConfig.class);
 
   /** The defaults of Apache ZooKeeper 3.9. */
   public static final ZkSnapshotConfig DEFAULT =
-      new ZkSnapshotConfig(true, true, SnapshotCompression.NONE);
+      new ZkSnapshotConfig(true, true, ZkSnapshotCompression.NONE);
 
   /** Creates the options for snapshots in the data directory. */
-  public ZkSnapshotConfig(boolean digest, boolean lastZxid, SnapshotCompression compression) {
+  public ZkSnapshotConfig(boolean digest, boolean lastZxid, ZkSnapshotCompression compression) {
     this(digest, lastZxid, false, compression);
   }
 
@@ -43,20 +43,21 @@ public record ZkSnapshotConfig(
    * logged and treated as no compression.
    */
   static ZkSnapshotConfig of(ZooDisk disk) {
-    SnapshotCompression compression = SnapshotCompression.fromConfig(disk.snapshotCompression());
+    ZkSnapshotCompression compression =
+        ZkSnapshotCompression.fromConfig(disk.snapshotCompression());
     if (compression == null) {
       log.warn(
           "Snapshots are written uncompressed, because zookeeper.snapshot.compression.method has"
               + " the unknown value {}. Use gz, snappy or an empty value",
           disk.snapshotCompression());
-      compression = SnapshotCompression.NONE;
+      compression = ZkSnapshotCompression.NONE;
     }
-    if (compression == SnapshotCompression.SNAPPY) {
+    if (compression == ZkSnapshotCompression.SNAPPY) {
       try {
-        NativeLibraries.requireSnappy();
+        BundledNativeLibraryLoader.requireSnappy();
       } catch (NativeLibraryException e) {
         log.warn("Snapshots are written uncompressed, because the snappy library cannot be loaded");
-        compression = SnapshotCompression.NONE;
+        compression = ZkSnapshotCompression.NONE;
       }
     }
     return new ZkSnapshotConfig(disk.digest(), disk.lastZxidInSnapshot(), compression);

@@ -3,8 +3,9 @@
  * ZooKeeper's, so a data directory can move between the two servers in either direction.
  *
  * <p>{@link io.castellan.server.zk.store.ZkDataDirectories} is the entry point. The readers and
- * writers do not depend on the data tree: {@link io.castellan.server.zk.store.TreeSink} receives
- * what is read, and {@link io.castellan.server.zk.store.SnapshotSource} supplies what is written.
+ * writers do not depend on the data tree: {@link
+ * io.castellan.server.zk.store.SnapshotAndTxnVisitor} receives what is read, and {@link
+ * io.castellan.server.zk.store.ZkSnapshotSource} supplies what is written.
  *
  * <p><b>Finding the end of a log.</b> The format does not record what was fsynced. Zeros, a short
  * entry, an impossible length or a missing end byte are treated as the torn tail of an
@@ -21,11 +22,11 @@
  * <p><b>Holes after a power loss.</b> The pages of one fsync reach the disk in any order, so zeros
  * may precede valid but unacknowledged entries. When an fsync spans several pages, {@link
  * io.castellan.server.zk.store.TxnLog} appends a three-byte marker to the entries, which every
- * Apache ZooKeeper release ignores. {@link io.castellan.server.zk.store.TornBatchDetector} uses it
- * to distinguish such a hole from the loss of acknowledged data, and the log is truncated there.
- * Without markers, as in a log written by Apache ZooKeeper, the server refuses to start and reports
- * the file, the position and the last valid transaction; the operator can then truncate the log
- * with {@code zkTxnLogToolkit.sh}.
+ * Apache ZooKeeper release ignores. {@link io.castellan.server.zk.store.TxnLogTornWriteDetector}
+ * uses it to distinguish such a hole from the loss of acknowledged data, and the log is truncated
+ * there. Without markers, as in a log written by Apache ZooKeeper, the server refuses to start and
+ * reports the file, the position and the last valid transaction; the operator can then truncate the
+ * log with {@code zkTxnLogToolkit.sh}.
  *
  * <p>Rejected alternatives: fsyncing a commit marker after each batch doubles the number of fsyncs.
  * Continuing despite missing pages, as Apache ZooKeeper does, silently drops acknowledged writes

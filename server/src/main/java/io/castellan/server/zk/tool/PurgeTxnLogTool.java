@@ -2,7 +2,7 @@ package io.castellan.server.zk.tool;
 
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.store.SnapshotAndLogPurger;
-import io.castellan.server.zk.store.ZkDataLayout;
+import io.castellan.server.zk.store.ZkDataDirLayout;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -45,7 +45,7 @@ public final class PurgeTxnLogTool {
       }
       Path logs = existing(arguments.get(0));
       Path snapshots = existing(arguments.get(directories - 1));
-      purge(ZkDataLayout.of(snapshots, logs), parseCount(arguments.get(directories + 1)), out);
+      purge(ZkDataDirLayout.of(snapshots, logs), parseCount(arguments.get(directories + 1)), out);
       return 0;
     } catch (ZkToolException e) {
       if (!String.valueOf(e.getMessage()).isEmpty()) {
@@ -59,12 +59,12 @@ public final class PurgeTxnLogTool {
     }
   }
 
-  private static void purge(ZkDataLayout layout, int count, PrintStream out) throws IOException {
+  private static void purge(ZkDataDirLayout layout, int count, PrintStream out) throws IOException {
     if (!hasFiles(layout.snapshotDirectory()) || !hasFiles(layout.logDirectory())) {
       return;
     }
     DateFormat dates = DateFormat.getDateTimeInstance();
-    for (ZkDataLayout.ZxidFile file : SnapshotAndLogPurger.obsolete(layout, count)) {
+    for (ZkDataDirLayout.ZxidFile file : SnapshotAndLogPurger.obsolete(layout, count)) {
       long modified = Files.getLastModifiedTime(file.path()).toMillis();
       out.println("Removing file: " + dates.format(modified) + "\t" + file.path());
       out.flush();

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.tool;
 
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.zk.store.TxnLogEntryScanner;
+import io.castellan.server.zk.store.CorruptTxnLogScanner;
 import io.castellan.server.zk.store.TxnLogFormat;
 import io.netty.buffer.Unpooled;
 import java.io.BufferedInputStream;
@@ -116,7 +116,7 @@ final class RawTxnLogReader implements AutoCloseable {
 
   private void failIfValidEntryFollows(int length) throws ZkToolException {
     long nextValid =
-        TxnLogEntryScanner.find(
+        CorruptTxnLogScanner.find(
             path, position + 1, lastZxid, (int) Math.min(size, MAX_ENTRY_BYTES));
     if (nextValid >= 0) {
       throw new ZkToolException(

@@ -28,15 +28,15 @@ public final class SnapshotComparerTool {
       out.print(SnapshotComparerOptions.USAGE);
       return 0;
     }
-    return ToolAction.runForExitCode(
+    return CliToolBody.runForExitCode(
         () -> compare(SnapshotComparerOptions.parse(arguments), in, out), out, err);
   }
 
   private static void compare(SnapshotComparerOptions options, BufferedReader in, PrintStream out)
       throws ZkToolException, IOException {
     out.println("Successfully parsed options!");
-    SubtreesByDepth left = read(options.left(), out);
-    SubtreesByDepth right = read(options.right(), out);
+    SnapshotZnodesByDepth left = read(options.left(), out);
+    SnapshotZnodesByDepth right = read(options.right(), out);
     out.println(left);
     out.println(right);
     SnapshotDiffPrinter comparison = new SnapshotDiffPrinter(left, right, options, out);
@@ -47,15 +47,15 @@ public final class SnapshotComparerTool {
     }
   }
 
-  private static SubtreesByDepth read(Path file, PrintStream out) throws ZkToolException {
-    SubtreeStatsCollector sums = new SubtreeStatsCollector("/", subtree -> true);
+  private static SnapshotZnodesByDepth read(Path file, PrintStream out) throws ZkToolException {
+    ZnodeSubtreeStatsCollector sums = new ZnodeSubtreeStatsCollector("/", subtree -> true);
     long startNanos = System.nanoTime();
     SnapshotFormatterTool.read(file, sums);
     long readNanos = System.nanoTime();
     out.printf(
         "Deserialized snapshot in %s in %s seconds%n",
         file.getFileName(), seconds(readNanos - startNanos));
-    SubtreesByDepth layers = new SubtreesByDepth(sums.subtrees());
+    SnapshotZnodesByDepth layers = new SnapshotZnodesByDepth(sums.subtrees());
     out.printf("Processed data tree in %s seconds%n", seconds(System.nanoTime() - readNanos));
     return layers;
   }

@@ -16,15 +16,15 @@ final class SnapshotDiffPrinter {
       - Enter an ABSOLUTE path to print the immediate subtree of a node. Path must start with '/'.
       """;
 
-  private final SubtreesByDepth left;
-  private final SubtreesByDepth right;
+  private final SnapshotZnodesByDepth left;
+  private final SnapshotZnodesByDepth right;
   private final SnapshotComparerOptions options;
   private final PrintStream out;
   private final int depths;
 
   SnapshotDiffPrinter(
-      SubtreesByDepth left,
-      SubtreesByDepth right,
+      SnapshotZnodesByDepth left,
+      SnapshotZnodesByDepth right,
       SnapshotComparerOptions options,
       PrintStream out) {
     this.left = left;
@@ -90,7 +90,7 @@ final class SnapshotDiffPrinter {
   }
 
   private void compareChildren(String path) {
-    int depth = SubtreeStatsCollector.depthOf(path);
+    int depth = ZnodeSubtreeStatsCollector.depthOf(path);
     if (!has(left.at(depth), path) && !has(right.at(depth), path)) {
       out.printf("Path %s is neither found in left tree nor right tree.%n", path);
       return;
@@ -99,16 +99,16 @@ final class SnapshotDiffPrinter {
     compare(below(prefix, left.at(depth + 1)), below(prefix, right.at(depth + 1)));
   }
 
-  private static boolean has(List<SubtreeStats> layer, String path) {
+  private static boolean has(List<ZnodeSubtreeStats> layer, String path) {
     return layer.stream().anyMatch(subtree -> subtree.path().equals(path));
   }
 
-  private static List<SubtreeStats> below(String prefix, List<SubtreeStats> layer) {
+  private static List<ZnodeSubtreeStats> below(String prefix, List<ZnodeSubtreeStats> layer) {
     return layer.stream().filter(subtree -> subtree.path().startsWith(prefix)).toList();
   }
 
   /** Merges and compares two lists that are sorted by path. */
-  private void compare(List<SubtreeStats> leftSide, List<SubtreeStats> rightSide) {
+  private void compare(List<ZnodeSubtreeStats> leftSide, List<ZnodeSubtreeStats> rightSide) {
     int l = 0;
     int r = 0;
     while (l < leftSide.size() || r < rightSide.size()) {
@@ -131,14 +131,14 @@ final class SnapshotDiffPrinter {
     }
   }
 
-  private void printOrder(SubtreeStats leftSide, SubtreeStats rightSide, int order) {
+  private void printOrder(ZnodeSubtreeStats leftSide, ZnodeSubtreeStats rightSide, int order) {
     if (options.debug()) {
       out.printf("Comparing %s to %s%n", name(leftSide), name(rightSide));
       out.println(order == 0 ? "same" : (order < 0 ? "left" : "right") + " is less");
     }
   }
 
-  private void printOneSided(String side, SubtreeStats subtree) {
+  private void printOneSided(String side, ZnodeSubtreeStats subtree) {
     if (subtree.bytes() > options.byteThreshold()
         || subtree.descendants() > options.nodeThreshold()) {
       out.printf(
@@ -149,7 +149,7 @@ final class SnapshotDiffPrinter {
     }
   }
 
-  private void printDelta(SubtreeStats leftSide, SubtreeStats rightSide) {
+  private void printDelta(ZnodeSubtreeStats leftSide, ZnodeSubtreeStats rightSide) {
     long bytes = rightSide.bytes() - leftSide.bytes();
     long nodes = rightSide.descendants() - leftSide.descendants();
     if (Math.abs(bytes) > options.byteThreshold() || Math.abs(nodes) > options.nodeThreshold()) {
@@ -164,7 +164,7 @@ final class SnapshotDiffPrinter {
   }
 
   /** Apache ZooKeeper prints the root as an empty name. */
-  private static String name(SubtreeStats subtree) {
+  private static String name(ZnodeSubtreeStats subtree) {
     return subtree.path().equals("/") ? "" : subtree.path();
   }
 }

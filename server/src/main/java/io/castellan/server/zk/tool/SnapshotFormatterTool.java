@@ -1,8 +1,8 @@
 package io.castellan.server.zk.tool;
 
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.zk.store.SnapshotReader;
-import io.castellan.server.zk.store.ZkDataLayout;
+import io.castellan.server.zk.store.ZkDataDirLayout;
+import io.castellan.server.zk.store.ZkSnapshotReader;
 import io.castellan.zk.protocol.jute.JuteException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -46,10 +46,10 @@ public final class SnapshotFormatterTool {
       return EXIT_USAGE;
     }
     Path file = Path.of(arguments.get(arguments.size() - 1));
-    return ToolAction.runForExitCode(
+    return CliToolBody.runForExitCode(
         () -> {
           if (json) {
-            read(file, new SnapshotNodeCounter());
+            read(file, new SnapshotZnodeCounter());
             read(file, new SnapshotJsonPrinter(out, nowMs));
           } else {
             list(file, content, out);
@@ -60,7 +60,7 @@ public final class SnapshotFormatterTool {
   }
 
   private static void list(Path file, boolean content, PrintStream out) throws ZkToolException {
-    SnapshotNodeCounter count = new SnapshotNodeCounter();
+    SnapshotZnodeCounter count = new SnapshotZnodeCounter();
     read(file, count);
     // Apache ZooKeeper stores the root under two paths and counts both.
     out.printf("ZNode Details (count=%d):%n", count.nodes() + 1);
@@ -73,13 +73,13 @@ public final class SnapshotFormatterTool {
    * @throws ZkToolException if the file is missing or corrupt
    * @throws StorageException if it cannot be read
    */
-  static void read(Path file, SnapshotVisitor visitor) throws ZkToolException {
+  static void read(Path file, SnapshotZnodeVisitor visitor) throws ZkToolException {
     if (!Files.isRegularFile(file)) {
       throw new ZkToolException(EXIT_USAGE, "File '" + file.toAbsolutePath() + "' does not exist.");
     }
     try {
-      SnapshotReader.read(
-          new ZkDataLayout.ZxidFile(file, ZkDataLayout.snapshotZxid(file)),
+      ZkSnapshotReader.read(
+          new ZkDataDirLayout.ZxidFile(file, ZkDataDirLayout.snapshotZxid(file)),
           visitor,
           MAX_VALUE_BYTES,
           System::nanoTime);

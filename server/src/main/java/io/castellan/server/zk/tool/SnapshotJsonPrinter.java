@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A snapshot is in depth-first order, so the nesting follows from the depth of each path and of
  * the next one.
  */
-final class SnapshotJsonPrinter implements SnapshotVisitor {
+final class SnapshotJsonPrinter implements SnapshotZnodeVisitor {
   private static final int FIRST_INODE = 1001;
 
   private final PrintStream out;

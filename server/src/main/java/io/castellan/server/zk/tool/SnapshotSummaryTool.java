@@ -38,13 +38,13 @@ public final class SnapshotSummaryTool {
     }
     String start = arguments.get(1);
     int maxDepth = Integer.parseInt(arguments.get(2));
-    SubtreeStatsCollector sums =
-        new SubtreeStatsCollector(
+    ZnodeSubtreeStatsCollector sums =
+        new ZnodeSubtreeStatsCollector(
             start,
             node ->
                 node.depth() == 0
                     || (node.descendants() > 0 && (maxDepth == 0 || node.depth() <= maxDepth)));
-    return ToolAction.runForExitCode(
+    return CliToolBody.runForExitCode(
         () -> {
           SnapshotFormatterTool.read(Path.of(arguments.get(0)), sums);
           if (sums.subtrees().isEmpty()) {
@@ -57,8 +57,8 @@ public final class SnapshotSummaryTool {
         err);
   }
 
-  private static void print(List<SubtreeStats> subtrees, PrintStream out) {
-    for (SubtreeStats subtree : subtrees) {
+  private static void print(List<ZnodeSubtreeStats> subtrees, PrintStream out) {
+    for (ZnodeSubtreeStats subtree : subtrees) {
       if (subtree.descendants() > 0) {
         String indent = "--".repeat(subtree.depth());
         out.println(indent + " " + subtree.path());

@@ -14,7 +14,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Prints the nodes of a snapshot with their stats, then its sessions. */
-final class SnapshotTextPrinter implements SnapshotVisitor {
+final class SnapshotTextPrinter implements SnapshotZnodeVisitor {
   /** Apache ZooKeeper's date format, independent of the locale. */
   private static final DateTimeFormatter DATE =
       DateTimeFormatter.ofPattern("EEE MMM dd HH:mm:ss zzz yyyy", Locale.US);

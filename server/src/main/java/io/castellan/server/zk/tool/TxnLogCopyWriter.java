@@ -1,6 +1,6 @@
 package io.castellan.server.zk.tool;
 
-import io.castellan.server.storage.AppendFile;
+import io.castellan.server.storage.AppendOnlyFile;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.store.TxnLogFormat;
 import io.netty.buffer.ByteBuf;
@@ -13,7 +13,7 @@ final class TxnLogCopyWriter implements AutoCloseable {
   private static final int EXIT_CANNOT_WRITE = 1;
   private static final int BUFFER_BYTES = 1 << 16;
 
-  private final AppendFile file;
+  private final AppendOnlyFile file;
   private final ByteBuf buffer = Unpooled.buffer();
 
   TxnLogCopyWriter(Path path, long dbid) throws ZkToolException {
@@ -21,7 +21,7 @@ final class TxnLogCopyWriter implements AutoCloseable {
       throw new ZkToolException(
           EXIT_CANNOT_WRITE, "Recovery file " + path + " already exists or not writable");
     }
-    this.file = AppendFile.create(path);
+    this.file = AppendOnlyFile.create(path);
     buffer.writeInt(TxnLogFormat.MAGIC).writeInt(TxnLogFormat.VERSION).writeLong(dbid);
   }
 

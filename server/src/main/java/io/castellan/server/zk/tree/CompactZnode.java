@@ -3,7 +3,7 @@ package io.castellan.server.zk.tree;
 /**
  * A compact representation of a persistent znode that has never had a child and whose data and ACL
  * were never changed. Most znodes in a large tree qualify, and their whole stat follows from one
- * zxid and one timestamp, compared with the eleven fields of a {@link FullZnode}.
+ * zxid and one timestamp, compared with the eleven fields of a {@link FullStatZnode}.
  */
 final class CompactZnode extends Znode {
   private final long zxid;
@@ -86,6 +86,6 @@ final class CompactZnode extends Znode {
    */
   @Override
   int digest(String path, DataTreeOptions rules) {
-    return TreeDigest.of(path, toBuilder(), rules);
+    return DataTreeDigest.of(path, toBuilder(), rules);
   }
 }

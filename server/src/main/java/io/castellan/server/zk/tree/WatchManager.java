@@ -165,7 +165,7 @@ public final class WatchManager {
     if (childWatches.isEmpty()) {
       return;
     }
-    String parentPath = TreeImage.parentOf(change.path());
+    String parentPath = ImmutableDataTree.parentOf(change.path());
     Set<ServerWatcher> triggered = collectTriggered(true, parentPath, false);
     if (!triggered.isEmpty()) {
       WatchEvent event = new WatchEvent(EventType.NODE_CHILDREN_CHANGED, parentPath, zxid);

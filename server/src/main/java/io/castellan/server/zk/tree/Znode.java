@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The data array is shared with readers and must never be modified.
  */
-public abstract sealed class Znode permits CompactZnode, FullZnode {
+public abstract sealed class Znode permits CompactZnode, FullStatZnode {
   private final byte[] name;
   private final byte @Nullable [] data;
   private final List<Acl> acl;
@@ -226,8 +226,8 @@ public abstract sealed class Znode permits CompactZnode, FullZnode {
     Znode build(String path, DataTreeOptions rules) {
       return CompactZnode.canRepresent(this)
           ? new CompactZnode(this)
-          : new FullZnode(
-              this, ZnodeType.of(ephemeralOwner, rules), TreeDigest.of(path, this, rules));
+          : new FullStatZnode(
+              this, ZnodeType.of(ephemeralOwner, rules), DataTreeDigest.of(path, this, rules));
     }
   }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A branch has a bitmap of 32 slots and an array that holds only the occupied ones. A slot holds
  * a znode, a deeper branch indexed by the next five hash bits, or, once all bits are used, a {@link
- * HashCollisionTree} of znodes with equal hashes.
+ * ZnodeNameHashCollisionTree} of znodes with equal hashes.
  */
 public final class ZnodeChildren {
   /** The empty set. */
@@ -37,7 +37,7 @@ public final class ZnodeChildren {
 
   /** Returns a set of the given znodes. If two have the same name, the later one wins. */
   static ZnodeChildren of(List<Znode> nodes) {
-    return nodes.isEmpty() ? NONE : ChildrenBuilder.build(nodes);
+    return nodes.isEmpty() ? NONE : ZnodeChildrenTrieBuilder.build(nodes);
   }
 
   /** Returns a set backed by an already built trie. */
@@ -74,7 +74,8 @@ public final class ZnodeChildren {
     }
     return slot == null
         ? null
-        : HashCollisionTree.find((HashCollisionTree) slot, ZnodeNameCodec.of(path, from, end));
+        : ZnodeNameHashCollisionTree.find(
+            (ZnodeNameHashCollisionTree) slot, ZnodeNameCodec.of(path, from, end));
   }
 
   private @Nullable Znode findSameName(Znode wanted, int hash) {
@@ -84,7 +85,7 @@ public final class ZnodeChildren {
     }
     return slot == null
         ? null
-        : HashCollisionTree.find((HashCollisionTree) slot, wanted.nameBytes());
+        : ZnodeNameHashCollisionTree.find((ZnodeNameHashCollisionTree) slot, wanted.nameBytes());
   }
 
   /** Returns the znode or collision node in the slot for the hash, or null if the slot is empty. */
@@ -214,13 +215,13 @@ public final class ZnodeChildren {
           return node;
         }
         if (shift >= HASH_BITS) {
-          return HashCollisionTree.with(HashCollisionTree.of(other), node);
+          return ZnodeNameHashCollisionTree.with(ZnodeNameHashCollisionTree.of(other), node);
         }
         return new Branch(0, new Object[0])
             .with(other, ZnodeNameCodec.hash(other.nameBytes()), shift)
             .with(node, hash, shift);
       }
-      return HashCollisionTree.with((HashCollisionTree) slot, node);
+      return ZnodeNameHashCollisionTree.with((ZnodeNameHashCollisionTree) slot, node);
     }
 
     /** Returns a copy without the given znode, whose name must be present. */
@@ -250,8 +251,9 @@ public final class ZnodeChildren {
             ? last
             : remaining;
       }
-      HashCollisionTree remaining =
-          HashCollisionTree.without((HashCollisionTree) slot, toRemove.nameBytes());
+      ZnodeNameHashCollisionTree remaining =
+          ZnodeNameHashCollisionTree.without(
+              (ZnodeNameHashCollisionTree) slot, toRemove.nameBytes());
       return remaining != null && remaining.isSingle() ? remaining.node() : remaining;
     }
 
@@ -263,7 +265,7 @@ public final class ZnodeChildren {
         } else if (slot instanceof Branch subBranch) {
           subBranch.forEach(visitor);
         } else {
-          ((HashCollisionTree) slot).forEach(visitor);
+          ((ZnodeNameHashCollisionTree) slot).forEach(visitor);
         }
       }
     }

@@ -38,10 +38,10 @@ public final class ZnodePathValidator {
 
   /** Returns whether the path is one of the system znodes, which cannot be deleted. */
   public static boolean isReserved(String path) {
-    return path.equals(TreeImage.ROOT)
-        || path.equals(TreeImage.ZOOKEEPER)
-        || path.equals(TreeImage.QUOTA)
-        || path.equals(TreeImage.CONFIG);
+    return path.equals(ImmutableDataTree.ROOT)
+        || path.equals(ImmutableDataTree.ZOOKEEPER)
+        || path.equals(ImmutableDataTree.QUOTA)
+        || path.equals(ImmutableDataTree.CONFIG);
   }
 
   private static boolean isForbidden(char c) {

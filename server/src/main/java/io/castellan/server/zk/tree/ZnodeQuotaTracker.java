@@ -24,34 +24,34 @@ final class ZnodeQuotaTracker {
 
   /** Returns the path of the znode that holds a quota's limits. */
   static String limitsPath(String prefix) {
-    return TreeImage.QUOTA + prefix + "/" + LIMITS;
+    return ImmutableDataTree.QUOTA + prefix + "/" + LIMITS;
   }
 
   /** Returns the path of the znode that holds a quota's usage. */
   static String statsPath(String prefix) {
-    return TreeImage.QUOTA + prefix + "/" + STATS;
+    return ImmutableDataTree.QUOTA + prefix + "/" + STATS;
   }
 
-  static TreeImage afterCreate(TreeImage image, String path, Znode node) {
-    TreeImage counted = adjustUsage(image, path, 1, node.dataBytes());
+  static ImmutableDataTree afterCreate(ImmutableDataTree image, String path, Znode node) {
+    ImmutableDataTree counted = adjustUsage(image, path, 1, node.dataBytes());
     return isStatsPath(path) ? recount(counted, prefixOf(path)) : counted;
   }
 
   /** Returns the number of znodes that {@link #afterCreate} visits for this path. */
-  static int recountCost(TreeImage image, String path) {
+  static int recountCost(ImmutableDataTree image, String path) {
     Znode subtreeRoot = isStatsPath(path) ? image.find(prefixOf(path)) : null;
     return subtreeRoot == null ? 0 : subtreeRoot.children().descendantCount();
   }
 
   private static boolean isStatsPath(String path) {
-    return path.startsWith(TreeImage.QUOTA + "/") && path.endsWith("/" + STATS);
+    return path.startsWith(ImmutableDataTree.QUOTA + "/") && path.endsWith("/" + STATS);
   }
 
-  static TreeImage afterDelete(TreeImage image, String path, Znode node) {
+  static ImmutableDataTree afterDelete(ImmutableDataTree image, String path, Znode node) {
     return adjustUsage(image, path, -1, -(long) node.dataBytes());
   }
 
-  static TreeImage afterSetData(TreeImage image, String path, long bytesDelta) {
+  static ImmutableDataTree afterSetData(ImmutableDataTree image, String path, long bytesDelta) {
     return bytesDelta == 0 ? image : adjustUsage(image, path, 0, bytesDelta);
   }
 
@@ -59,14 +59,14 @@ final class ZnodeQuotaTracker {
    * Recomputes the usage of all quotas. Called after loading a snapshot, whose stored usage may be
    * out of date.
    */
-  static TreeImage recountAll(TreeImage image) {
-    Znode quota = image.find(TreeImage.QUOTA);
+  static ImmutableDataTree recountAll(ImmutableDataTree image) {
+    Znode quota = image.find(ImmutableDataTree.QUOTA);
     if (quota == null || quota.children().count() == 0) {
       return image;
     }
-    TreeImage[] result = {image};
-    TreeImage.forEachFrom(
-        TreeImage.QUOTA,
+    ImmutableDataTree[] result = {image};
+    ImmutableDataTree.forEachFrom(
+        ImmutableDataTree.QUOTA,
         quota,
         (path, node) -> {
           if (node.name().equals(LIMITS)) {
@@ -76,8 +76,8 @@ final class ZnodeQuotaTracker {
     return result[0];
   }
 
-  private static TreeImage adjustUsage(
-      TreeImage image, String path, int countDelta, long bytesDelta) {
+  private static ImmutableDataTree adjustUsage(
+      ImmutableDataTree image, String path, int countDelta, long bytesDelta) {
     String prefix = nearestQuotaPath(image, path);
     Znode stats = prefix == null ? null : image.find(statsPath(prefix));
     if (prefix == null || stats == null) {
@@ -91,8 +91,8 @@ final class ZnodeQuotaTracker {
    * Returns the longest prefix of the path that has a quota, or null. A quota on the root is
    * ignored.
    */
-  static @Nullable String nearestQuotaPath(TreeImage image, String path) {
-    Znode node = image.find(TreeImage.QUOTA);
+  static @Nullable String nearestQuotaPath(ImmutableDataTree image, String path) {
+    Znode node = image.find(ImmutableDataTree.QUOTA);
     if (node == null || node.children().count() == 0) {
       return null;
     }
@@ -115,17 +115,17 @@ final class ZnodeQuotaTracker {
 
   /** Returns the path that a limits or stats znode applies to. */
   private static String prefixOf(String nodePath) {
-    return nodePath.substring(TreeImage.QUOTA.length(), nodePath.lastIndexOf('/'));
+    return nodePath.substring(ImmutableDataTree.QUOTA.length(), nodePath.lastIndexOf('/'));
   }
 
-  private static TreeImage recount(TreeImage image, String prefix) {
+  private static ImmutableDataTree recount(ImmutableDataTree image, String prefix) {
     if (image.find(statsPath(prefix)) == null) {
       return image;
     }
     long[] found = new long[2];
     Znode subtreeRoot = prefix.isEmpty() ? null : image.find(prefix);
     if (subtreeRoot != null) {
-      TreeImage.forEachNodeFrom(
+      ImmutableDataTree.forEachNodeFrom(
           subtreeRoot,
           node -> {
             found[0]++;
@@ -135,8 +135,9 @@ final class ZnodeQuotaTracker {
     return writeStats(image, prefix, QuotaStatsTrack.of(found[0], found[1]));
   }
 
-  private static TreeImage writeStats(TreeImage image, String prefix, QuotaStatsTrack text) {
-    TreeEditor edit = new TreeEditor(image);
+  private static ImmutableDataTree writeStats(
+      ImmutableDataTree image, String prefix, QuotaStatsTrack text) {
+    DataTreeEditor edit = new DataTreeEditor(image);
     edit.setDataWithoutStatChange(
         statsPath(prefix), text.toString().getBytes(StandardCharsets.UTF_8));
     return edit.image();

@@ -37,7 +37,7 @@ public record ZnodeQuotaUsage(String prefix, LimitAndUsage count, LimitAndUsage 
    * Returns the quota that applies to a path, or null if there is none or its limits or stats znode
    * is missing.
    */
-  public static @Nullable ZnodeQuotaUsage of(TreeImage image, String path) {
+  public static @Nullable ZnodeQuotaUsage of(ImmutableDataTree image, String path) {
     String prefix = ZnodeQuotaTracker.nearestQuotaPath(image, path);
     return prefix == null ? null : at(image, prefix);
   }
@@ -45,7 +45,7 @@ public record ZnodeQuotaUsage(String prefix, LimitAndUsage count, LimitAndUsage 
   /**
    * Returns the quota set on exactly this path, or null if its limits or stats znode is missing.
    */
-  static @Nullable ZnodeQuotaUsage at(TreeImage image, String prefix) {
+  static @Nullable ZnodeQuotaUsage at(ImmutableDataTree image, String prefix) {
     Znode limits = image.find(ZnodeQuotaTracker.limitsPath(prefix));
     Znode stats = image.find(ZnodeQuotaTracker.statsPath(prefix));
     if (limits == null || stats == null) {

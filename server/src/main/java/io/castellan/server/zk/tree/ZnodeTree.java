@@ -29,19 +29,19 @@ public final class ZnodeTree {
   private EphemeralIndex ephemerals = new EphemeralIndex();
   private Map<Long, Integer> sessionTimeoutsMs = new HashMap<>();
   private Set<String> containerAndTtlPaths = new HashSet<>();
-  private final DigestHistory digests = new DigestHistory();
-  private TreeImage image;
-  private @Nullable SnapshotTreeBuilder loader;
+  private final DataTreeDigestHistory digests = new DataTreeDigestHistory();
+  private ImmutableDataTree image;
+  private @Nullable SnapshotDataTreeBuilder loader;
   private long lastZxid;
   private long digestMismatchCount;
 
   /** Creates the empty tree of a new server. */
   public ZnodeTree(DataTreeOptions rules) {
-    this.image = TreeImage.empty(rules);
+    this.image = ImmutableDataTree.empty(rules);
   }
 
   /** Returns the current tree image. */
-  public TreeImage image() {
+  public ImmutableDataTree image() {
     return image;
   }
 
@@ -83,7 +83,7 @@ public final class ZnodeTree {
   }
 
   /** Returns the recent tree digests. */
-  public DigestHistory digests() {
+  public DataTreeDigestHistory digests() {
     return digests;
   }
 
@@ -117,9 +117,9 @@ public final class ZnodeTree {
   }
 
   /** Computes the result of a transaction that another server prepared, without applying it. */
-  public TreeEditor.EditResult plan(LoggedTxn txn) {
-    TreeEditor edit = new TreeEditor(image);
-    TxnApplier.apply(edit, txn.header(), txn.txn(), acls, ephemerals);
+  public DataTreeEditor.EditResult plan(LoggedTxn txn) {
+    DataTreeEditor edit = new DataTreeEditor(image);
+    DataTreeTxnApplier.apply(edit, txn.header(), txn.txn(), acls, ephemerals);
     return edit.finish();
   }
 
@@ -146,7 +146,7 @@ public final class ZnodeTree {
    *
    * @return the changes that it made
    */
-  public List<ZnodeChange> commit(TxnHeader header, Txn txn, TreeEditor.EditResult result) {
+  public List<ZnodeChange> commit(TxnHeader header, Txn txn, DataTreeEditor.EditResult result) {
     image = result.image();
     result.changes().forEach(this::index);
     if (txn instanceof CreateSessionTxn created) {
@@ -190,7 +190,7 @@ public final class ZnodeTree {
    * Clears the state before a snapshot is loaded with {@link #loadSession} and {@link #loadNode}.
    */
   public void beginLoad(long zxid) {
-    loader = new SnapshotTreeBuilder(image.rules(), this::indexLoaded);
+    loader = new SnapshotDataTreeBuilder(image.rules(), this::indexLoaded);
     digests.clear();
     sessionTimeoutsMs.clear();
     ephemerals.clear();
@@ -224,10 +224,10 @@ public final class ZnodeTree {
   }
 
   /** Replaces the state with a snapshot image from another server. */
-  public void load(SnapshotImage other) {
+  public void load(ZkSnapshotState other) {
     beginLoad(other.zxid());
     sessionTimeoutsMs = new HashMap<>(other.sessions());
-    TreeImage.forEachFrom(
+    ImmutableDataTree.forEachFrom(
         "",
         other.tree().root(),
         (path, node) -> {
@@ -245,8 +245,8 @@ public final class ZnodeTree {
    * @param version the configuration version
    */
   public void updateConfigZnode(byte[] text, long version, long nowMs) {
-    TreeEditor edit = new TreeEditor(image);
-    edit.setData(TreeImage.CONFIG, text, CONFIG_NODE_VERSION, version, nowMs);
+    DataTreeEditor edit = new DataTreeEditor(image);
+    edit.setData(ImmutableDataTree.CONFIG, text, CONFIG_NODE_VERSION, version, nowMs);
     image = edit.finish().image();
   }
 
@@ -273,12 +273,12 @@ public final class ZnodeTree {
     endLoad(loader().build());
   }
 
-  private void endLoad(TreeImage loaded) {
-    image = ZnodeQuotaTracker.recountAll(TreeImage.withSystemZnodes(loaded));
+  private void endLoad(ImmutableDataTree loaded) {
+    image = ZnodeQuotaTracker.recountAll(ImmutableDataTree.withSystemZnodes(loaded));
     loader = null;
   }
 
-  private SnapshotTreeBuilder loader() {
+  private SnapshotDataTreeBuilder loader() {
     if (loader == null) {
       throw new IllegalStateException("No snapshot is being loaded; call beginLoad first");
     }
@@ -310,11 +310,11 @@ public final class ZnodeTree {
                 orphans.addAll(paths);
               }
             });
-    TreeEditor edit = new TreeEditor(image);
+    DataTreeEditor edit = new DataTreeEditor(image);
     for (String path : orphans) {
       edit.delete(path, lastZxid);
     }
-    TreeEditor.EditResult result = edit.finish();
+    DataTreeEditor.EditResult result = edit.finish();
     image = result.image();
     for (ZnodeChange change : result.changes()) {
       ephemerals.remove(change.node().ephemeralOwner(), change.path());

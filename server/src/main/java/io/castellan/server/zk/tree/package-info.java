@@ -3,9 +3,9 @@
  * and the tree digest.
  *
  * <p>This package is pure logic, with no clock, I/O or threads. A {@link
- * io.castellan.server.zk.tree.TreeImage} is a persistent data structure. A change copies only the
- * znodes on the path from the root and a few trie branches of each one's children, and shares
- * everything else with the previous image. This has several benefits:
+ * io.castellan.server.zk.tree.ImmutableDataTree} is a persistent data structure. A change copies
+ * only the znodes on the path from the root and a few trie branches of each one's children, and
+ * shares everything else with the previous image. This has several benefits:
  *
  * <ul>
  *   <li>A snapshot is a reference to an image. It is taken instantly, can be written on any thread,

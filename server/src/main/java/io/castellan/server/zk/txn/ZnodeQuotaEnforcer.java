@@ -1,6 +1,6 @@
 package io.castellan.server.zk.txn;
 
-import io.castellan.server.zk.tree.TreeImage;
+import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.server.zk.tree.ZnodeQuotaUsage;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -41,7 +41,7 @@ final class ZnodeQuotaEnforcer {
    * @param nowMs the wall-clock time
    */
   boolean exceedsHardLimit(
-      TreeImage image, String path, long countDelta, long bytesDelta, long nowMs) {
+      ImmutableDataTree image, String path, long countDelta, long bytesDelta, long nowMs) {
     if (!enforced) {
       return false;
     }

@@ -20,38 +20,38 @@ final class LeaderActivation {
   /** Highest epoch that fits in the upper 32 bits of a non-negative zxid. */
   private static final long MAX_EPOCH = Integer.MAX_VALUE;
 
-  private final PeerDiskState diskState;
+  private final PeerEpochAndZxidState diskState;
   private final ZabLeaderConfig config;
-  private final EpochNegotiator epochNegotiator;
-  private final LearnerTable learners;
+  private final ZabEpochNegotiator epochNegotiator;
+  private final ConnectedLearnerRegistry learners;
   private final LeaderReconfigHandler quorumConfig;
   private final LearnerSyncSender syncSender;
-  private final LeaderBroadcast broadcast;
+  private final ZabBroadcastPhase broadcast;
   private final Set<Long> synced = new HashSet<>();
 
   private LongUnaryOperator historyEpochs = serverId -> -1;
-  private LeaderRole.LookingCheck lookingCheck = (serverId, sinceMs) -> false;
+  private ZabLeaderRole.LookingCheck lookingCheck = (serverId, sinceMs) -> false;
   private ZabPhase phase = ZabPhase.DISCOVERY;
   private long phaseStartMs;
   private long lastProgressMs;
 
   LeaderActivation(
-      PeerDiskState diskState,
+      PeerEpochAndZxidState diskState,
       ZabLeaderConfig config,
-      LearnerTable learners,
+      ConnectedLearnerRegistry learners,
       LeaderReconfigHandler quorumConfig,
       LearnerSyncSender syncSender,
-      LeaderBroadcast broadcast) {
+      ZabBroadcastPhase broadcast) {
     this.diskState = diskState;
     this.config = config;
-    this.epochNegotiator = new EpochNegotiator(quorumConfig.quorumVerifier());
+    this.epochNegotiator = new ZabEpochNegotiator(quorumConfig.quorumVerifier());
     this.learners = learners;
     this.quorumConfig = quorumConfig;
     this.syncSender = syncSender;
     this.broadcast = broadcast;
   }
 
-  void begin(long nowMs, List<ZabStep> steps) {
+  void begin(long nowMs, List<ZabAction> steps) {
     phaseStartMs = nowMs;
     lastProgressMs = nowMs;
     recordAcceptedEpoch(diskState.serverId(), diskState.acceptedEpoch(), nowMs, steps);
@@ -61,7 +61,7 @@ final class LeaderActivation {
    * Supplies what leader election knows about each voter: its currentEpoch (-1 if unknown) and
    * whether it was recently LOOKING.
    */
-  void setElectionView(LongUnaryOperator epochs, LeaderRole.LookingCheck recentlyLooking) {
+  void setElectionView(LongUnaryOperator epochs, ZabLeaderRole.LookingCheck recentlyLooking) {
     historyEpochs = epochs;
     lookingCheck = recentlyLooking;
   }
@@ -88,7 +88,7 @@ final class LeaderActivation {
 
   /** Handles FOLLOWERINFO or OBSERVERINFO, the first packet from a learner. */
   void onLearnerInfo(
-      long connection, ZabMessage.LearnerInfo learnerInfo, long nowMs, List<ZabStep> steps) {
+      long connection, ZabMessage.LearnerInfo learnerInfo, long nowMs, List<ZabAction> steps) {
     if (learners.find(connection) != null) {
       drop(connection, "the learner sent FOLLOWERINFO or OBSERVERINFO twice", steps);
       return;
@@ -120,7 +120,7 @@ final class LeaderActivation {
     boolean isVoter = quorumConfig.isVoter(learner);
     if (epochNegotiator.epoch().isPresent()) {
       if (isVoter && hasForeignHistory(serverId)) {
-        steps.add(new ZabStep.Send(List.of(connection), new ZabMessage.LeaderInfo(epoch())));
+        steps.add(new ZabAction.Send(List.of(connection), new ZabMessage.LeaderInfo(epoch())));
         String reason =
             "server "
                 + serverId
@@ -142,7 +142,7 @@ final class LeaderActivation {
         // claim a later epoch, so the voter must also have been seen LOOKING recently. If its
         // notification was missed, it will start another election.
         steps.add(
-            new ZabStep.LeaveRole(
+            new ZabAction.LeaveRole(
                 "server "
                     + serverId
                     + " has acceptedEpoch "
@@ -151,7 +151,7 @@ final class LeaderActivation {
                     + epoch()));
         return;
       }
-      steps.add(new ZabStep.Send(List.of(connection), new ZabMessage.LeaderInfo(epoch())));
+      steps.add(new ZabAction.Send(List.of(connection), new ZabMessage.LeaderInfo(epoch())));
     } else if (isVoter) {
       recordAcceptedEpoch(serverId, learnerInfo.acceptedEpoch(), nowMs, steps);
     }
@@ -173,15 +173,15 @@ final class LeaderActivation {
   }
 
   private void recordAcceptedEpoch(
-      long serverId, long acceptedEpoch, long nowMs, List<ZabStep> steps) {
+      long serverId, long acceptedEpoch, long nowMs, List<ZabAction> steps) {
     if (!epochNegotiator.onAcceptedEpoch(serverId, acceptedEpoch)) {
       return;
     }
     quorumConfig.onEpoch(epoch(), steps);
-    steps.add(new ZabStep.WriteAcceptedEpoch(epoch()));
+    steps.add(new ZabAction.WriteAcceptedEpoch(epoch()));
     List<Long> all = learners.connections(ConnectedLearner.Stage.CONNECTED);
     if (!all.isEmpty()) {
-      steps.add(new ZabStep.Send(all, new ZabMessage.LeaderInfo(epoch())));
+      steps.add(new ZabAction.Send(all, new ZabMessage.LeaderInfo(epoch())));
     }
     phaseStartMs = nowMs;
     if (epochNegotiator.onAckEpoch(diskState.serverId())) {
@@ -190,7 +190,7 @@ final class LeaderActivation {
   }
 
   void onAckEpoch(
-      ConnectedLearner learner, ZabMessage.AckEpoch ackEpoch, long nowMs, List<ZabStep> steps) {
+      ConnectedLearner learner, ZabMessage.AckEpoch ackEpoch, long nowMs, List<ZabAction> steps) {
     if (learner.stage != ConnectedLearner.Stage.CONNECTED || epochNegotiator.epoch().isEmpty()) {
       drop(learner.connection, "the learner sent an unexpected ACKEPOCH", steps);
       return;
@@ -213,13 +213,13 @@ final class LeaderActivation {
     }
   }
 
-  private void startSynchronization(long nowMs, List<ZabStep> steps) {
+  private void startSynchronization(long nowMs, List<ZabAction> steps) {
     phase = ZabPhase.SYNCHRONIZATION;
     phaseStartMs = nowMs;
     // Persist currentEpoch before any learner is synced. Otherwise a learner could reach a
     // currentEpoch that this server lacks after a crash, and this server could still become leader
     // again.
-    steps.add(new ZabStep.WriteCurrentEpoch(epoch()));
+    steps.add(new ZabAction.WriteCurrentEpoch(epoch()));
     for (ConnectedLearner learner : learners.at(ConnectedLearner.Stage.EPOCH_ACKED)) {
       syncSender.begin(learner, epoch(), steps);
     }
@@ -228,7 +228,7 @@ final class LeaderActivation {
   }
 
   /** Handles the result of searching the transaction log for a learner's last zxid. */
-  void onLogSearched(long connection, boolean found, List<ZabStep> steps) {
+  void onLogSearched(long connection, boolean found, List<ZabAction> steps) {
     ConnectedLearner learner = learners.find(connection);
     if (learner != null) {
       syncSender.onLogSearched(learner, found, epoch(), steps);
@@ -239,21 +239,21 @@ final class LeaderActivation {
    * Handles the ACK of NEWLEADER: the learner has fsynced the history. The learner repeats this ACK
    * when it starts serving.
    */
-  void onNewLeaderAck(ConnectedLearner learner, long zxid, long nowMs, List<ZabStep> steps) {
+  void onNewLeaderAck(ConnectedLearner learner, long zxid, long nowMs, List<ZabAction> steps) {
     if (learner.stage != ConnectedLearner.Stage.SYNCING || Zxid.epoch(zxid) != epoch()) {
       return;
     }
     learner.stage = ConnectedLearner.Stage.SYNCED;
     learner.syncedMs = nowMs;
     if (isEstablished()) {
-      steps.add(new ZabStep.Send(List.of(learner.connection), new ZabMessage.UpToDate()));
+      steps.add(new ZabAction.Send(List.of(learner.connection), new ZabMessage.UpToDate()));
     } else if (quorumConfig.isVoter(learner)) {
       synced.add(learner.serverId);
       establishIfSynced(nowMs, steps);
     }
   }
 
-  private void establishIfSynced(long nowMs, List<ZabStep> steps) {
+  private void establishIfSynced(long nowMs, List<ZabAction> steps) {
     if (!quorumConfig.quorumVerifier().isQuorum(synced)) {
       return;
     }
@@ -261,14 +261,14 @@ final class LeaderActivation {
     phase = ZabPhase.BROADCAST;
     phaseStartMs = nowMs;
     broadcast.begin(Zxid.first(epoch()));
-    steps.add(new ZabStep.StartServing(epoch(), Zxid.first(epoch())));
+    steps.add(new ZabAction.StartServing(epoch(), Zxid.first(epoch())));
     List<Long> upToDate = learners.connections(ConnectedLearner.Stage.SYNCED);
     if (!upToDate.isEmpty()) {
-      steps.add(new ZabStep.Send(upToDate, new ZabMessage.UpToDate()));
+      steps.add(new ZabAction.Send(upToDate, new ZabMessage.UpToDate()));
     }
     if (!remainsLeader) {
       steps.add(
-          new ZabStep.LeaveRole(
+          new ZabAction.LeaveRole(
               "the new config removes this server or changes its role or address"));
     }
   }
@@ -281,12 +281,12 @@ final class LeaderActivation {
   }
 
   /** Leaves the leader role if the current phase has not reached a quorum within its time limit. */
-  void checkQuorumTimeout(long nowMs, List<ZabStep> steps) {
+  void checkQuorumTimeout(long nowMs, List<ZabAction> steps) {
     long limitMs =
         phase == ZabPhase.DISCOVERY ? config.discoveryTimeoutMs() : config.timeouts().initMs();
     if (!isEstablished() && nowMs - Math.max(phaseStartMs, lastProgressMs) > limitMs) {
       steps.add(
-          new ZabStep.LeaveRole(
+          new ZabAction.LeaveRole(
               "timed out waiting for a quorum after "
                   + limitMs
                   + " ms, connected learners "
@@ -307,8 +307,8 @@ final class LeaderActivation {
   }
 
   /** Removes a learner and closes its connection. */
-  void drop(long connection, String reason, List<ZabStep> steps) {
+  void drop(long connection, String reason, List<ZabAction> steps) {
     removeLearner(connection);
-    steps.add(new ZabStep.DropLearner(connection, reason));
+    steps.add(new ZabAction.DropLearner(connection, reason));
   }
 }

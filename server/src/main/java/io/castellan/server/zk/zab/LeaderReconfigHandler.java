@@ -28,7 +28,7 @@ final class LeaderReconfigHandler implements ReconfigValidator {
   private final QuorumConfigState quorumConfig;
   private final long serverId;
   private final ZabLeaderConfig config;
-  private final LearnerTable learners;
+  private final ConnectedLearnerRegistry learners;
   private long successor = NO_SERVER;
   private long resignedMs;
   private long wallClockMs;
@@ -37,7 +37,7 @@ final class LeaderReconfigHandler implements ReconfigValidator {
       QuorumConfigState quorumConfig,
       long serverId,
       ZabLeaderConfig config,
-      LearnerTable learners) {
+      ConnectedLearnerRegistry learners) {
     this.quorumConfig = quorumConfig;
     this.serverId = serverId;
     this.config = config;
@@ -83,7 +83,7 @@ final class LeaderReconfigHandler implements ReconfigValidator {
   }
 
   /** Gives an unversioned config its first version, which is the first zxid of the new epoch. */
-  void onEpoch(long epoch, List<ZabStep> steps) {
+  void onEpoch(long epoch, List<ZabAction> steps) {
     if (quorumConfig.lastSeen().version() == 0) {
       propose(quorumConfig.active().at(Zxid.first(epoch)), steps);
     }
@@ -129,15 +129,15 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    * Records the new config if the transaction is a reconfig. Called before the transaction is
    * proposed.
    */
-  void onPlanned(LoggedTxn txn, List<ZabStep> steps) {
+  void onPlanned(LoggedTxn txn, List<ZabAction> steps) {
     if (LearnerReconfigHandler.isReconfig(txn)) {
       propose(LearnerReconfigHandler.membershipOf(txn), steps);
     }
   }
 
-  private void propose(Membership next, List<ZabStep> steps) {
+  private void propose(Membership next, List<ZabAction> steps) {
     if (quorumConfig.propose(next)) {
-      steps.add(new ZabStep.WriteNextConfig(next));
+      steps.add(new ZabAction.WriteNextConfig(next));
     }
   }
 
@@ -145,7 +145,8 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    * Activates a committed reconfig. If this server cannot lead in the new config, it designates the
    * voter that has acknowledged the most as its successor and stops committing.
    */
-  void onCommitted(LoggedTxn txn, OutstandingProposals proposals, long nowMs, List<ZabStep> steps) {
+  void onCommitted(
+      LoggedTxn txn, OutstandingProposals proposals, long nowMs, List<ZabAction> steps) {
     long leader = serverId;
     boolean remainsLeader = activate(steps);
     proposals.setQuorumVerifier(quorumConfig.quorumVerifier());
@@ -160,11 +161,11 @@ final class LeaderReconfigHandler implements ReconfigValidator {
     }
     if (!learners.followers().isEmpty()) {
       ZabMessage message = new ZabMessage.CommitAndActivate(txn.zxid(), leader);
-      steps.add(new ZabStep.Send(learners.followers(), message));
+      steps.add(new ZabAction.Send(learners.followers(), message));
     }
     if (!learners.observers().isEmpty()) {
       ZabMessage message = new ZabMessage.InformAndActivate(txn, leader);
-      steps.add(new ZabStep.Send(learners.observers(), message));
+      steps.add(new ZabAction.Send(learners.observers(), message));
     }
   }
 
@@ -179,9 +180,9 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    *
    * @param timeoutMs how long to wait for the remaining learners
    */
-  void switchLeaderIfDrained(long nowMs, long timeoutMs, List<ZabStep> steps) {
+  void switchLeaderIfDrained(long nowMs, long timeoutMs, List<ZabAction> steps) {
     if (hasResigned() && (learners.count() == 0 || nowMs - resignedMs > timeoutMs)) {
-      steps.add(new ZabStep.SwitchLeader(successor));
+      steps.add(new ZabAction.SwitchLeader(successor));
     }
   }
 
@@ -190,11 +191,11 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    *
    * @return whether this server can remain leader, that is, it is still a voter at the same address
    */
-  boolean activate(List<ZabStep> steps) {
+  boolean activate(List<ZabAction> steps) {
     ServerLine before = quorumConfig.active().find(serverId);
     Membership next = quorumConfig.lastSeen();
     if (quorumConfig.activate(next)) {
-      steps.add(new ZabStep.ActivateConfig(next));
+      steps.add(new ZabAction.ActivateConfig(next));
     }
     ServerLine now = next.find(serverId);
     return before != null && now != null && !now.observer() && now.leadsWhere(before);

@@ -59,11 +59,11 @@ public final class LearnerReconfigHandler {
    * Persists the proposed config if the transaction is a reconfig. Called before the proposal is
    * logged.
    */
-  void onProposal(LoggedTxn txn, List<ZabStep> steps) {
+  void onProposal(LoggedTxn txn, List<ZabAction> steps) {
     if (quorumConfig.isReconfigEnabled() && isReconfig(txn)) {
       Membership next = parseOrLeave(() -> membershipOf(txn), steps);
       if (next != null && quorumConfig.propose(next)) {
-        steps.add(new ZabStep.WriteNextConfig(next));
+        steps.add(new ZabAction.WriteNextConfig(next));
       }
     }
   }
@@ -75,18 +75,19 @@ public final class LearnerReconfigHandler {
    * @param text the config, empty from a 3.4 leader
    * @return false if this server leaves its role
    */
-  boolean onNewLeader(String text, List<ZabStep> steps) {
+  boolean onNewLeader(String text, List<ZabAction> steps) {
     if (!quorumConfig.isReconfigEnabled() || text.isBlank()) {
       return true;
     }
     leaderConfig = parseOrLeave(() -> Membership.parse(text), steps);
     if (leaderConfig != null && quorumConfig.replaceProposed(leaderConfig)) {
-      steps.add(new ZabStep.WriteNextConfig(leaderConfig));
+      steps.add(new ZabAction.WriteNextConfig(leaderConfig));
     }
     return leaderConfig != null;
   }
 
-  private static @Nullable Membership parseOrLeave(Supplier<Membership> text, List<ZabStep> steps) {
+  private static @Nullable Membership parseOrLeave(
+      Supplier<Membership> text, List<ZabAction> steps) {
     try {
       Membership parsed = text.get();
       if (parsed.canDecide()) {
@@ -94,7 +95,7 @@ public final class LearnerReconfigHandler {
       }
       throw new ConfigException("no quorum is possible with these voters");
     } catch (ConfigException e) {
-      steps.add(new ZabStep.LeaveRole("invalid config from the leader: " + e.getMessage()));
+      steps.add(new ZabAction.LeaveRole("invalid config from the leader: " + e.getMessage()));
       return null;
     }
   }
@@ -106,7 +107,7 @@ public final class LearnerReconfigHandler {
    *     yet
    * @return false if this server leaves its role
    */
-  boolean onEstablished(Collection<LoggedTxn> uncommitted, List<ZabStep> steps) {
+  boolean onEstablished(Collection<LoggedTxn> uncommitted, List<ZabAction> steps) {
     Membership next = leaderConfig;
     if (next == null || uncommitted.stream().anyMatch(txn -> txn.zxid() == next.version())) {
       return true;
@@ -118,7 +119,7 @@ public final class LearnerReconfigHandler {
           || leaderLine == null
           || leaderLine.observer()
           || hasLeaderMoved(before, leaderLine)) {
-        steps.add(new ZabStep.LeaveRole("a new config changed the leader or this server's role"));
+        steps.add(new ZabAction.LeaveRole("a new config changed the leader or this server's role"));
         return false;
       }
     }
@@ -132,8 +133,8 @@ public final class LearnerReconfigHandler {
    * @param applied the steps that apply the transaction
    * @return all steps to execute, in order
    */
-  List<ZabStep> onCommitted(LoggedTxn txn, long next, List<ZabStep> applied) {
-    List<ZabStep> steps = new ArrayList<>();
+  List<ZabAction> onCommitted(LoggedTxn txn, long next, List<ZabAction> applied) {
+    List<ZabAction> steps = new ArrayList<>();
     Membership before = quorumConfig.active();
     Membership active =
         quorumConfig.isReconfigEnabled() && isReconfig(txn)
@@ -142,15 +143,15 @@ public final class LearnerReconfigHandler {
     boolean changed = active != null && activate(active, steps);
     steps.addAll(applied);
     if (changed && (next != leader || roleChanges(before))) {
-      steps.add(new ZabStep.SwitchLeader(next));
+      steps.add(new ZabAction.SwitchLeader(next));
     }
     return steps;
   }
 
-  private boolean activate(Membership active, List<ZabStep> steps) {
+  private boolean activate(Membership active, List<ZabAction> steps) {
     boolean changed = quorumConfig.activate(active);
     if (changed) {
-      steps.add(new ZabStep.ActivateConfig(active));
+      steps.add(new ZabAction.ActivateConfig(active));
     }
     return changed;
   }

@@ -28,12 +28,12 @@ record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean start
    * Returns whether the learner's last zxid precedes the committed log and so may be in the
    * transaction log.
    */
-  static boolean mayBeOnDisk(long learnerZxid, CommittedLog log) {
+  static boolean mayBeOnDisk(long learnerZxid, CommittedProposalCache log) {
     return learnerZxid > 0 && !log.isEmpty() && learnerZxid < log.firstZxid();
   }
 
   /** Returns the plan for a learner whose last zxid was found in the transaction log. */
-  static LearnerSyncPlan fromDisk(CommittedLog log) {
+  static LearnerSyncPlan fromDisk(CommittedProposalCache log) {
     return new LearnerSyncPlan(Kind.DIFF, log.lastZxid(), log.from(log.firstZxid()), true);
   }
 
@@ -47,7 +47,7 @@ record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean start
    *     zookeeper.forceSnapshotSync})
    */
   static LearnerSyncPlan of(
-      long learnerZxid, long lastZxid, CommittedLog log, boolean forceSnapshotSync) {
+      long learnerZxid, long lastZxid, CommittedProposalCache log, boolean forceSnapshotSync) {
     if (forceSnapshotSync) {
       return snap(lastZxid);
     }
@@ -73,7 +73,7 @@ record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean start
 
   /** Chooses a plan for a learner whose last zxid lies within the range of the committed log. */
   private static LearnerSyncPlan withinCommittedLog(
-      long learnerZxid, long lastZxid, CommittedLog log) {
+      long learnerZxid, long lastZxid, CommittedProposalCache log) {
     List<LoggedTxn> from = log.from(learnerZxid);
     if (from.isEmpty()) {
       return snap(lastZxid);
@@ -95,7 +95,7 @@ record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean start
   }
 
   /** Returns a SNAP plan that also sends the committed transactions not yet applied to the tree. */
-  static LearnerSyncPlan snap(long treeZxid, CommittedLog log) {
+  static LearnerSyncPlan snap(long treeZxid, CommittedProposalCache log) {
     return new LearnerSyncPlan(Kind.SNAP, treeZxid, log.from(treeZxid + 1));
   }
 

@@ -1,8 +1,8 @@
 package io.castellan.server.zk.zab;
 
-import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.tree.ZkSnapshotState;
 import io.castellan.server.zk.tree.ZnodeTree;
-import io.castellan.server.zk.txn.PlannedTxn;
+import io.castellan.server.zk.txn.PreparedZkTxn;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * <p>The transaction log is searched asynchronously. The leader keeps serving, and transactions
  * committed in the meantime are sent from memory.
  *
- * <p>The tree may lag behind the last commit, because a {@link ZabStep.ActivateConfig} that waits
+ * <p>The tree may lag behind the last commit, because a {@link ZabAction.ActivateConfig} that waits
  * for the disk blocks the steps that apply transactions. The other learners already have those
  * commits and they are never resent, so a learner that connects at that moment must receive them as
  * part of its sync.
@@ -25,9 +25,9 @@ final class LearnerSyncSender {
   private final boolean forceSnapshotSync;
   private final Supplier<String> configText;
   private final ZnodeTree tree;
-  private final CommittedLog committedLog;
+  private final CommittedProposalCache committedLog;
   private final OutstandingProposals proposals;
-  private final LearnerTable learners;
+  private final ConnectedLearnerRegistry learners;
 
   /**
    * Creates a sender.
@@ -39,9 +39,9 @@ final class LearnerSyncSender {
       boolean forceSnapshotSync,
       Supplier<String> configText,
       ZnodeTree tree,
-      CommittedLog committedLog,
+      CommittedProposalCache committedLog,
       OutstandingProposals proposals,
-      LearnerTable learners) {
+      ConnectedLearnerRegistry learners) {
     this.forceSnapshotSync = forceSnapshotSync;
     this.configText = configText;
     this.tree = tree;
@@ -54,9 +54,9 @@ final class LearnerSyncSender {
    * Starts syncing a learner that has sent ACKEPOCH. The leader's own history must already be
    * fsynced.
    */
-  void begin(ConnectedLearner learner, long epoch, List<ZabStep> steps) {
+  void begin(ConnectedLearner learner, long epoch, List<ZabAction> steps) {
     if (!forceSnapshotSync && LearnerSyncPlan.mayBeOnDisk(learner.lastZxid, committedLog)) {
-      steps.add(new ZabStep.SearchTxnLog(learner.connection, learner.lastZxid));
+      steps.add(new ZabAction.SearchTxnLog(learner.connection, learner.lastZxid));
     } else {
       sendHistory(learner, planFromMemory(learner), epoch, steps);
     }
@@ -67,7 +67,7 @@ final class LearnerSyncSender {
    *
    * @param found whether all later transactions can be read from the log
    */
-  void onLogSearched(ConnectedLearner learner, boolean found, long epoch, List<ZabStep> steps) {
+  void onLogSearched(ConnectedLearner learner, boolean found, long epoch, List<ZabAction> steps) {
     sendHistory(
         learner,
         found ? LearnerSyncPlan.fromDisk(committedLog) : planFromMemory(learner),
@@ -86,12 +86,12 @@ final class LearnerSyncSender {
   }
 
   private void sendHistory(
-      ConnectedLearner learner, LearnerSyncPlan plan, long epoch, List<ZabStep> steps) {
+      ConnectedLearner learner, LearnerSyncPlan plan, long epoch, List<ZabAction> steps) {
     List<Long> to = List.of(learner.connection);
     if (learner.observer && learners.isAtObserverSyncLimit(plan.kind())) {
       learners.remove(learner.connection);
       steps.add(
-          new ZabStep.DropLearner(
+          new ZabAction.DropLearner(
               learner.connection,
               "too many concurrent observer syncs (leader.maxConcurrentSnapSyncs,"
                   + " leader.maxConcurrentDiffSyncs)"));
@@ -100,7 +100,7 @@ final class LearnerSyncSender {
     if (plan.kind() == LearnerSyncPlan.Kind.SNAP && !committedLog.hasAllAfter(plan.zxid())) {
       learners.remove(learner.connection);
       steps.add(
-          new ZabStep.DropLearner(
+          new ZabAction.DropLearner(
               learner.connection,
               learner
                   + " must reconnect: cannot send a snapshot yet because the tree is only at zxid "
@@ -109,32 +109,32 @@ final class LearnerSyncSender {
       return;
     }
     steps.add(
-        new ZabStep.Send(
+        new ZabAction.Send(
             to,
             switch (plan.kind()) {
               case DIFF -> new ZabMessage.Diff(plan.zxid());
               case TRUNC -> new ZabMessage.Trunc(plan.zxid());
               case SNAP ->
                   new ZabMessage.Snap(
-                      new SnapshotImage(plan.zxid(), Map.copyOf(tree.sessions()), tree.image()));
+                      new ZkSnapshotState(plan.zxid(), Map.copyOf(tree.sessions()), tree.image()));
             }));
     if (plan.startsFromTxnLog()) {
       steps.add(
-          new ZabStep.SendFromTxnLog(
+          new ZabAction.SendFromTxnLog(
               learner.connection, learner.lastZxid, committedLog.firstZxid()));
     }
     for (LoggedTxn txn : plan.txns()) {
-      steps.add(new ZabStep.Send(to, new ZabMessage.Proposal(txn)));
-      steps.add(new ZabStep.Send(to, new ZabMessage.Commit(txn.zxid())));
+      steps.add(new ZabAction.Send(to, new ZabMessage.Proposal(txn)));
+      steps.add(new ZabAction.Send(to, new ZabMessage.Commit(txn.zxid())));
     }
-    steps.add(new ZabStep.Send(to, new ZabMessage.NewLeader(epoch, configText.get())));
+    steps.add(new ZabAction.Send(to, new ZabMessage.NewLeader(epoch, configText.get())));
     // From here on the learner receives all new traffic, which continues from what was just sent.
     // Observers receive only committed transactions. Outstanding proposals are sent after NEWLEADER
     // because a 3.6 follower discards uncommitted proposals on NEWLEADER and then fails on their
     // COMMIT (ZOOKEEPER-4394).
     if (!learner.observer) {
-      for (PlannedTxn txn : proposals.all()) {
-        steps.add(new ZabStep.Send(to, new ZabMessage.Proposal(txn.txn())));
+      for (PreparedZkTxn txn : proposals.all()) {
+        steps.add(new ZabAction.Send(to, new ZabMessage.Proposal(txn.txn())));
       }
     }
     learner.stage = ConnectedLearner.Stage.SYNCING;

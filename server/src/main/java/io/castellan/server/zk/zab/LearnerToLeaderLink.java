@@ -1,6 +1,6 @@
 package io.castellan.server.zk.zab;
 
-import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.server.zk.txn.ZkWriteRequest;
 import java.util.List;
 
 /**
@@ -22,43 +22,44 @@ final class LearnerToLeaderLink {
     lastHeardMs = nowMs;
   }
 
-  List<ZabStep> onTick(boolean hasHistory, long nowMs) {
+  List<ZabAction> onTick(boolean hasHistory, long nowMs) {
     long limitMs = hasHistory ? timeouts.syncMs() : timeouts.initMs();
     return nowMs - lastHeardMs > limitMs
         ? List.of(
-            new ZabStep.LeaveRole("no packet from the leader for " + (nowMs - lastHeardMs) + " ms"))
+            new ZabAction.LeaveRole(
+                "no packet from the leader for " + (nowMs - lastHeardMs) + " ms"))
         : List.of();
   }
 
-  static List<ZabStep> request(WriteRequest request) {
+  static List<ZabAction> request(ZkWriteRequest request) {
     return toLeader(new ZabMessage.Request(request));
   }
 
-  static List<ZabStep> sync(long sessionId, int cxid) {
+  static List<ZabAction> sync(long sessionId, int cxid) {
     return toLeader(new ZabMessage.SyncRequest(sessionId, cxid));
   }
 
-  static List<ZabStep> revalidate(long sessionId, int timeoutMs) {
+  static List<ZabAction> revalidate(long sessionId, int timeoutMs) {
     return toLeader(new ZabMessage.Revalidate(sessionId, timeoutMs));
   }
 
   /** Handles the leader's messages that carry no transaction. */
-  List<ZabStep> onMessage(ZabMessage message) {
+  List<ZabAction> onMessage(ZabMessage message) {
     if (message instanceof ZabMessage.Ping ping) {
       return toLeader(new ZabMessage.PingResponse(ping.zxid(), clients.takeTouchedSessions()));
     } else if (message instanceof ZabMessage.SyncResponse) {
-      return List.of(new ZabStep.SyncDone());
+      return List.of(new ZabAction.SyncDone());
     } else if (message instanceof ZabMessage.RevalidateResponse response) {
-      return List.of(new ZabStep.SessionRevalidated(response.sessionId(), response.valid()));
+      return List.of(new ZabAction.SessionRevalidated(response.sessionId(), response.valid()));
     } else if (message instanceof ZabMessage.UpToDate) {
       return List.of(); // Apache ZooKeeper's learners also ignore a duplicate UPTODATE
     }
     return List.of(
-        new ZabStep.LeaveRole(
+        new ZabAction.LeaveRole(
             "unexpected message from the leader: " + message.getClass().getSimpleName()));
   }
 
-  private static List<ZabStep> toLeader(ZabMessage message) {
-    return List.of(LearnerSync.toLeader(message));
+  private static List<ZabAction> toLeader(ZabMessage message) {
+    return List.of(LearnerSyncReceiver.toLeader(message));
   }
 }

@@ -18,7 +18,8 @@ import java.util.function.Supplier;
  * route the responses.
  */
 final class ObserverMaster {
-  private final LearnerTable observers = new LearnerTable(ObserverSyncLimits.DEFAULT);
+  private final ConnectedLearnerRegistry observers =
+      new ConnectedLearnerRegistry(ObserverSyncLimits.DEFAULT);
   private final LearnerSyncSender syncSender;
   private final QuorumTimeouts timeouts;
   private final Deque<Long> syncs = new ArrayDeque<>();
@@ -34,7 +35,7 @@ final class ObserverMaster {
       QuorumTimeouts timeouts,
       Supplier<String> configText,
       ZnodeTree tree,
-      CommittedLog committedLog) {
+      CommittedProposalCache committedLog) {
     this.timeouts = timeouts;
     this.syncSender =
         new LearnerSyncSender(
@@ -42,13 +43,13 @@ final class ObserverMaster {
   }
 
   /** Returns the connected observers, for monitoring. */
-  LearnerTable observers() {
+  ConnectedLearnerRegistry observers() {
     return observers;
   }
 
   /** Handles a message from an observer. */
-  List<ZabStep> onMessage(long connection, ZabMessage message, long epoch, long nowMs) {
-    List<ZabStep> steps = new ArrayList<>(2);
+  List<ZabAction> onMessage(long connection, ZabMessage message, long epoch, long nowMs) {
+    List<ZabAction> steps = new ArrayList<>(2);
     if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
       onObserverInfo(connection, learnerInfo, epoch, nowMs, steps);
       return steps;
@@ -59,15 +60,15 @@ final class ObserverMaster {
     }
     observer.lastHeardMs = nowMs;
     if (message instanceof ZabMessage.Request) {
-      steps.add(LearnerSync.toLeader(message));
+      steps.add(LearnerSyncReceiver.toLeader(message));
     } else if (message instanceof ZabMessage.PingResponse pingResponse) {
       touchedSessions.putAll(pingResponse.sessions());
     } else if (message instanceof ZabMessage.SyncRequest) {
       syncs.add(connection);
-      steps.add(LearnerSync.toLeader(message));
+      steps.add(LearnerSyncReceiver.toLeader(message));
     } else if (message instanceof ZabMessage.Revalidate) {
       revalidations.add(connection);
-      steps.add(LearnerSync.toLeader(message));
+      steps.add(LearnerSyncReceiver.toLeader(message));
     } else if (message instanceof ZabMessage.AckEpoch ackEpoch
         && observer.stage == ConnectedLearner.Stage.CONNECTED) {
       observer.stage = ConnectedLearner.Stage.EPOCH_ACKED;
@@ -88,7 +89,7 @@ final class ObserverMaster {
       ZabMessage.LearnerInfo learnerInfo,
       long epoch,
       long nowMs,
-      List<ZabStep> steps) {
+      List<ZabAction> steps) {
     if (!learnerInfo.observer() || observers.find(connection) != null) {
       steps.addAll(
           drop(
@@ -105,7 +106,7 @@ final class ObserverMaster {
     send(connection, new ZabMessage.LeaderInfo(epoch), steps);
   }
 
-  private static void onAck(ConnectedLearner observer, List<ZabStep> steps) {
+  private static void onAck(ConnectedLearner observer, List<ZabAction> steps) {
     if (observer.stage == ConnectedLearner.Stage.SYNCING) {
       observer.stage = ConnectedLearner.Stage.SYNCED;
       send(observer.connection, new ZabMessage.UpToDate(), steps);
@@ -113,8 +114,8 @@ final class ObserverMaster {
   }
 
   /** Handles the result of searching the transaction log for an observer's last zxid. */
-  List<ZabStep> onLogSearched(long connection, boolean found, long epoch) {
-    List<ZabStep> steps = new ArrayList<>();
+  List<ZabAction> onLogSearched(long connection, boolean found, long epoch) {
+    List<ZabAction> steps = new ArrayList<>();
     ConnectedLearner observer = observers.find(connection);
     if (observer != null) {
       syncSender.onLogSearched(observer, found, epoch, steps);
@@ -127,9 +128,9 @@ final class ObserverMaster {
    *
    * @param inform the INFORM or INFORMANDACTIVATE message
    */
-  void onCommitted(ZabMessage inform, List<ZabStep> steps) {
+  void onCommitted(ZabMessage inform, List<ZabAction> steps) {
     if (!observers.observers().isEmpty()) {
-      steps.add(new ZabStep.Send(observers.observers(), inform));
+      steps.add(new ZabAction.Send(observers.observers(), inform));
     }
   }
 
@@ -148,7 +149,7 @@ final class ObserverMaster {
    *
    * @return false if the message is for this server
    */
-  boolean forwardResponse(ZabMessage response, List<ZabStep> steps) {
+  boolean forwardResponse(ZabMessage response, List<ZabAction> steps) {
     Deque<Long> waiting =
         response instanceof ZabMessage.SyncResponse
             ? syncs
@@ -185,7 +186,7 @@ final class ObserverMaster {
   }
 
   /** Pings observers and drops those that have timed out. Called twice per tick. */
-  void onTick(long lastZxid, long nowMs, List<ZabStep> steps) {
+  void onTick(long lastZxid, long nowMs, List<ZabAction> steps) {
     for (ConnectedLearner observer : observers.all()) {
       boolean synced = observer.stage == ConnectedLearner.Stage.SYNCED;
       long timeoutMs = synced ? timeouts.syncMs() : timeouts.initMs() + timeouts.syncMs();
@@ -198,12 +199,12 @@ final class ObserverMaster {
     }
   }
 
-  private List<ZabStep> drop(long connection, String reason) {
+  private List<ZabAction> drop(long connection, String reason) {
     onClosed(connection);
-    return List.of(new ZabStep.DropLearner(connection, reason));
+    return List.of(new ZabAction.DropLearner(connection, reason));
   }
 
-  private static void send(long connection, ZabMessage message, List<ZabStep> steps) {
-    steps.add(new ZabStep.Send(List.of(connection), message));
+  private static void send(long connection, ZabMessage message, List<ZabAction> steps) {
+    steps.add(new ZabAction.Send(List.of(connection), message));
   }
 }

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.zab;
 
-import io.castellan.server.zk.txn.PlannedTxn;
+import io.castellan.server.zk.txn.PreparedZkTxn;
 import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,14 +20,14 @@ final class OutstandingProposals {
   private final Deque<Pending> pending = new ArrayDeque<>();
   private final Map<Long, Long> ackedUpTo = new HashMap<>();
 
-  private record Pending(PlannedTxn txn, JointQuorumVerifier quorumVerifier, long proposedMs) {}
+  private record Pending(PreparedZkTxn txn, JointQuorumVerifier quorumVerifier, long proposedMs) {}
 
   /**
    * Adds a proposal.
    *
    * @param quorumVerifier the quorum that must acknowledge it
    */
-  void add(PlannedTxn txn, JointQuorumVerifier quorumVerifier, long nowMs) {
+  void add(PreparedZkTxn txn, JointQuorumVerifier quorumVerifier, long nowMs) {
     pending.add(new Pending(txn, quorumVerifier, nowMs));
   }
 
@@ -48,13 +48,13 @@ final class OutstandingProposals {
   }
 
   /** Returns all outstanding proposals in zxid order. */
-  List<PlannedTxn> all() {
+  List<PreparedZkTxn> all() {
     return pending.stream().map(Pending::txn).toList();
   }
 
   /** Removes and returns all outstanding proposals. */
-  List<PlannedTxn> drain() {
-    List<PlannedTxn> all = all();
+  List<PreparedZkTxn> drain() {
+    List<PreparedZkTxn> all = all();
     pending.clear();
     return all;
   }
@@ -69,7 +69,7 @@ final class OutstandingProposals {
    *
    * @return the newly committed proposals, as for {@link #takeCommitted}
    */
-  List<PlannedTxn> onAck(long serverId, long zxid) {
+  List<PreparedZkTxn> onAck(long serverId, long zxid) {
     ackedUpTo.merge(serverId, zxid, Math::max);
     boolean mayCommit = !pending.isEmpty() && pending.element().txn().zxid() <= zxid;
     return mayCommit ? takeCommitted() : List.of();
@@ -79,8 +79,8 @@ final class OutstandingProposals {
    * Removes and returns the proposals that a quorum has acknowledged, in zxid order. It stops after
    * a reconfig, which determines whether this server may commit the rest.
    */
-  List<PlannedTxn> takeCommitted() {
-    List<PlannedTxn> committed = new ArrayList<>();
+  List<PreparedZkTxn> takeCommitted() {
+    List<PreparedZkTxn> committed = new ArrayList<>();
     JointQuorumVerifier lastVerifier = null;
     long ackedZxid = -1;
     while (!pending.isEmpty()) {

@@ -12,7 +12,7 @@ final class QuorumLivenessCheck {
   private final long serverId;
   private final QuorumTimeouts timeouts;
   private final LeaderReconfigHandler quorumConfig;
-  private final LearnerTable learners;
+  private final ConnectedLearnerRegistry learners;
   private final OutstandingProposals proposals;
   private boolean checkThisHeartbeat;
 
@@ -20,7 +20,7 @@ final class QuorumLivenessCheck {
       long serverId,
       QuorumTimeouts timeouts,
       LeaderReconfigHandler quorumConfig,
-      LearnerTable learners,
+      ConnectedLearnerRegistry learners,
       OutstandingProposals proposals) {
     this.serverId = serverId;
     this.timeouts = timeouts;
@@ -46,14 +46,14 @@ final class QuorumLivenessCheck {
   }
 
   /** Called on every heartbeat. Checks the quorum on every second call, which is once per tick. */
-  void check(long nowMs, List<ZabStep> steps) {
+  void check(long nowMs, List<ZabAction> steps) {
     checkThisHeartbeat = !checkThisHeartbeat;
     if (checkThisHeartbeat) {
       Set<Long> alive = learners.syncedIds(nowMs - timeouts.syncMs());
       alive.add(serverId);
       if (!quorumConfig.quorumVerifier().isQuorum(alive)) {
         steps.add(
-            new ZabStep.LeaveRole(
+            new ZabAction.LeaveRole(
                 "lost the quorum, servers heard from within syncLimit: " + alive));
       }
     }

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.zab;
 
-import io.castellan.server.zk.tree.SnapshotImage;
-import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.txn.ZkWriteRequest;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.Map;
 
@@ -41,7 +41,7 @@ public sealed interface ZabMessage {
   record Ack(long zxid) implements ZabMessage {}
 
   /** REQUEST: a write forwarded from one of the learner's clients. */
-  record Request(WriteRequest request) implements ZabMessage {}
+  record Request(ZkWriteRequest request) implements ZabMessage {}
 
   /** REQUEST: a sync forwarded from one of the learner's clients. */
   record SyncRequest(long sessionId, int cxid) implements ZabMessage {}
@@ -74,7 +74,7 @@ public sealed interface ZabMessage {
   record Trunc(long zxid) implements ZabMessage {}
 
   /** SNAP: a snapshot that replaces the learner's entire state. */
-  record Snap(SnapshotImage image) implements ZabMessage {}
+  record Snap(ZkSnapshotState image) implements ZabMessage {}
 
   /** A message from the leader about a single transaction. */
   sealed interface TxnMessage extends ZabMessage {

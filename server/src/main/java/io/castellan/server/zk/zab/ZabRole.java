@@ -1,6 +1,6 @@
 package io.castellan.server.zk.zab;
 
-import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.server.zk.txn.ZkWriteRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * by the ensemble lane.
  */
 public sealed interface ZabRole
-    permits StandaloneRole, LookingRole, LeaderRole, FollowerRole, ObserverRole {
+    permits ZkStandaloneRole, ZabLookingRole, ZabLeaderRole, ZabFollowerRole, ZabObserverRole {
   /** The ID of a learner's connection to its leader. */
   long LEADER_CONNECTION = 0;
 
@@ -18,23 +18,23 @@ public sealed interface ZabRole
    *
    * @param wallClockMs milliseconds since the Unix epoch
    */
-  List<ZabStep> onRequest(WriteRequest request, long wallClockMs);
+  List<ZabAction> onRequest(ZkWriteRequest request, long wallClockMs);
 
   /** Handles a sync request from a local client. */
-  List<ZabStep> onSync(long sessionId, int cxid);
+  List<ZabAction> onSync(long sessionId, int cxid);
 
   /**
-   * Revalidates the session of a reconnecting client. {@link ZabStep.SessionRevalidated} reports
+   * Revalidates the session of a reconnecting client. {@link ZabAction.SessionRevalidated} reports
    * the result.
    */
-  List<ZabStep> onRevalidate(long sessionId, int timeoutMs);
+  List<ZabAction> onRevalidate(long sessionId, int timeoutMs);
 
   /**
    * Handles a completed fsync of the local transaction log.
    *
    * @param zxid the last transaction that is now durable
    */
-  List<ZabStep> onFsynced(long zxid);
+  List<ZabAction> onFsynced(long zxid);
 
   /**
    * Handles a message from a peer.
@@ -44,14 +44,14 @@ public sealed interface ZabRole
    * @param nowMs the monotonic clock
    * @param wallClockMs milliseconds since the Unix epoch
    */
-  List<ZabStep> onMessage(long connection, ZabMessage message, long nowMs, long wallClockMs);
+  List<ZabAction> onMessage(long connection, ZabMessage message, long nowMs, long wallClockMs);
 
   /**
    * Handles the result of searching the transaction log for a learner's last zxid.
    *
    * @param found whether the zxid is in the log and all later transactions can be read
    */
-  default List<ZabStep> onLogSearched(long connection, boolean found) {
+  default List<ZabAction> onLogSearched(long connection, boolean found) {
     return List.of();
   }
 
@@ -63,16 +63,16 @@ public sealed interface ZabRole
   default void onTransferProgress(long connection, long nowMs) {}
 
   /** Handles a closed peer connection. */
-  List<ZabStep> onClosed(long connection);
+  List<ZabAction> onClosed(long connection);
 
   /** Checks timeouts and sends pings. Called twice per tick. */
-  List<ZabStep> onTick(long nowMs);
+  List<ZabAction> onTick(long nowMs);
 
   /**
    * Returns the steps that bring the tree up to the end of the log, because a vote carries the last
    * logged zxid (Zab 1.0). Called after the role has ended and the log is fsynced.
    */
-  List<ZabStep> onRoleEnded();
+  List<ZabAction> onRoleEnded();
 
   /** Continues from the zxid of a replaced tree. No proposal may be outstanding. */
   void onTreeReplaced();
@@ -87,7 +87,7 @@ public sealed interface ZabRole
   }
 
   /** Returns the connected learners for monitoring, or null if this role has none. */
-  default @Nullable LearnerTable learners() {
+  default @Nullable ConnectedLearnerRegistry learners() {
     return null;
   }
 

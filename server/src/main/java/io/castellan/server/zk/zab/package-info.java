@@ -1,7 +1,7 @@
 /**
  * The roles of a server in its ensemble, as state machines (Zab 1.0). Requests, messages,
  * acknowledgements and the time go in, and an ordered list of {@link
- * io.castellan.server.zk.zab.ZabStep}s comes out.
+ * io.castellan.server.zk.zab.ZabAction}s comes out.
  *
  * <p>This package has no clock, I/O or threads: the ensemble lane drives it and executes the steps.
  * The order of the steps is the protocol. An ACKEPOCH, an ACK or a vote follows the disk steps that

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigTable;
-import io.castellan.server.config.DynamicBrokerKeys;
+import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TlsSettings;
 import java.nio.file.Files;
@@ -139,8 +139,8 @@ class DynamicListenerConfigTest {
             "listener.name.out.plain.sasl.jaas.config",
             "listener.name.out.plain.connections.max.reauth.ms",
             "listener.name.out.connections.max.reauth.ms")) {
-      assertTrue(DynamicBrokerKeys.takesEffect(key), key);
-      assertTrue(DynamicBrokerKeys.isPerBrokerOnly(key), key);
+      assertTrue(DynamicBrokerConfigKeys.takesEffect(key), key);
+      assertTrue(DynamicBrokerConfigKeys.isPerBrokerOnly(key), key);
     }
     for (String key :
         List.of(
@@ -148,7 +148,7 @@ class DynamicListenerConfigTest {
             "listener.name.out.listeners",
             "sasl.jaas.config",
             "control.plane.listener.name")) {
-      assertFalse(DynamicBrokerKeys.takesEffect(key), key);
+      assertFalse(DynamicBrokerConfigKeys.takesEffect(key), key);
     }
   }
 

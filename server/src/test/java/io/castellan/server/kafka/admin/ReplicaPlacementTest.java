@@ -38,12 +38,14 @@ final class ReplicaPlacementTest {
   @Test
   void rejectsInvalidPartitionCountOrReplicationFactor() {
     assertThrows(
-        AdminValidationException.class,
+        InvalidAdminRequestException.class,
         () -> ReplicaPlacement.place(brokers("", ""), 0, 1, 3, 0, 0));
     assertThrows(
-        AdminValidationException.class, () -> ReplicaPlacement.place(brokers(""), 0, 0, 1, 0, 0));
+        InvalidAdminRequestException.class,
+        () -> ReplicaPlacement.place(brokers(""), 0, 0, 1, 0, 0));
     assertThrows(
-        AdminValidationException.class, () -> ReplicaPlacement.place(brokers(""), 0, 1, 0, 0, 0));
+        InvalidAdminRequestException.class,
+        () -> ReplicaPlacement.place(brokers(""), 0, 1, 0, 0, 0));
   }
 
   private static List<BrokerImage> brokers(String... racks) {

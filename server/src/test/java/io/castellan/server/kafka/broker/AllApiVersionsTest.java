@@ -58,7 +58,7 @@ class AllApiVersionsTest {
   private EmbeddedApacheZooKeeper zooKeeper;
   private KafkaBroker broker;
   private RawKafkaClient client;
-  private SampleRequests samples;
+  private SampleKafkaRequests samples;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
@@ -82,7 +82,7 @@ class AllApiVersionsTest {
             () -> laneFailure.set(new AssertionError("all log directories are offline")));
     client = new RawKafkaClient(broker.address(0));
     List<CreateTopics.Request.CreatableTopic> topics = new ArrayList<>();
-    topics.add(topic(SampleRequests.TOPIC));
+    topics.add(topic(SampleKafkaRequests.TOPIC));
     for (int v = 0; v <= ApiKey.DELETE_TOPICS.maxVersion(); v++) {
       topics.add(topic("gone-" + v));
     }
@@ -94,7 +94,7 @@ class AllApiVersionsTest {
             new CreateTopics.Request(topics, 10_000, false));
     Uuid id = created.topics().get(0).topicId();
     assertFalse(id.isZero(), created.toString());
-    samples = new SampleRequests(id);
+    samples = new SampleKafkaRequests(id);
     findCoordinator();
   }
 
@@ -111,13 +111,13 @@ class AllApiVersionsTest {
               FindCoordinator.Response.class,
               ApiKey.FIND_COORDINATOR,
               0,
-              new FindCoordinator.Request(SampleRequests.GROUP, (byte) 0, List.of()));
+              new FindCoordinator.Request(SampleKafkaRequests.GROUP, (byte) 0, List.of()));
       OffsetFetch.Response offsets =
           client.sendAndReceive(
               OffsetFetch.Response.class,
               ApiKey.OFFSET_FETCH,
               5,
-              new OffsetFetch.Request(SampleRequests.GROUP, List.of(), List.of(), false));
+              new OffsetFetch.Request(SampleKafkaRequests.GROUP, List.of(), List.of(), false));
       if (found.errorCode() == 0 && offsets.errorCode() == 0) {
         return;
       }
@@ -245,7 +245,7 @@ class AllApiVersionsTest {
             new OffsetFetch.Request(
                 group,
                 version < 2
-                    ? List.of(new OffsetFetch.Request.Topic(SampleRequests.TOPIC, List.of(0)))
+                    ? List.of(new OffsetFetch.Request.Topic(SampleKafkaRequests.TOPIC, List.of(0)))
                     : null,
                 List.of(new OffsetFetch.Request.Group(group, null, -1, null)),
                 true));
@@ -286,7 +286,7 @@ class AllApiVersionsTest {
             JoinGroup.Response.class,
             ApiKey.JOIN_GROUP,
             version,
-            SampleRequests.join(group, 10_000, "", "consumer"));
+            SampleKafkaRequests.join(group, 10_000, "", "consumer"));
     if (joined.errorCode() == ErrorCode.MEMBER_ID_REQUIRED.code()) {
       assertTrue(version >= 4);
       joined =
@@ -294,7 +294,7 @@ class AllApiVersionsTest {
               JoinGroup.Response.class,
               ApiKey.JOIN_GROUP,
               version,
-              SampleRequests.join(group, 10_000, joined.memberId(), "consumer"));
+              SampleKafkaRequests.join(group, 10_000, joined.memberId(), "consumer"));
     }
     assertEquals(0, joined.errorCode());
     assertEquals(1, joined.generationId());
@@ -330,11 +330,11 @@ class AllApiVersionsTest {
             1000,
             List.of(
                 new Produce.Request.TopicProduceData(
-                    SampleRequests.TOPIC,
+                    SampleKafkaRequests.TOPIC,
                     samples.topicId(),
                     List.of(
                         new Produce.Request.PartitionProduceData(
-                            0, SampleRequests.batch(version))))));
+                            0, SampleKafkaRequests.batch(version))))));
     client.send(ApiKey.PRODUCE, Math.max(3, version), unacknowledged);
     assertEquals(0, advertised().errorCode());
   }
@@ -399,7 +399,7 @@ class AllApiVersionsTest {
             new CreatePartitions.Request(
                 List.of(
                     new CreatePartitions.Request.Topic(
-                        SampleRequests.TOPIC, Integer.MAX_VALUE, null)),
+                        SampleKafkaRequests.TOPIC, Integer.MAX_VALUE, null)),
                 1000,
                 false));
     assertEquals(INVALID_PARTITIONS, added.results().get(0).errorCode());
@@ -415,7 +415,7 @@ class AllApiVersionsTest {
                 OffsetFetch.Response.class,
                 ApiKey.OFFSET_FETCH,
                 5,
-                new OffsetFetch.Request(SampleRequests.GROUP, List.of(), List.of(), false))
+                new OffsetFetch.Request(SampleKafkaRequests.GROUP, List.of(), List.of(), false))
             .errorCode());
     assertEquals(null, laneFailure.get());
   }

@@ -13,8 +13,8 @@ import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.network.ConnectionQuotas;
 import io.castellan.server.kafka.network.ListenerContext;
-import io.castellan.server.kafka.network.ProduceRequestBudget;
-import io.castellan.server.kafka.partition.AppendRequest;
+import io.castellan.server.kafka.network.QueuedProduceRequestLimiter;
+import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.castellan.server.lane.Clock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -47,7 +47,9 @@ class BrokerBackpressureTest {
             new NoZooKeeperTestBroker(
                 dir,
                 ListenerContext.of(
-                    limits, ProduceRequestBudget.unbounded(), UnfinishedFrames.unbounded()));
+                    limits,
+                    QueuedProduceRequestLimiter.unbounded(),
+                    UnfinishedFrames.unbounded()));
         RawKafkaClient first = new RawKafkaClient(broker.address());
         RawKafkaClient second = new RawKafkaClient(broker.address())) {
       requestApiVersions(first);
@@ -73,7 +75,7 @@ class BrokerBackpressureTest {
             dir,
             ListenerContext.of(
                 ConnectionQuotas.none(),
-                new ProduceRequestBudget(1, 1),
+                new QueuedProduceRequestLimiter(1, 1),
                 UnfinishedFrames.unbounded()))) {
       broker.createTopic("t", 1, Map.of());
       List<RawKafkaClient> producers = new ArrayList<>();
@@ -108,13 +110,15 @@ class BrokerBackpressureTest {
   void produceWaitingForReplicasDoesNotBlockOtherClients() throws Exception {
     ListenerContext listenerContext =
         ListenerContext.of(
-            ConnectionQuotas.none(), new ProduceRequestBudget(1, 1), UnfinishedFrames.unbounded());
+            ConnectionQuotas.none(),
+            new QueuedProduceRequestLimiter(1, 1),
+            UnfinishedFrames.unbounded());
     try (NoZooKeeperTestBroker broker = new NoZooKeeperTestBroker(dir, listenerContext)) {
       broker.createTopic("t", 1, Map.of());
       broker.createTopic("slow", 1, List.of(NoZooKeeperTestBroker.BROKER, 9), Map.of());
       try (RawKafkaClient blockedProducer = new RawKafkaClient(broker.address());
           RawKafkaClient other = new RawKafkaClient(broker.address())) {
-        produce(blockedProducer, "slow", AppendRequest.ACKS_ALL);
+        produce(blockedProducer, "slow", PartitionAppendRequest.ACKS_ALL);
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (broker.partition("slow", 0).view().logEndOffset() == 0) {
           assertTrue(System.nanoTime() < deadline, "timed out waiting for the append");

@@ -35,7 +35,7 @@ class BrokerJmxMetricsTest {
 
   @Test
   void registersGroupAndQuotaMBeans(@TempDir Path dir) throws Exception {
-    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir);
+    try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir);
         Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
         KafkaProducer<byte[], byte[]> producer =
             new KafkaProducer<>(
@@ -91,7 +91,7 @@ class BrokerJmxMetricsTest {
     String replicas = "kafka.server:type=ReplicaManager,name=";
     String topics = "kafka.server:type=BrokerTopicMetrics,name=";
     String session = "kafka.server:type=SessionExpireListener,name=";
-    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir);
+    try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir);
         KafkaProducer<byte[], byte[]> producer =
             new KafkaProducer<>(
                 Map.of("bootstrap.servers", broker.bootstrap()),

@@ -25,7 +25,7 @@ class BrokerMetricsTest {
   void exportsClientTopicAndControllerMetrics() throws Exception {
     int port = FreePorts.free();
     System.setProperty(BrokerMetricsHttpServer.PORT_PROPERTY, String.valueOf(port));
-    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir);
+    try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir);
         KafkaProducer<byte[], byte[]> producer =
             new KafkaProducer<>(
                 Map.of("bootstrap.servers", broker.bootstrap()),

@@ -54,12 +54,12 @@ class ClassicConsumerGroupTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final Duration POLL = Duration.ofMillis(50);
 
-  private SingleBrokerCluster broker;
+  private SingleBrokerTestCluster broker;
   private Admin admin;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    broker = new SingleBrokerCluster(Files.createDirectories(dir));
+    broker = new SingleBrokerTestCluster(Files.createDirectories(dir));
     admin = Admin.create(Map.<String, Object>of("bootstrap.servers", broker.bootstrap()));
   }
 

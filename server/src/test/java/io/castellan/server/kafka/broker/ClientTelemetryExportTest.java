@@ -30,7 +30,7 @@ class ClientTelemetryExportTest {
       port = socket.getLocalPort();
     }
     System.setProperty(BrokerMetricsHttpServer.PORT_PROPERTY, String.valueOf(port));
-    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir)) {
+    try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir)) {
       Map<String, Object> settings = Map.of("bootstrap.servers", broker.bootstrap());
       subscribe(settings);
       try (KafkaProducer<byte[], byte[]> producer =

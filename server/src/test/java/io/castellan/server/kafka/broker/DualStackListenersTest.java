@@ -35,8 +35,8 @@ class DualStackListenersTest {
         "this machine has no IPv6");
     int ipv4Port = FreePorts.free();
     int ipv6Port = FreePorts.free();
-    try (SingleBrokerCluster broker =
-        new SingleBrokerCluster(
+    try (SingleBrokerTestCluster broker =
+        new SingleBrokerTestCluster(
             dir,
             Map.of(
                 "listeners",

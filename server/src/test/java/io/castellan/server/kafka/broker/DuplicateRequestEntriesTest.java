@@ -30,12 +30,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that duplicate entries in a request get the same results as in Apache Kafka 3.9.2. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DuplicateRequestEntriesTest {
-  private SingleBrokerCluster broker;
+  private SingleBrokerTestCluster broker;
   private RawKafkaClient client;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    broker = new SingleBrokerCluster(dir);
+    broker = new SingleBrokerTestCluster(dir);
     client =
         new RawKafkaClient(
             new InetSocketAddress(

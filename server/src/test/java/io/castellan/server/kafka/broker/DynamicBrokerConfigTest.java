@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.LogSettings;
-import io.castellan.server.kafka.controller.SingleBrokerClusterFixture;
+import io.castellan.server.kafka.controller.RegisteredBrokerFixture;
 import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,8 +24,7 @@ class DynamicBrokerConfigTest {
   /** At startup the logs are opened before the broker joins the cluster. */
   @Test
   void loadsDynamicConfigBeforeLogsAreOpened(@TempDir Path dir) throws Exception {
-    try (SingleBrokerClusterFixture joined =
-        new SingleBrokerClusterFixture(dir, Map.of(THREADS, "2"))) {
+    try (RegisteredBrokerFixture joined = new RegisteredBrokerFixture(dir, Map.of(THREADS, "2"))) {
       ZkEntityConfigAdmin entityAdmin = joined.member().zkStores().entityAdmin();
       write(entityAdmin, "brokers/<default>", Map.of(THREADS, "3", "log.retention.ms", "soon"));
       assertEquals(3, threads(joined, entityAdmin));
@@ -40,8 +39,7 @@ class DynamicBrokerConfigTest {
    */
   @Test
   void startupFailsIfRetentionConfigProviderFileIsMissing(@TempDir Path dir) throws Exception {
-    try (SingleBrokerClusterFixture joined =
-        new SingleBrokerClusterFixture(dir, Map.of(THREADS, "2"))) {
+    try (RegisteredBrokerFixture joined = new RegisteredBrokerFixture(dir, Map.of(THREADS, "2"))) {
       ZkEntityConfigAdmin entityAdmin = joined.member().zkStores().entityAdmin();
       Path file = dir.resolve("values");
       write(
@@ -66,7 +64,7 @@ class DynamicBrokerConfigTest {
     }
   }
 
-  private static int threads(SingleBrokerClusterFixture joined, ZkEntityConfigAdmin entityAdmin)
+  private static int threads(RegisteredBrokerFixture joined, ZkEntityConfigAdmin entityAdmin)
       throws Exception {
     DynamicBrokerConfig settings = new DynamicBrokerConfig(joined.config().settings(), 0);
     settings.load(entityAdmin).get(60, TimeUnit.SECONDS);

@@ -39,12 +39,12 @@ class DynamicBrokerReconfigurationTest {
   private static final ConfigResource TOPIC = new ConfigResource(ConfigResource.Type.TOPIC, "t");
 
   @TempDir Path dir;
-  private SingleBrokerCluster broker;
+  private SingleBrokerTestCluster broker;
   private Admin admin;
 
   @BeforeEach
   void start() throws Exception {
-    broker = new SingleBrokerCluster(dir);
+    broker = new SingleBrokerTestCluster(dir);
     admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
     admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get(60, TimeUnit.SECONDS);
   }

@@ -40,13 +40,13 @@ class DynamicListenerReconfigurationTest {
 
   @TempDir Path dir;
   private final String otherAddress = "127.0.0.1:" + FreePorts.free();
-  private SingleBrokerCluster broker;
+  private SingleBrokerTestCluster broker;
   private Admin admin;
 
   @BeforeEach
   void start() throws Exception {
     broker =
-        new SingleBrokerCluster(
+        new SingleBrokerTestCluster(
             dir, Map.of("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,OUT:PLAINTEXT"));
     admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
     admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get(60, TimeUnit.SECONDS);

@@ -21,15 +21,15 @@ class InterBrokerAddressChangeTest {
 
   @Test
   void otherBrokersConnectToNewAddress(@TempDir Path dir) throws Exception {
-    try (ThreeBrokerCluster cluster = new ThreeBrokerCluster(dir, Map.of());
+    try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, Map.of());
         Admin admin = cluster.admin();
         KafkaProducer<Integer, Integer> producer = cluster.producer()) {
       admin
-          .createTopics(List.of(new NewTopic("t", ThreeBrokerCluster.PARTITIONS, (short) 3)))
+          .createTopics(List.of(new NewTopic("t", ThreeBrokerTestCluster.PARTITIONS, (short) 3)))
           .all()
           .get(60, TimeUnit.SECONDS);
       TreeSet<Integer> acked = new TreeSet<>();
-      int next = ThreeBrokerCluster.produce(producer, 0, acked);
+      int next = ThreeBrokerTestCluster.produce(producer, 0, acked);
       int port = FreePorts.free();
       admin
           .incrementalAlterConfigs(
@@ -41,17 +41,17 @@ class InterBrokerAddressChangeTest {
                           AlterConfigOp.OpType.SET))))
           .all()
           .get(60, TimeUnit.SECONDS);
-      ThreeBrokerCluster.await(
+      ThreeBrokerTestCluster.await(
           () ->
               admin.describeCluster().nodes().get(60, TimeUnit.SECONDS).stream()
                   .anyMatch(node -> node.id() == MOVED && node.port() == port));
-      next = ThreeBrokerCluster.produce(producer, next, acked);
+      next = ThreeBrokerTestCluster.produce(producer, next, acked);
       // A restarted broker has no connection to the old address left.
       for (int id : List.of(0, 2)) {
         cluster.stop(id);
         cluster.start(id);
-        ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 3);
-        next = ThreeBrokerCluster.produce(producer, next, acked);
+        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
+        next = ThreeBrokerTestCluster.produce(producer, next, acked);
       }
       cluster.assertTopicContains(acked);
     }

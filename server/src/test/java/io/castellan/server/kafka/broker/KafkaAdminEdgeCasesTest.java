@@ -47,12 +47,12 @@ class KafkaAdminEdgeCasesTest {
       new ConfigResource(ConfigResource.Type.BROKER_LOGGER, "0");
 
   @TempDir Path dir;
-  private SingleBrokerCluster broker;
+  private SingleBrokerTestCluster broker;
   private Admin admin;
 
   @BeforeEach
   void start() throws Exception {
-    broker = new SingleBrokerCluster(dir);
+    broker = new SingleBrokerTestCluster(dir);
     admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
   }
 

@@ -16,7 +16,7 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.OffsetCommit;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
-import io.castellan.server.kafka.broker.OversizedRequests.ArrayTarget;
+import io.castellan.server.kafka.broker.OversizedKafkaRequestBuilder.ArrayTarget;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 class KafkaRequestLimitsTest {
   private static final boolean FULL = System.getProperty("castellan.matrix", "").equals("full");
   private static final int MAX_ENTRIES = FULL ? 250_000 : 1500;
-  private static final String TOPIC = SampleRequests.TOPIC;
+  private static final String TOPIC = SampleKafkaRequests.TOPIC;
 
   /** Excluded APIs: their limits cannot be lowered, and the samples would fence the controller. */
   private static final Set<ApiKey> CONTROL_PLANE =
@@ -78,13 +78,13 @@ class KafkaRequestLimitsTest {
   private Process server;
   private Path log;
   private InetSocketAddress address;
-  private SampleRequests samples;
+  private SampleKafkaRequests samples;
 
   /** Runs a broker until standard input is closed, and fails if a lane failed. */
   static final class BrokerProcess {
     public static void main(String[] arguments) throws Exception {
       Path dir = Path.of(arguments[0]);
-      try (SingleBrokerCluster broker = new SingleBrokerCluster(dir)) {
+      try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir)) {
         Files.move(
             Files.writeString(dir.resolve("new"), broker.bootstrap()), dir.resolve("address"));
         System.in.readAllBytes();
@@ -123,24 +123,25 @@ class KafkaRequestLimitsTest {
     log = dir.resolve("log");
     server =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
-    ThreeBrokerCluster.await(
+    ThreeBrokerTestCluster.await(
         () -> server.waitFor(20, TimeUnit.MILLISECONDS) || Files.exists(dir.resolve("address")));
     assertTrue(server.isAlive(), Files.readString(log));
     address =
         new InetSocketAddress(
             InetAddress.getLoopbackAddress(),
             Integer.parseInt(Files.readString(dir.resolve("address")).split(":", 2)[1]));
-    samples = new SampleRequests(create(TOPIC, 2).topicId());
-    ThreeBrokerCluster.await(
+    samples = new SampleKafkaRequests(create(TOPIC, 2).topicId());
+    ThreeBrokerTestCluster.await(
         () -> {
           sendAndReceive(
               ApiKey.FIND_COORDINATOR,
               0,
-              new FindCoordinator.Request(SampleRequests.GROUP, (byte) 0, List.of()));
+              new FindCoordinator.Request(SampleKafkaRequests.GROUP, (byte) 0, List.of()));
           return sendAndReceive(
                       ApiKey.OFFSET_FETCH,
                       5,
-                      new OffsetFetch.Request(SampleRequests.GROUP, List.of(), List.of(), false))
+                      new OffsetFetch.Request(
+                          SampleKafkaRequests.GROUP, List.of(), List.of(), false))
                   instanceof OffsetFetch.Response offsets
               && offsets.errorCode() == 0;
         });
@@ -192,7 +193,7 @@ class KafkaRequestLimitsTest {
   }
 
   private void assertLogged(String text) throws Exception {
-    ThreeBrokerCluster.await(() -> Files.readString(log).contains(text));
+    ThreeBrokerTestCluster.await(() -> Files.readString(log).contains(text));
   }
 
   private void assertHealthy() throws IOException {
@@ -230,7 +231,7 @@ class KafkaRequestLimitsTest {
             .findFirst()
             .orElseThrow()
             .maxVersion();
-    return OversizedRequests.of(api, version, samples.of(api, version));
+    return OversizedKafkaRequestBuilder.of(api, version, samples.of(api, version));
   }
 
   private void check(ArrayTarget target) throws Exception {

@@ -62,8 +62,8 @@ class LargeTransactionTest {
   /** Restarts the broker once during an open transaction and once after an abort. */
   @Test
   void largeTransactionStaysAtomicAcrossRestarts() throws Exception {
-    try (SingleBrokerCluster broker =
-            new SingleBrokerCluster(
+    try (SingleBrokerTestCluster broker =
+            new SingleBrokerTestCluster(
                 dir,
                 Map.of(
                     "transaction.state.log.num.partitions", "1",
@@ -123,7 +123,7 @@ class LargeTransactionTest {
     }
   }
 
-  private static int countCommitted(SingleBrokerCluster broker) {
+  private static int countCommitted(SingleBrokerTestCluster broker) {
     List<TopicPartition> all = new ArrayList<>();
     for (int partition = 0; partition < PARTITIONS; partition++) {
       all.add(new TopicPartition("t", partition));

@@ -9,7 +9,7 @@ import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.net.UnfinishedFrames;
 import io.castellan.server.kafka.network.ConnectionQuotas;
 import io.castellan.server.kafka.network.ListenerContext;
-import io.castellan.server.kafka.network.ProduceRequestBudget;
+import io.castellan.server.kafka.network.QueuedProduceRequestLimiter;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -51,7 +51,7 @@ class MaliciousKafkaClientTest {
   @BeforeEach
   void start() throws Exception {
     broker = new NoZooKeeperTestBroker(dir);
-    broker.createTopic(SampleRequests.TOPIC, 2, Map.of());
+    broker.createTopic(SampleKafkaRequests.TOPIC, 2, Map.of());
   }
 
   @AfterEach
@@ -63,7 +63,7 @@ class MaliciousKafkaClientTest {
   void corruptedProduceAndFetchRequestsDoNotAffectOtherClients() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
-    SampleRequests samples = new SampleRequests(Uuid.ZERO);
+    SampleKafkaRequests samples = new SampleKafkaRequests(Uuid.ZERO);
     int responded = 0;
     try (RawKafkaClient goodClient = new RawKafkaClient(broker.address())) {
       for (int i = 0; i < ROUNDS; i++) {
@@ -147,7 +147,8 @@ class MaliciousKafkaClientTest {
   void totalMemoryOfLargeIncompleteFramesIsBounded() throws Exception {
     UnfinishedFrames unfinished = new UnfinishedFrames(64 << 20);
     ListenerContext listenerContext =
-        ListenerContext.of(ConnectionQuotas.none(), ProduceRequestBudget.unbounded(), unfinished);
+        ListenerContext.of(
+            ConnectionQuotas.none(), QueuedProduceRequestLimiter.unbounded(), unfinished);
     long before = usedDirectBytes();
     List<Socket> sockets = new ArrayList<>();
     try (NoZooKeeperTestBroker bounded =
@@ -181,8 +182,8 @@ class MaliciousKafkaClientTest {
     byte[] header = {0, 0, 0, 3, 0, 0, 0, 9, -1, -1}; // Produce v3, no client id
     ByteBuffer body = ByteBuffer.allocate(25);
     body.putShort((short) -1).putShort((short) 1).putInt(1000).putInt(1);
-    body.putShort((short) SampleRequests.TOPIC.length())
-        .put(SampleRequests.TOPIC.getBytes(StandardCharsets.UTF_8));
+    body.putShort((short) SampleKafkaRequests.TOPIC.length())
+        .put(SampleKafkaRequests.TOPIC.getBytes(StandardCharsets.UTF_8));
     ByteBuffer partitions = ByteBuffer.allocate(12).putInt(1).putInt(0);
     int records = MAX_REQUEST - header.length - body.position() - partitions.capacity();
     partitions.putInt(records);

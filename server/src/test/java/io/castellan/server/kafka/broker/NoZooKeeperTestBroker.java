@@ -23,9 +23,9 @@ import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
-import io.castellan.server.kafka.coordinator.PartitionCoordinatorLog;
+import io.castellan.server.kafka.coordinator.PartitionBackedCoordinatorLog;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.handler.ClusterLookup;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.admin.DeleteRecordsHandler;
 import io.castellan.server.kafka.handler.admin.DescribeLogDirsHandler;
 import io.castellan.server.kafka.handler.fetch.FetchHandler;
@@ -38,37 +38,37 @@ import io.castellan.server.kafka.handler.produce.ProduceHandler;
 import io.castellan.server.kafka.handler.txn.DescribeProducersHandler;
 import io.castellan.server.kafka.handler.txn.InitProducerIdHandler;
 import io.castellan.server.kafka.handler.txn.WriteTxnMarkersHandler;
-import io.castellan.server.kafka.log.AppendResult;
+import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
-import io.castellan.server.kafka.network.ApiHandler;
-import io.castellan.server.kafka.network.ApiHandlerRegistry;
+import io.castellan.server.kafka.network.KafkaApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.KafkaListener;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.network.ListenerContext;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.AppendRequest;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.partition.LeaderAndIsrState;
 import io.castellan.server.kafka.partition.LogDirectories;
-import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.castellan.server.kafka.partition.ReplicaManager;
-import io.castellan.server.kafka.partition.TestReplicas;
+import io.castellan.server.kafka.partition.TestReplicaManagerFactory;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.castellan.server.kafka.txn.core.ProducerIdBlock;
 import io.castellan.server.kafka.txn.core.ProducerIdManager;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
 import io.castellan.server.kafka.txn.core.TransactionStateTopic;
+import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import io.castellan.server.kafka.txn.core.TxnCoordinatorOptions;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
-import io.castellan.server.kafka.txn.core.TxnProducer;
 import io.castellan.server.kafka.txn.rpc.TxnMarkerAppender;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
-import io.castellan.server.net.Listener;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.net.ServerSocketListener;
 import io.netty.buffer.ByteBuf;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -94,7 +94,7 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
 
   private final AtomicReference<@Nullable Throwable> laneFailure = new AtomicReference<>();
   private final LogDirectories directories;
-  private final NetworkTransport transport;
+  private final NettyTransport transport;
   private final ReplicaManager replicaManager;
   private final KafkaListener listener;
   private final Lane idLane;
@@ -120,19 +120,19 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
   NoZooKeeperTestBroker(Path dir, ListenerContext listenerContext, long maxIdleMs)
       throws Exception {
     directories = LogDirectories.open(List.of(dir));
-    transport = NetworkTransport.open("test-kafka", 2);
+    transport = NettyTransport.open("test-kafka", 2);
     LaneGroup lanes =
         new LaneGroup("test-storage", 2, 1000, Clock.SYSTEM, (l, e) -> laneFailure.set(e));
-    replicaManager = TestReplicas.open(BROKER, directories, lanes);
+    replicaManager = TestReplicaManagerFactory.open(BROKER, directories, lanes);
     idLane = new Lane("test-ids", 1000, Clock.SYSTEM, (l, e) -> laneFailure.set(e));
     idLane.start();
-    ApiHandlerRegistry table = new ApiHandlerRegistry();
+    KafkaApiHandlerRegistry table = new KafkaApiHandlerRegistry();
     listener =
         KafkaListener.bind(
             new KafkaListener.Config(
                 "PLAINTEXT",
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                Listener.SocketOptions.DEFAULT,
+                ServerSocketListener.SocketOptions.DEFAULT,
                 100 << 20,
                 maxIdleMs,
                 () -> ListenerAuthConfig.NONE),
@@ -141,7 +141,7 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
             Codecs.compiling(idLane, 50),
             listenerContext);
     BrokerTopicStats topicStats = new BrokerTopicStats();
-    ClusterLookup cluster = new EmptyClusterLookup();
+    ClusterMetadataLookup cluster = new EmptyClusterLookup();
     table.register(
         ApiVersions.Request.class,
         new ApiVersionsHandler(table, BROKER, "test-cluster", () -> FinalizedFeatures.UNKNOWN));
@@ -207,8 +207,12 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
 
   private CoordinatorRouter<TransactionCoordinatorShard> noTransactions(LaneGroup lanes, Path dir) {
     CoordinatorLog log =
-        new PartitionCoordinatorLog(
-            TransactionStateTopic.NAME, replicaManager.table(), AppendRequest.ACKS_ALL, 1000, 1000);
+        new PartitionBackedCoordinatorLog(
+            TransactionStateTopic.NAME,
+            replicaManager.table(),
+            PartitionAppendRequest.ACKS_ALL,
+            1000,
+            1000);
     return new CoordinatorRouter<>(
         new CoordinatorRuntime<>(
             lanes,
@@ -235,11 +239,12 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
 
   /** Appends to partition 0 as the transaction coordinator does, and returns the first offset. */
   long appendAsCoordinator(String topic, ByteBuf records) throws Exception {
-    CompletableFuture<AppendResult> done = new CompletableFuture<>();
+    CompletableFuture<LogAppendResult> done = new CompletableFuture<>();
     Objects.requireNonNull(replicaManager.table().find(topic, 0), topic)
         .append(
-            new AppendRequest(records, AppendOrigin.COORDINATOR, (short) 1, 1000, done::complete));
-    AppendResult result = done.get(10, TimeUnit.SECONDS);
+            new PartitionAppendRequest(
+                records, AppendOrigin.COORDINATOR, (short) 1, 1000, done::complete));
+    LogAppendResult result = done.get(10, TimeUnit.SECONDS);
     records.release();
     if (!result.isAppended()) {
       throw new AssertionError(result);
@@ -311,7 +316,7 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
   }
 
   /** Returns a partition that this broker leads. */
-  PartitionProxy partition(String topic, int partition) {
+  HostedPartitionHandle partition(String topic, int partition) {
     return Objects.requireNonNull(replicaManager.table().find(topic, partition));
   }
 
@@ -342,18 +347,23 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
   private static final class UnavailableTxnCoordinator implements TxnPartitionVerifier {
     @Override
     public void verify(
-        TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> responder) {
+        TransactionalProducerIdentity producer,
+        TopicPartition partition,
+        Consumer<ErrorCode> responder) {
       responder.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     }
 
     @Override
-    public void add(TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> responder) {
+    public void add(
+        TransactionalProducerIdentity producer,
+        TopicPartition partition,
+        Consumer<ErrorCode> responder) {
       responder.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     }
   }
 
   /** A cluster without topics or other brokers. */
-  private static final class EmptyClusterLookup implements ClusterLookup {
+  private static final class EmptyClusterLookup implements ClusterMetadataLookup {
     @Override
     public @Nullable String topicName(Uuid topicId) {
       return null;
@@ -371,7 +381,7 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
   }
 
   private final class FixedMetadataHandler
-      implements ApiHandler<Metadata.Request, Metadata.Response> {
+      implements KafkaApiHandler<Metadata.Request, Metadata.Response> {
     @Override
     public void handle(
         RequestContext context,

@@ -31,7 +31,7 @@ class RecreatedTopicTest {
 
   @Test
   void recreatedTopicKeepsAllRecordsAfterKill() throws Exception {
-    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir)) {
+    try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir)) {
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()))) {
         create(admin);
         produce(broker, 10);
@@ -69,7 +69,7 @@ class RecreatedTopicTest {
     }
   }
 
-  private static void produce(SingleBrokerCluster broker, int count) throws Exception {
+  private static void produce(SingleBrokerTestCluster broker, int count) throws Exception {
     try (KafkaProducer<String, String> producer =
         new KafkaProducer<>(
             Map.of("bootstrap.servers", broker.bootstrap()),
@@ -81,7 +81,7 @@ class RecreatedTopicTest {
     }
   }
 
-  private static List<String> read(SingleBrokerCluster broker) {
+  private static List<String> read(SingleBrokerTestCluster broker) {
     try (KafkaConsumer<String, String> consumer =
         new KafkaConsumer<>(
             Map.of("bootstrap.servers", broker.bootstrap()),

@@ -18,7 +18,9 @@ import io.castellan.kafka.protocol.message.ShareGroupHeartbeat;
 import io.castellan.kafka.protocol.message.WriteShareGroupState;
 import java.util.List;
 
-/** Sample requests of consumer groups (KIP-848) and share groups for {@link SampleRequests}. */
+/**
+ * Sample requests of consumer groups (KIP-848) and share groups for {@link SampleKafkaRequests}.
+ */
 final class SampleGroupRequests {
   private static final String GROUP = "modern";
   private static final String MEMBER = "AAAAAAAAAAAAAAAAAAAAAQ";
@@ -36,7 +38,7 @@ final class SampleGroupRequests {
                   null,
                   null,
                   60_000,
-                  List.of(SampleRequests.TOPIC),
+                  List.of(SampleKafkaRequests.TOPIC),
                   null,
                   null,
                   List.of()),
@@ -47,7 +49,7 @@ final class SampleGroupRequests {
       case SHARE_GROUP_HEARTBEAT ->
           List.of(
               new ShareGroupHeartbeat.Request(
-                  "shared", MEMBER, 0, null, List.of(SampleRequests.TOPIC)));
+                  "shared", MEMBER, 0, null, List.of(SampleKafkaRequests.TOPIC)));
       case SHARE_GROUP_DESCRIBE ->
           List.of(new ShareGroupDescribe.Request(List.of("shared", "nobody"), true));
       default -> shareRequests(api, topic);

@@ -22,7 +22,7 @@ final class SampleStreamsRequests {
     Subtopology counts =
         new Subtopology(
             "0",
-            List.of(SampleRequests.TOPIC),
+            List.of(SampleKafkaRequests.TOPIC),
             List.of(),
             List.of(new TopicInfo("streams-changelog", 0, (short) 0, List.of())),
             List.of(),
@@ -71,7 +71,7 @@ final class SampleStreamsRequests {
   static List<StreamsGroupDescribe.Request> describe() {
     return List.of(
         new StreamsGroupDescribe.Request(
-            List.of(GROUP, SampleRequests.GROUP, "unknown", ""), true, true),
+            List.of(GROUP, SampleKafkaRequests.GROUP, "unknown", ""), true, true),
         new StreamsGroupDescribe.Request(List.of(), false, false));
   }
 

@@ -22,10 +22,10 @@ final class SampleTransactionRequests {
   static List<? extends Record> of(ApiKey api) {
     return switch (api.displayName()) {
       case "AddPartitionsToTxn" ->
-          List.of(addPartitions(SampleRequests.TOPIC, ID), addPartitions("unknown", ""));
+          List.of(addPartitions(SampleKafkaRequests.TOPIC, ID), addPartitions("unknown", ""));
       case "AddOffsetsToTxn" ->
           List.of(
-              new AddOffsetsToTxn.Request(ID, PRODUCER, EPOCH, SampleRequests.GROUP),
+              new AddOffsetsToTxn.Request(ID, PRODUCER, EPOCH, SampleKafkaRequests.GROUP),
               new AddOffsetsToTxn.Request("", PRODUCER, EPOCH, ""));
       case "EndTxn" ->
           List.of(
@@ -33,9 +33,9 @@ final class SampleTransactionRequests {
               new EndTxn.Request("", PRODUCER, EPOCH, false));
       case "TxnOffsetCommit" ->
           List.of(
-              commit(SampleRequests.GROUP, SampleRequests.TOPIC),
-              commit("", SampleRequests.TOPIC),
-              commit(SampleRequests.GROUP, "unknown"));
+              commit(SampleKafkaRequests.GROUP, SampleKafkaRequests.TOPIC),
+              commit("", SampleKafkaRequests.TOPIC),
+              commit(SampleKafkaRequests.GROUP, "unknown"));
       case "ListTransactions" ->
           List.of(
               new ListTransactions.Request(List.of(), List.of(), -1, null),

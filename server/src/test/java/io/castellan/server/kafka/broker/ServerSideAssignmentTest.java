@@ -29,12 +29,12 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ServerSideAssignmentTest {
-  private ThreeBrokerCluster cluster;
+  private ThreeBrokerTestCluster cluster;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
     cluster =
-        new ThreeBrokerCluster(
+        new ThreeBrokerTestCluster(
             dir,
             Map.of(
                 "offsets.topic.num.partitions",
@@ -46,7 +46,7 @@ class ServerSideAssignmentTest {
                 "group.consumer.heartbeat.interval.ms",
                 "100"));
     try (Admin admin = cluster.admin()) {
-      ThreeBrokerCluster.await(() -> admin.describeCluster().nodes().get().size() == 3);
+      ThreeBrokerTestCluster.await(() -> admin.describeCluster().nodes().get().size() == 3);
     }
     create("a", 0, 1, 1, 0);
     create("b", 0, 1, 1, 0);
@@ -63,9 +63,9 @@ class ServerSideAssignmentTest {
     create("catalog1", 0);
     try (KafkaConsumer<Integer, Integer> consumer = consumer("regex", "uniform", "")) {
       consumer.subscribe(new SubscriptionPattern("log\\d+"));
-      ThreeBrokerCluster.await(() -> assignmentText(consumer).equals("log1-0"));
+      ThreeBrokerTestCluster.await(() -> assignmentText(consumer).equals("log1-0"));
       create("log22", 1);
-      ThreeBrokerCluster.await(() -> assignmentText(consumer).equals("log1-0 log22-0"));
+      ThreeBrokerTestCluster.await(() -> assignmentText(consumer).equals("log1-0 log22-0"));
     }
   }
 
@@ -125,9 +125,9 @@ class ServerSideAssignmentTest {
   private static void joinOneAfterAnother(KafkaConsumer<?, ?> first, KafkaConsumer<?, ?> second)
       throws Exception {
     first.subscribe(List.of("a", "b"));
-    ThreeBrokerCluster.await(() -> pollAssignment(first).size() == 8);
+    ThreeBrokerTestCluster.await(() -> pollAssignment(first).size() == 8);
     second.subscribe(List.of("a", "b"));
-    ThreeBrokerCluster.await(
+    ThreeBrokerTestCluster.await(
         () ->
             List.of(pollAssignment(first).size(), pollAssignment(second).size())
                 .equals(List.of(4, 4)));

@@ -3,9 +3,9 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.DeadLetterSettings;
 import io.castellan.server.config.GroupConfig;
 import io.castellan.server.config.Settings;
+import io.castellan.server.config.ShareGroupDeadLetterSettings;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.Map;
 import java.util.TreeMap;
@@ -36,12 +36,12 @@ class ShareGroupConfigProviderTest {
 
   @Test
   void deadLetterTopicConfigIsDynamic() {
-    assertEquals(new DeadLetterSettings("dlq.", false), provider.deadLetterTopics());
+    assertEquals(new ShareGroupDeadLetterSettings("dlq.", false), provider.deadLetterTopics());
     broker =
         broker(
             Map.of(
                 "errors.deadletterqueue.topic.name.prefix", "lost.",
                 "errors.deadletterqueue.auto.create.topics.enable", "true"));
-    assertEquals(new DeadLetterSettings("lost.", true), provider.deadLetterTopics());
+    assertEquals(new ShareGroupDeadLetterSettings("lost.", true), provider.deadLetterTopics());
   }
 }

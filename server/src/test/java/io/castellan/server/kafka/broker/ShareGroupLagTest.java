@@ -35,7 +35,7 @@ class ShareGroupLagTest {
   void lagToolAndPrometheusReportShareGroupLag(@TempDir Path dir) throws Exception {
     int metricsPort = FreePorts.free();
     System.setProperty(BrokerMetricsHttpServer.PORT_PROPERTY, String.valueOf(metricsPort));
-    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir, BROKER_CONFIG)) {
+    try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir, BROKER_CONFIG)) {
       Properties settings = new Properties();
       settings.put("bootstrap.servers", broker.bootstrap());
       settings.put("group.id", "sharing");
@@ -68,7 +68,7 @@ class ShareGroupLagTest {
     }
   }
 
-  private static String lag(SingleBrokerCluster broker) {
+  private static String lag(SingleBrokerTestCluster broker) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
     try {

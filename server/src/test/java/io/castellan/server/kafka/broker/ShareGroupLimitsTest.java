@@ -36,14 +36,14 @@ class ShareGroupLimitsTest {
   private static final int INITIAL_EPOCH = 0;
   private static final int FINAL_EPOCH = -1;
 
-  private SingleBrokerCluster broker;
+  private SingleBrokerTestCluster broker;
   private Admin admin;
   private RawKafkaClient client;
 
   @BeforeEach
   void start(@TempDir Path dir) throws Exception {
     broker =
-        new SingleBrokerCluster(
+        new SingleBrokerTestCluster(
             dir,
             Map.of(
                 "group.share.max.size",
@@ -85,7 +85,7 @@ class ShareGroupLimitsTest {
     assertEquals(ErrorCode.NONE, fetch("b", INITIAL_EPOCH));
     client.close();
     client = connect();
-    ThreeBrokerCluster.await(() -> fetch("c", INITIAL_EPOCH) == ErrorCode.NONE);
+    ThreeBrokerTestCluster.await(() -> fetch("c", INITIAL_EPOCH) == ErrorCode.NONE);
   }
 
   @Test

@@ -37,7 +37,7 @@ class StreamsGroupAuthorizationTest {
 
   @Test
   void describeHidesGroupDetailsWithoutTopicAuthorization(@TempDir Path root) throws Exception {
-    try (SingleBrokerCluster broker = new SingleBrokerCluster(root, AUTHORIZER_CONFIG);
+    try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(root, AUTHORIZER_CONFIG);
         Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
         RawKafkaClient client = client(broker)) {
       long untilNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
@@ -46,7 +46,7 @@ class StreamsGroupAuthorizationTest {
       }
       assertEquals(ErrorCode.NONE.code(), describe(client).errorCode());
 
-      for (String topic : List.of(SampleRequests.TOPIC, "streams-changelog")) {
+      for (String topic : List.of(SampleKafkaRequests.TOPIC, "streams-changelog")) {
         AclBinding otherUserAcl =
             new AclBinding(
                 new ResourcePattern(ResourceType.TOPIC, topic, PatternType.LITERAL),
@@ -64,7 +64,7 @@ class StreamsGroupAuthorizationTest {
     }
   }
 
-  private static RawKafkaClient client(SingleBrokerCluster broker) throws Exception {
+  private static RawKafkaClient client(SingleBrokerTestCluster broker) throws Exception {
     String port = broker.bootstrap().split(":", 2)[1];
     return new RawKafkaClient(
         new InetSocketAddress(InetAddress.getLoopbackAddress(), Integer.parseInt(port)));

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.simulation.files.FaultyDisk;
-import io.castellan.server.simulation.files.FileOperation;
-import io.castellan.server.simulation.files.FileOperation.Kind;
+import io.castellan.server.simulation.files.SimulatedFileOperation;
+import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -33,8 +33,8 @@ class ThreeBrokerFaultsTest {
   @Test
   void followerWithHungDiskLeavesAndRejoinsIsr() throws Exception {
     Set<Integer> acked = new TreeSet<>();
-    try (ThreeBrokerCluster cluster =
-        new ThreeBrokerCluster(dir, Map.of("replica.lag.time.max.ms", "2000"))) {
+    try (ThreeBrokerTestCluster cluster =
+        new ThreeBrokerTestCluster(dir, Map.of("replica.lag.time.max.ms", "2000"))) {
       cluster.stop(2);
       FaultyDisk disk = FaultyDisk.over(Files.createDirectories(cluster.directory(2)));
       cluster.start(2, config -> withLogsIn(config, List.of(disk.root())));
@@ -43,14 +43,14 @@ class ThreeBrokerFaultsTest {
         Map<Integer, List<Integer>> replicas =
             Map.of(0, List.of(0, 1, 2), 1, List.of(1, 0, 2), 2, List.of(0, 2, 1));
         admin.createTopics(List.of(new NewTopic("t", replicas))).all().get();
-        int sent = ThreeBrokerCluster.produce(producer, 0, acked);
-        disk.hangWhen(FileOperation.of(Kind.WRITE, ".log"));
-        sent = ThreeBrokerCluster.produce(producer, sent, acked);
-        ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 2);
-        sent = ThreeBrokerCluster.produce(producer, sent, acked);
+        int sent = ThreeBrokerTestCluster.produce(producer, 0, acked);
+        disk.hangWhen(SimulatedFileOperation.of(Kind.WRITE, ".log"));
+        sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
+        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 2);
+        sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
         disk.heal();
-        ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 3);
-        ThreeBrokerCluster.produce(producer, sent, acked);
+        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
+        ThreeBrokerTestCluster.produce(producer, sent, acked);
       } finally {
         disk.heal();
       }
@@ -61,24 +61,24 @@ class ThreeBrokerFaultsTest {
   @Test
   void followerBehindLeaderLogStartOffsetRestartsFromIt() throws Exception {
     Set<Integer> kept = new TreeSet<>();
-    try (ThreeBrokerCluster cluster = new ThreeBrokerCluster(dir, Map.of());
+    try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, Map.of());
         Admin admin = cluster.admin();
         KafkaProducer<Integer, Integer> producer = cluster.producer()) {
       List<Integer> all = List.of(1, 2, 0);
       admin.createTopics(List.of(new NewTopic("t", Map.of(0, all, 1, all, 2, all)))).all().get();
-      int sent = ThreeBrokerCluster.produce(producer, 0, new TreeSet<>());
+      int sent = ThreeBrokerTestCluster.produce(producer, 0, new TreeSet<>());
       cluster.stop(2);
-      sent = ThreeBrokerCluster.produce(producer, sent, new TreeSet<>());
-      for (int partition = 0; partition < ThreeBrokerCluster.PARTITIONS; partition++) {
+      sent = ThreeBrokerTestCluster.produce(producer, sent, new TreeSet<>());
+      for (int partition = 0; partition < ThreeBrokerTestCluster.PARTITIONS; partition++) {
         RecordsToDelete everything = RecordsToDelete.beforeOffset(-1);
         admin.deleteRecords(Map.of(new TopicPartition("t", partition), everything)).all().get();
       }
-      sent = ThreeBrokerCluster.produce(producer, sent, kept);
+      sent = ThreeBrokerTestCluster.produce(producer, sent, kept);
       cluster.start(2);
       await(admin, info -> info.isr().size() == 3);
       cluster.stop(1);
       await(admin, info -> info.leader().id() == 2);
-      ThreeBrokerCluster.produce(producer, sent, kept);
+      ThreeBrokerTestCluster.produce(producer, sent, kept);
       cluster.assertTopicContains(kept);
     }
   }
@@ -86,7 +86,7 @@ class ThreeBrokerFaultsTest {
   @Test
   void restartedBrokerRegainsPreferredLeadership() throws Exception {
     Map<String, String> fastRebalance = Map.of("leader.imbalance.check.interval.seconds", "1");
-    try (ThreeBrokerCluster cluster = new ThreeBrokerCluster(dir, fastRebalance);
+    try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, fastRebalance);
         Admin admin = cluster.admin()) {
       Map<Integer, List<Integer>> replicas =
           Map.of(0, List.of(0, 1, 2), 1, List.of(1, 2, 0), 2, List.of(2, 0, 1));
@@ -102,22 +102,22 @@ class ThreeBrokerFaultsTest {
   @Test
   void followerWithFullDiskLeavesIsrAndRejoinsWhenSpaceIsFreed() throws Exception {
     Set<Integer> acked = new TreeSet<>();
-    try (ThreeBrokerCluster cluster =
-        new ThreeBrokerCluster(dir, Map.of("replica.lag.time.max.ms", "2000"))) {
+    try (ThreeBrokerTestCluster cluster =
+        new ThreeBrokerTestCluster(dir, Map.of("replica.lag.time.max.ms", "2000"))) {
       FaultyDisk disk = faultyDisk(cluster);
       try (Admin admin = cluster.admin();
           KafkaProducer<Integer, Integer> producer = cluster.producer()) {
         Map<Integer, List<Integer>> replicas =
             Map.of(0, List.of(0, 1, 2), 1, List.of(1, 0, 2), 2, List.of(0, 1, 2));
         admin.createTopics(List.of(new NewTopic("t", replicas))).all().get();
-        int sent = ThreeBrokerCluster.produce(producer, 0, acked);
+        int sent = ThreeBrokerTestCluster.produce(producer, 0, acked);
         disk.setFreeSpace(100);
-        sent = ThreeBrokerCluster.produce(producer, sent, acked);
-        ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 2);
-        sent = ThreeBrokerCluster.produce(producer, sent, acked);
+        sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
+        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 2);
+        sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
         disk.heal();
-        ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 3);
-        ThreeBrokerCluster.produce(producer, sent, acked);
+        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
+        ThreeBrokerTestCluster.produce(producer, sent, acked);
       }
       cluster.assertTopicContains(acked);
     }
@@ -126,21 +126,22 @@ class ThreeBrokerFaultsTest {
   @Test
   void movesLeadershipOffFailedLogDirectory() throws Exception {
     Set<Integer> acked = new TreeSet<>();
-    try (ThreeBrokerCluster cluster = new ThreeBrokerCluster(dir, Map.of())) {
+    try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, Map.of())) {
       FaultyDisk disk = faultyDisk(cluster);
       try (Admin admin = cluster.admin();
           KafkaProducer<Integer, Integer> producer = cluster.producer()) {
         Map<Integer, List<Integer>> replicas =
             Map.of(0, List.of(2, 1, 0), 1, List.of(2, 0, 1), 2, List.of(2, 1, 0));
         admin.createTopics(List.of(new NewTopic("t", replicas))).all().get();
-        int sent = ThreeBrokerCluster.produce(producer, 0, acked);
+        int sent = ThreeBrokerTestCluster.produce(producer, 0, acked);
         disk.failWhen(
-            FileOperation.below(disk.root().resolve("a")).and(FileOperation.changes()),
+            SimulatedFileOperation.below(disk.root().resolve("a"))
+                .and(SimulatedFileOperation.changes()),
             FaultyDisk.INPUT_OUTPUT_ERROR);
-        sent = ThreeBrokerCluster.produce(producer, sent, acked);
+        sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
         Set<Integer> healthy = new TreeSet<>();
         Set<Integer> failed = new TreeSet<>();
-        for (int partition = 0; partition < ThreeBrokerCluster.PARTITIONS; partition++) {
+        for (int partition = 0; partition < ThreeBrokerTestCluster.PARTITIONS; partition++) {
           (Files.exists(cluster.directory(2).resolve("a/t-" + partition)) ? failed : healthy)
               .add(partition);
         }
@@ -149,10 +150,10 @@ class ThreeBrokerFaultsTest {
         await(admin, info -> failed.contains(info.partition()) == (info.isr().size() == 2));
         cluster.stop(2);
         disk.heal();
-        sent = ThreeBrokerCluster.produce(producer, sent, acked);
+        sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
         startOn(cluster, disk);
-        ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 3);
-        ThreeBrokerCluster.produce(producer, sent, acked);
+        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
+        ThreeBrokerTestCluster.produce(producer, sent, acked);
       }
       cluster.assertTopicContains(acked);
     }
@@ -166,20 +167,20 @@ class ThreeBrokerFaultsTest {
         return;
       }
       assertTrue(
-          System.nanoTime() - startNanos < ThreeBrokerCluster.TIMEOUT_NANOS,
+          System.nanoTime() - startNanos < ThreeBrokerTestCluster.TIMEOUT_NANOS,
           () -> "partitions did not reach the expected state: " + topic);
     }
   }
 
   /** Restarts broker 2 with two log directories on a faulty disk. */
-  private static FaultyDisk faultyDisk(ThreeBrokerCluster cluster) throws Exception {
+  private static FaultyDisk faultyDisk(ThreeBrokerTestCluster cluster) throws Exception {
     cluster.stop(2);
     FaultyDisk disk = FaultyDisk.over(Files.createDirectories(cluster.directory(2)));
     startOn(cluster, disk);
     return disk;
   }
 
-  private static void startOn(ThreeBrokerCluster cluster, FaultyDisk disk) throws Exception {
+  private static void startOn(ThreeBrokerTestCluster cluster, FaultyDisk disk) throws Exception {
     cluster.start(
         2,
         config -> withLogsIn(config, List.of(disk.root().resolve("a"), disk.root().resolve("b"))));
@@ -189,25 +190,25 @@ class ThreeBrokerFaultsTest {
   @Test
   void brokersKeepServingWhileZooKeeperIsDown() throws Exception {
     Set<Integer> acked = new TreeSet<>();
-    try (ThreeBrokerCluster cluster = new ThreeBrokerCluster(dir, Map.of());
+    try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, Map.of());
         Admin admin = cluster.admin();
         KafkaProducer<Integer, Integer> producer = cluster.producer()) {
       admin
-          .createTopics(List.of(new NewTopic("t", ThreeBrokerCluster.PARTITIONS, (short) 3)))
+          .createTopics(List.of(new NewTopic("t", ThreeBrokerTestCluster.PARTITIONS, (short) 3)))
           .all()
           .get();
-      int sent = ThreeBrokerCluster.produce(producer, 0, acked);
+      int sent = ThreeBrokerTestCluster.produce(producer, 0, acked);
       cluster.zooKeeper().close();
-      sent = ThreeBrokerCluster.produce(producer, sent, acked);
+      sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
       cluster.assertTopicContains(acked);
       cluster.zooKeeper().start();
       cluster.stop(1);
-      sent = ThreeBrokerCluster.produce(producer, sent, acked);
+      sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
       cluster.start(1);
-      ThreeBrokerCluster.awaitIsrSize(admin, size -> size == 3);
+      ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
       admin.createTopics(List.of(new NewTopic("u", 1, (short) 3))).all().get();
       assertEquals(Set.of("t", "u"), admin.listTopics().names().get());
-      ThreeBrokerCluster.produce(producer, sent, acked);
+      ThreeBrokerTestCluster.produce(producer, sent, acked);
       cluster.assertTopicContains(acked);
     }
   }

@@ -46,17 +46,17 @@ class ThreeBrokerShareGroupTest {
   private final Set<Integer> written = new TreeSet<>();
   private final Set<Integer> delivered = new TreeSet<>();
   private final Set<Integer> acknowledged = new TreeSet<>();
-  private ThreeBrokerCluster cluster;
+  private ThreeBrokerTestCluster cluster;
   private Admin admin;
 
   @BeforeEach
   void start(@TempDir Path dir) throws Exception {
-    cluster = new ThreeBrokerCluster(dir, BROKER_CONFIG);
+    cluster = new ThreeBrokerTestCluster(dir, BROKER_CONFIG);
     admin = cluster.admin();
-    ThreeBrokerCluster.createTopic(admin, OFFSETS_TOPIC, 0);
-    ThreeBrokerCluster.createTopic(admin, STATE_TOPIC, 1);
-    ThreeBrokerCluster.createTopic(admin, "t", 0, 1, 2);
-    ThreeBrokerCluster.awaitFullIsr(admin, OFFSETS_TOPIC, STATE_TOPIC, "t");
+    ThreeBrokerTestCluster.createTopic(admin, OFFSETS_TOPIC, 0);
+    ThreeBrokerTestCluster.createTopic(admin, STATE_TOPIC, 1);
+    ThreeBrokerTestCluster.createTopic(admin, "t", 0, 1, 2);
+    ThreeBrokerTestCluster.awaitFullIsr(admin, OFFSETS_TOPIC, STATE_TOPIC, "t");
     write();
     admin.alterShareGroupOffsets(GROUP, forAllPartitions(0)).all().get();
   }
@@ -77,7 +77,7 @@ class ThreeBrokerShareGroupTest {
         write();
         readAll(member);
         cluster.start(id);
-        ThreeBrokerCluster.awaitFullIsr(admin, OFFSETS_TOPIC, STATE_TOPIC, "t");
+        ThreeBrokerTestCluster.awaitFullIsr(admin, OFFSETS_TOPIC, STATE_TOPIC, "t");
       }
     }
     assertEquals(written, delivered);
@@ -100,7 +100,7 @@ class ThreeBrokerShareGroupTest {
       readAll(member);
     }
     assertEquals(
-        written.stream().skip(100L * ThreeBrokerCluster.PARTITIONS).toList(),
+        written.stream().skip(100L * ThreeBrokerTestCluster.PARTITIONS).toList(),
         List.copyOf(delivered));
     awaitNoMembers();
 
@@ -110,7 +110,7 @@ class ThreeBrokerShareGroupTest {
 
   private void write() throws Exception {
     try (KafkaProducer<Integer, Integer> producer = cluster.producer()) {
-      ThreeBrokerCluster.produce(producer, written.size(), written);
+      ThreeBrokerTestCluster.produce(producer, written.size(), written);
     }
   }
 
@@ -132,7 +132,7 @@ class ThreeBrokerShareGroupTest {
 
   /** Consumes until the group's lag is zero. */
   private void readAll(KafkaShareConsumer<Integer, Integer> member) throws Exception {
-    ThreeBrokerCluster.await(
+    ThreeBrokerTestCluster.await(
         () -> {
           readSome(member);
           return listOffsets(state -> state.lag().orElse(-1L)).equals(forAllPartitions(0));
@@ -160,7 +160,7 @@ class ThreeBrokerShareGroupTest {
   }
 
   private void awaitNoMembers() throws Exception {
-    ThreeBrokerCluster.await(
+    ThreeBrokerTestCluster.await(
         () ->
             admin.describeShareGroups(List.of(GROUP)).all().get().values().stream()
                 .allMatch(group -> group.members().isEmpty()));
@@ -190,7 +190,7 @@ class ThreeBrokerShareGroupTest {
   }
 
   private static Map<TopicPartition, Long> forAllPartitions(long offset) {
-    return IntStream.range(0, ThreeBrokerCluster.PARTITIONS)
+    return IntStream.range(0, ThreeBrokerTestCluster.PARTITIONS)
         .boxed()
         .collect(
             Collectors.toMap(partition -> new TopicPartition("t", partition), partition -> offset));

@@ -39,11 +39,11 @@ class ThreeBrokerTransactionsTest {
 
   @Test
   void commitsAndAbortsRecordsAndOffsetsDuringRollingRestart(@TempDir Path dir) throws Exception {
-    try (ThreeBrokerCluster cluster = new ThreeBrokerCluster(dir, BROKER_CONFIG);
+    try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, BROKER_CONFIG);
         Admin admin = cluster.admin()) {
-      ThreeBrokerCluster.createTopic(admin, OFFSETS, 0);
-      ThreeBrokerCluster.createTopic(admin, STATE, 1);
-      ThreeBrokerCluster.createTopic(admin, "t", 0, 1, 2);
+      ThreeBrokerTestCluster.createTopic(admin, OFFSETS, 0);
+      ThreeBrokerTestCluster.createTopic(admin, STATE, 1);
+      ThreeBrokerTestCluster.createTopic(admin, "t", 0, 1, 2);
       upgrade(admin);
       Map<String, Object> settings =
           Map.of(
@@ -54,10 +54,10 @@ class ThreeBrokerTransactionsTest {
               new KafkaConsumer<>(settings, new IntegerDeserializer(), new IntegerDeserializer())) {
         producer.initTransactions();
         for (int id = 0; id < 3; id++) {
-          ThreeBrokerCluster.awaitFullIsr(admin, OFFSETS, STATE, "t");
+          ThreeBrokerTestCluster.awaitFullIsr(admin, OFFSETS, STATE, "t");
           OffsetAndMetadata kept = begin(producer, consumer.groupMetadata(), committed);
           cluster.stop(id);
-          next = ThreeBrokerCluster.produce(producer, next, committed);
+          next = ThreeBrokerTestCluster.produce(producer, next, committed);
           producer.commitTransaction();
 
           begin(producer, consumer.groupMetadata(), new TreeSet<>());
@@ -66,7 +66,7 @@ class ThreeBrokerTransactionsTest {
           assertEquals(Map.of(INPUT_PARTITION, kept), consumer.committed(Set.of(INPUT_PARTITION)));
         }
       }
-      ThreeBrokerCluster.await(() -> cluster.readCommitted().containsAll(committed));
+      ThreeBrokerTestCluster.await(() -> cluster.readCommitted().containsAll(committed));
       cluster.assertTopicContains(committed);
       int epoch = admin.describeTransactions(List.of("x")).description("x").get().producerEpoch();
       assertTrue(
@@ -80,7 +80,7 @@ class ThreeBrokerTransactionsTest {
     admin.updateFeatures(Map.of(FEATURE, version2), new UpdateFeaturesOptions()).all().get();
     for (int id = 0; id < 3; id++) {
       DescribeFeaturesOptions options = new DescribeFeaturesOptions().nodeId(id);
-      ThreeBrokerCluster.await(
+      ThreeBrokerTestCluster.await(
           () ->
               admin
                   .describeFeatures(options)
@@ -96,7 +96,7 @@ class ThreeBrokerTransactionsTest {
       KafkaProducer<Integer, Integer> producer, ConsumerGroupMetadata group, Set<Integer> numbers)
       throws Exception {
     producer.beginTransaction();
-    next = ThreeBrokerCluster.produce(producer, next, numbers);
+    next = ThreeBrokerTestCluster.produce(producer, next, numbers);
     OffsetAndMetadata offset = new OffsetAndMetadata(next);
     producer.sendOffsetsToTransaction(Map.of(INPUT_PARTITION, offset), group);
     return offset;

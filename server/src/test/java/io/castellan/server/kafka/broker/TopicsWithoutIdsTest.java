@@ -27,8 +27,8 @@ class TopicsWithoutIdsTest {
 
   @Test
   void newProducerWritesByTopicName(@TempDir Path root) throws Exception {
-    try (SingleBrokerCluster broker =
-            new SingleBrokerCluster(root, Map.of("inter.broker.protocol.version", "2.7"));
+    try (SingleBrokerTestCluster broker =
+            new SingleBrokerTestCluster(root, Map.of("inter.broker.protocol.version", "2.7"));
         KafkaProducer<String, String> producer =
             new KafkaProducer<>(
                 Map.of("bootstrap.servers", broker.bootstrap()),
@@ -46,8 +46,8 @@ class TopicsWithoutIdsTest {
   @ParameterizedTest
   @ValueSource(strings = {"2.7", "3.3"})
   void consumerGroupProtocolIsDisabled(String protocol, @TempDir Path root) throws Exception {
-    try (SingleBrokerCluster broker =
-            new SingleBrokerCluster(root, Map.of("inter.broker.protocol.version", protocol));
+    try (SingleBrokerTestCluster broker =
+            new SingleBrokerTestCluster(root, Map.of("inter.broker.protocol.version", protocol));
         KafkaConsumer<String, String> consumer =
             new KafkaConsumer<>(
                 Map.of(

@@ -8,9 +8,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeProducers;
 import io.castellan.kafka.protocol.message.WriteTxnMarkers;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.server.kafka.log.AppendResult;
+import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
-import io.castellan.server.kafka.partition.AppendRequest;
+import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
@@ -94,10 +94,12 @@ class TransactionMarkersTest {
         .producer(producer, (short) epoch, sequence, true)
         .append(System.currentTimeMillis(), null, value.getBytes(StandardCharsets.UTF_8))
         .finish();
-    CompletableFuture<AppendResult> done = new CompletableFuture<>();
+    CompletableFuture<LogAppendResult> done = new CompletableFuture<>();
     broker
         .partition("t", 0)
-        .append(new AppendRequest(batch, AppendOrigin.CLIENT, (short) 1, 1000, done::complete));
+        .append(
+            new PartitionAppendRequest(
+                batch, AppendOrigin.CLIENT, (short) 1, 1000, done::complete));
     return done.get(10, TimeUnit.SECONDS).error().code();
   }
 

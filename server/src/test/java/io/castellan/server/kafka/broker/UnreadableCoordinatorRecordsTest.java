@@ -38,7 +38,7 @@ class UnreadableCoordinatorRecordsTest {
   void skipsUnreadableRecordsAndLoadsTheRest() throws Exception {
     int port = FreePorts.free();
     System.setProperty(BrokerMetricsHttpServer.PORT_PROPERTY, String.valueOf(port));
-    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir)) {
+    try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir)) {
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()))) {
         admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get();
         admin.alterConsumerGroupOffsets("g", OFFSETS).all().get();
@@ -77,7 +77,7 @@ class UnreadableCoordinatorRecordsTest {
             "transaction.state.log.num.partitions", "1",
             "transaction.state.log.replication.factor", "1",
             "transaction.state.log.min.isr", "1");
-    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir, onePartition)) {
+    try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir, onePartition)) {
       try (KafkaProducer<byte[], byte[]> producer =
           producer(broker, Map.of("transactional.id", "x"))) {
         producer.initTransactions();
@@ -96,7 +96,7 @@ class UnreadableCoordinatorRecordsTest {
 
   /** Returns a producer with the client ID that is allowed to write to internal topics. */
   private static KafkaProducer<byte[], byte[]> producer(
-      SingleBrokerCluster broker, Map<String, Object> extraConfig) {
+      SingleBrokerTestCluster broker, Map<String, Object> extraConfig) {
     Map<String, Object> config = new HashMap<>(extraConfig);
     config.put("bootstrap.servers", broker.bootstrap());
     config.put("client.id", "__admin_client");

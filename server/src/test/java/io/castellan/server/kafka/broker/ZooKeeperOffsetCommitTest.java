@@ -26,7 +26,7 @@ class ZooKeeperOffsetCommitTest {
 
   @Test
   void version0StoresOffsetsInZooKeeper() throws Exception {
-    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir)) {
+    try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir)) {
       createTopic(broker);
       try (RawKafkaClient client = client(broker)) {
         assertEquals(
@@ -47,7 +47,7 @@ class ZooKeeperOffsetCommitTest {
 
   @Test
   void version0ReportsErrorsPerPartition() throws Exception {
-    try (SingleBrokerCluster broker = new SingleBrokerCluster(dir)) {
+    try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir)) {
       createTopic(broker);
       try (RawKafkaClient client = client(broker)) {
         assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, commit(client, "old", "none", 0, 1, ""));
@@ -68,12 +68,12 @@ class ZooKeeperOffsetCommitTest {
 
   private record FetchedOffset(long offset, ErrorCode error) {}
 
-  private static RawKafkaClient client(SingleBrokerCluster broker) throws Exception {
+  private static RawKafkaClient client(SingleBrokerTestCluster broker) throws Exception {
     String[] parts = broker.bootstrap().split(":", 2);
     return new RawKafkaClient(new InetSocketAddress(parts[0], Integer.parseInt(parts[1])));
   }
 
-  private static void createTopic(SingleBrokerCluster broker) throws Exception {
+  private static void createTopic(SingleBrokerTestCluster broker) throws Exception {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()))) {
       admin.createTopics(List.of(new NewTopic("t", 2, (short) 1))).all().get(20, TimeUnit.SECONDS);
     }

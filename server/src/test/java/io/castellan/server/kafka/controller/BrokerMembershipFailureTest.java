@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  * Tests that a broker's cluster membership survives lost sessions, connections, elections and
  * znodes.
  */
-final class BrokerMembershipFailureTest extends ClusterMemberTestBase {
+final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
   @Test
   void registersAgainAfterSessionExpiry() throws Exception {
     BrokerLifecycle member = joinedMember("");

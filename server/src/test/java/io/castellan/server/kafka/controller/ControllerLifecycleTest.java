@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.partition.ReplicationStats;
+import io.castellan.server.kafka.partition.PartitionReplicationStats;
+import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
-import io.castellan.server.kafka.zk.store.ZnodeAclPolicy;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientSettings;
 import io.castellan.server.zkclient.ZkEndpoints;
@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Tests a broker that is re-elected as controller. */
-final class ControllerLifecycleTest extends ClusterMemberTestBase {
+final class ControllerLifecycleTest extends BrokerMembershipTestBase {
   /**
    * Writes from an earlier epoch can still be in flight, for example while a large topic is
    * deleted.
@@ -33,7 +33,7 @@ final class ControllerLifecycleTest extends ClusterMemberTestBase {
             new ZkClientSettings("", 5000),
             lane,
             new NoOpSessionListener())) {
-      RetryingZkClient znodes = new RetryingZkClient(client, new ZnodeAclPolicy(false));
+      RetryingZkClient znodes = new RetryingZkClient(client, new BrokerZnodeAclPolicy(false));
       lane.execute(() -> elect(newLifecycle(znodes, fenced), fenced));
       assertEquals("current epoch write succeeded", fenced.poll(60, TimeUnit.SECONDS));
       assertEquals("resigns", fenced.poll(60, TimeUnit.SECONDS));
@@ -61,7 +61,7 @@ final class ControllerLifecycleTest extends ClusterMemberTestBase {
         settings.format(),
         znodes,
         new LocalBrokerChannel(BROKER, host, () -> ClusterImage.empty("c"), delta -> {}, lane),
-        new ReplicationStats(),
+        new PartitionReplicationStats(),
         new InterBrokerClientFactory(transport, Codecs.interpreted()),
         lane,
         () -> fenced.add("resigns"));

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a corrupt znode affects only the resource that it describes. */
-final class CorruptKafkaZnodesTest extends ClusterMemberTestBase {
+final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
   @Test
   void deniesAccessWhenAclZnodeIsCorrupt() throws Exception {
     BrokerLifecycle member = joinedMember("");

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.server.derived.DerivedStore;
-import io.castellan.server.derived.DerivedStores;
+import io.castellan.server.derived.RebuildableKeyValueStore;
+import io.castellan.server.derived.RebuildableKeyValueStoreFactory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -211,7 +211,8 @@ class CoordinatorCheckpointStoreTest {
     LatestRecordsByKey latest = new LatestRecordsByKey(Long.MAX_VALUE, () -> false);
     append(1, "a", "1");
     latest.readLog(log, PARTITION, 0);
-    try (DerivedStore store = DerivedStores.open(directory.resolve("checkpoints"))) {
+    try (RebuildableKeyValueStore store =
+        RebuildableKeyValueStoreFactory.open(directory.resolve("checkpoints"))) {
       CoordinatorCheckpoint checkpoint = new CoordinatorCheckpoint("topic", PARTITION, log, store);
       checkpoint.write(latest, 1);
       assertEquals(1, checkpoint.restore(this::onRecord));

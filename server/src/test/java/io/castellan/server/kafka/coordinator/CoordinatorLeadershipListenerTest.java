@@ -7,7 +7,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.partition.LeaderAndIsrState;
-import io.castellan.server.kafka.partition.ReplicaLifecycle;
+import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.lane.ManualClock;
 import java.nio.ByteBuffer;
@@ -120,7 +120,7 @@ class CoordinatorLeadershipListenerTest {
     }
   }
 
-  private static final class FakeHost implements ReplicaLifecycle {
+  private static final class FakeHost implements ReplicaStateChangeApplier {
     ErrorCode outcome = ErrorCode.NONE;
 
     @Override

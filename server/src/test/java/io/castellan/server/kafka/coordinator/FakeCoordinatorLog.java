@@ -59,7 +59,7 @@ final class FakeCoordinatorLog implements CoordinatorLog {
   }
 
   @Override
-  public @Nullable LogPrefix prefix(int partition, long offset) {
-    return new LogPrefix(topicId, 0, leaderEpoch, offset);
+  public @Nullable LogPrefixFingerprint prefix(int partition, long offset) {
+    return new LogPrefixFingerprint(topicId, 0, leaderEpoch, offset);
   }
 }

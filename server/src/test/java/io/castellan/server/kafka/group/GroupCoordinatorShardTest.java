@@ -14,13 +14,13 @@ import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.classic.ClassicGroupState;
-import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
-import io.castellan.server.kafka.group.classic.ClassicJoinResult;
-import io.castellan.server.kafka.group.classic.ClassicSyncRequest;
-import io.castellan.server.kafka.group.classic.ClassicSyncResult;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
+import io.castellan.server.kafka.group.classic.ClassicSyncGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicSyncGroupResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.kafka.network.LoggerCapture;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -84,7 +84,7 @@ class GroupCoordinatorShardTest {
     shard.commit(
         groupId,
         new CommitOffsetsRequest(
-            new CommitterIdentity("", null, generation, false, true),
+            new OffsetCommitterIdentity("", null, generation, false, true),
             null,
             List.of(
                 new CommitOffsetsRequest.Offset(
@@ -105,14 +105,14 @@ class GroupCoordinatorShardTest {
     }
   }
 
-  private ClassicJoinResult join(String groupId) {
-    AtomicReference<ClassicJoinResult> response = new AtomicReference<>();
+  private ClassicJoinGroupResult join(String groupId) {
+    AtomicReference<ClassicJoinGroupResult> response = new AtomicReference<>();
     CoordinatorEffects out = new CoordinatorEffects();
     shard
         .classic()
         .join(
             groupId,
-            new ClassicJoinRequest(
+            new ClassicJoinGroupRequest(
                 "",
                 "instance",
                 "client",
@@ -130,14 +130,14 @@ class GroupCoordinatorShardTest {
     return requireNonNull(response.get());
   }
 
-  private ClassicSyncResult sync(String groupId, ClassicJoinResult joined) {
-    AtomicReference<ClassicSyncResult> response = new AtomicReference<>();
+  private ClassicSyncGroupResult sync(String groupId, ClassicJoinGroupResult joined) {
+    AtomicReference<ClassicSyncGroupResult> response = new AtomicReference<>();
     CoordinatorEffects out = new CoordinatorEffects();
     shard
         .classic()
         .sync(
             groupId,
-            new ClassicSyncRequest(
+            new ClassicSyncGroupRequest(
                 joined.memberId(),
                 "instance",
                 joined.generation(),
@@ -188,7 +188,7 @@ class GroupCoordinatorShardTest {
   @Test
   void restoresGroupsAndOffsetsAfterReload() {
     commit("simple", -1, 7, "note");
-    ClassicJoinResult joined = join("g");
+    ClassicJoinGroupResult joined = join("g");
     assertEquals(ErrorCode.NONE, sync("g", joined).error());
 
     shard = loadShard();
@@ -240,14 +240,14 @@ class GroupCoordinatorShardTest {
 
   @Test
   void expiresOnlyOffsetsOfUnsubscribedTopics() {
-    ClassicJoinResult joined = join("g");
+    ClassicJoinGroupResult joined = join("g");
     sync("g", joined);
     AtomicReference<List<ErrorCode>> response = new AtomicReference<>();
     CoordinatorEffects out = new CoordinatorEffects();
     shard.commit(
         "g",
         new CommitOffsetsRequest(
-            new CommitterIdentity(joined.memberId(), "instance", 1, false, true),
+            new OffsetCommitterIdentity(joined.memberId(), "instance", 1, false, true),
             null,
             List.of(
                 new CommitOffsetsRequest.Offset(T0, new CommittedOffset(1, -1, "", nowMs, -1)),
@@ -268,7 +268,7 @@ class GroupCoordinatorShardTest {
 
   @Test
   void expiresMembersWhenShardTimerFires() {
-    ClassicJoinResult joined = join("g");
+    ClassicJoinGroupResult joined = join("g");
     sync("g", joined);
     advanceTime(101);
     ClassicGroup group = (ClassicGroup) shard.group("g");
@@ -279,13 +279,13 @@ class GroupCoordinatorShardTest {
   @Test
   void failsWaitingJoinsWithNotCoordinatorOnUnload() {
     sync("g", join("g"));
-    AtomicReference<ClassicJoinResult> waiting = new AtomicReference<>();
+    AtomicReference<ClassicJoinGroupResult> waiting = new AtomicReference<>();
     CoordinatorEffects out = new CoordinatorEffects();
     shard
         .classic()
         .join(
             "g",
-            new ClassicJoinRequest(
+            new ClassicJoinGroupRequest(
                 "",
                 "another",
                 "client",
@@ -313,14 +313,14 @@ class GroupCoordinatorShardTest {
 
   @Test
   void doesNotCreateGroupWhenFirstMemberIsRejected() {
-    AtomicReference<ClassicJoinResult> response = new AtomicReference<>();
+    AtomicReference<ClassicJoinGroupResult> response = new AtomicReference<>();
     CoordinatorEffects out = new CoordinatorEffects();
     int tooShortMs = 1;
     shard
         .classic()
         .join(
             "g",
-            new ClassicJoinRequest(
+            new ClassicJoinGroupRequest(
                 "",
                 null,
                 "client",
@@ -396,7 +396,7 @@ class GroupCoordinatorShardTest {
     shard.commit(
         "g",
         new CommitOffsetsRequest(
-            new CommitterIdentity("", null, -1, false, true),
+            new OffsetCommitterIdentity("", null, -1, false, true),
             null,
             List.of(new CommitOffsetsRequest.Offset(T0, eight))),
         committed::set,
@@ -438,15 +438,17 @@ class GroupCoordinatorShardTest {
   void groupAndTopicDeletionTombstonePendingTransactionalOffsets() {
     TopicPartition other = new TopicPartition("other", 0);
     commit("g", -1, 7, "");
-    pending.add(Bytes.wrap(OffsetRecords.key("g", other)));
-    pending.add(Bytes.wrap(OffsetRecords.key("unborn", other)));
+    pending.add(Bytes.wrap(OffsetCommitRecordSerde.key("g", other)));
+    pending.add(Bytes.wrap(OffsetCommitRecordSerde.key("unborn", other)));
     pending.add(Bytes.wrap(new byte[] {0}));
     assertTrue(shard.hasPendingOffset("g", other));
 
     log.clear();
     delete("g");
     assertEquals(
-        Set.of(OffsetRecords.deletedOffset("g", T0), OffsetRecords.deletedOffset("g", other)),
+        Set.of(
+            OffsetCommitRecordSerde.deletedOffset("g", T0),
+            OffsetCommitRecordSerde.deletedOffset("g", other)),
         Set.copyOf(log));
 
     log.clear();
@@ -455,14 +457,15 @@ class GroupCoordinatorShardTest {
     applyEffects(out);
     assertEquals(
         Set.of(
-            OffsetRecords.deletedOffset("g", other), OffsetRecords.deletedOffset("unborn", other)),
+            OffsetCommitRecordSerde.deletedOffset("g", other),
+            OffsetCommitRecordSerde.deletedOffset("unborn", other)),
         Set.copyOf(log));
   }
 
   @Test
   void offsetWithPendingTransactionalCommitDoesNotExpire() {
     commit("g", -1, 7, "");
-    pending.add(Bytes.wrap(OffsetRecords.key("g", T0)));
+    pending.add(Bytes.wrap(OffsetCommitRecordSerde.key("g", T0)));
     advanceTime(RETENTION_MS + CHECK_MS);
     assertNotNull(shard.offset("g", T0));
     pending.clear();
@@ -493,7 +496,7 @@ class GroupCoordinatorShardTest {
     shard.commit(
         "g",
         new CommitOffsetsRequest(
-            new CommitterIdentity("", null, -1, false, true),
+            new OffsetCommitterIdentity("", null, -1, false, true),
             null,
             List.of(
                 new CommitOffsetsRequest.Offset(

@@ -7,11 +7,11 @@ import io.castellan.server.kafka.coordinator.CoordinatorCheckpointStore;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
-import io.castellan.server.kafka.coordinator.InMemoryCompactedLog;
+import io.castellan.server.kafka.coordinator.InMemoryCompactedCoordinatorLog;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.lane.ManualClock;
 import java.util.List;
@@ -29,7 +29,7 @@ public final class SimulatedOffsetCoordinator {
       new GroupCoordinatorOptions(10, 60_000, 0, 100, 100, 1_000_000_000);
 
   /** The in-memory log. Appends are acknowledged only when the test requests it. */
-  public final InMemoryCompactedLog log = new InMemoryCompactedLog();
+  public final InMemoryCompactedCoordinatorLog log = new InMemoryCompactedCoordinatorLog();
 
   private final LaneGroup lanes =
       new LaneGroup(
@@ -106,7 +106,7 @@ public final class SimulatedOffsetCoordinator {
       Consumer<ErrorCode> callback) {
     CommitOffsetsRequest request =
         new CommitOffsetsRequest(
-            new CommitterIdentity("", null, -1, producer != null, true),
+            new OffsetCommitterIdentity("", null, -1, producer != null, true),
             producer,
             List.of(
                 new CommitOffsetsRequest.Offset(

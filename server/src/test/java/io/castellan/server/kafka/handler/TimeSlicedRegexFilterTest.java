@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.admin.BoundedRegex;
+import io.castellan.server.kafka.admin.CostLimitedRegex;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -19,7 +19,7 @@ class TimeSlicedRegexFilterTest {
 
   private TimeSlicedRegexFilter<String> search(String regex) {
     return new TimeSlicedRegexFilter<>(
-        tasks::add, requireNonNull(BoundedRegex.compile(regex)), Function.identity());
+        tasks::add, requireNonNull(CostLimitedRegex.compile(regex)), Function.identity());
   }
 
   /** Runs the queued tasks and returns how many there were. */

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.auth.JdkPasswordLogin;
-import io.castellan.server.auth.SaslLogin;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.auth.PasswordSaslClientLogin;
+import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.net.NettyTransport;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class InterBrokerClientTest {
   private static final int TIMEOUT_MS = 400;
 
-  private final NetworkTransport transport = NetworkTransport.open("link-test", 1);
+  private final NettyTransport transport = NettyTransport.open("link-test", 1);
   private ServerSocket peer;
   private InterBrokerClient client;
 
@@ -82,11 +82,11 @@ class InterBrokerClientTest {
   @Test
   void reconnectsBeforeSaslSessionExpires() throws Exception {
     client.close();
-    NetworkTransport secured =
+    NettyTransport secured =
         transport.withSecurity(
             new InterBrokerChannelSecurity(
                 null,
-                new JdkPasswordLogin("PLAIN", "kafka", "", "broker", "secret"),
+                new PasswordSaslClientLogin("PLAIN", "kafka", "", "broker", "secret"),
                 1,
                 Codecs.interpreted()));
     client = newClient(secured, peer.getLocalPort(), 60_000);
@@ -116,8 +116,8 @@ class InterBrokerClientTest {
   void slowLoginDoesNotBlockEventLoopAndReportsItsFailure() throws Exception {
     CompletableFuture<Boolean> begun = new CompletableFuture<>();
     CompletableFuture<String> kdc = new CompletableFuture<>();
-    SaslLogin waiting =
-        new SaslLogin() {
+    SaslClientLogin waiting =
+        new SaslClientLogin() {
           @Override
           public String mechanism() {
             return "GSSAPI";
@@ -130,7 +130,7 @@ class InterBrokerClientTest {
           }
         };
     client.close();
-    NetworkTransport secured =
+    NettyTransport secured =
         transport.withSecurity(
             new InterBrokerChannelSecurity(null, waiting, 0, Codecs.interpreted()));
     client = newClient(secured, peer.getLocalPort(), 60_000);
@@ -211,7 +211,7 @@ class InterBrokerClientTest {
   }
 
   private static InterBrokerClient newClient(
-      NetworkTransport clientTransport, int port, int timeoutMs) {
+      NettyTransport clientTransport, int port, int timeoutMs) {
     return new InterBrokerClient(
         clientTransport.eventLoops().next(),
         clientTransport,

@@ -35,13 +35,14 @@ class DeferredCrcCheckTest {
 
   @Test
   void readBeforeBackgroundCheckNeverReturnsCorruptBatch() throws Exception {
-    try (TestLog test = crashWithCorruptBatch(2)) {
+    try (PartitionLogFixture test = crashWithCorruptBatch(2)) {
       LogView view = test.log.view();
       assertNull(
           view.read(0, 1 << 20, FetchIsolation.LOG_END, true, false),
           "a non-blocking read must not verify batches");
-      LogSlice before = requireNonNull(view.read(0, 1 << 20, FetchIsolation.LOG_END, true).slice());
-      assertEquals(2 * BATCH_BYTES, TestLog.bytes(before).length);
+      LogSegmentSlice before =
+          requireNonNull(view.read(0, 1 << 20, FetchIsolation.LOG_END, true).slice());
+      assertEquals(2 * BATCH_BYTES, PartitionLogFixture.bytes(before).length);
       assertThrows(
           StorageException.class, () -> view.read(2, 1 << 20, FetchIsolation.LOG_END, true));
       test.log.repair();
@@ -52,8 +53,8 @@ class DeferredCrcCheckTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 2, 4})
   void backgroundCheckRemovesCorruptBatchAndKeepsLaterWrites(int corruptIndex) throws Exception {
-    try (TestLog test = crashWithCorruptBatch(corruptIndex)) {
-      assertEquals(5, test.appendValues(TestLog.NOW, "f"));
+    try (PartitionLogFixture test = crashWithCorruptBatch(corruptIndex)) {
+      assertEquals(5, test.appendValues(PartitionLogFixture.NOW, "f"));
       test.log.flush();
       assertEquals(
           0,
@@ -68,14 +69,14 @@ class DeferredCrcCheckTest {
       assertEquals(6, test.log.recoveryPoint());
       test.crashHost();
       assertEquals(expected, test.readAll());
-      assertEquals(6, test.appendValues(TestLog.NOW, "g"));
+      assertEquals(6, test.appendValues(PartitionLogFixture.NOW, "g"));
     }
   }
 
   /** The CRC does not cover the base offset. */
   @Test
   void corruptBaseOffsetLosesOnlyThatBatch() throws Exception {
-    try (TestLog test = crashWithCorruptBatch(-1)) {
+    try (PartitionLogFixture test = crashWithCorruptBatch(-1)) {
       try (FileChannel file =
           FileChannel.open(
               SegmentFiles.path(test.directory, 0, SegmentFiles.LOG), StandardOpenOption.WRITE)) {
@@ -90,7 +91,7 @@ class DeferredCrcCheckTest {
 
   @Test
   void intactLogIsVerifiedOnce() throws Exception {
-    try (TestLog test = crashWithCorruptBatch(-1)) {
+    try (PartitionLogFixture test = crashWithCorruptBatch(-1)) {
       requireNonNull(test.log.pendingVerification()).verifyNextChunk();
       assertNull(test.log.pendingVerification());
       test.log.flush();
@@ -102,37 +103,37 @@ class DeferredCrcCheckTest {
   @Test
   void generatesUniqueBootIdIfSystemHasNone() throws Exception {
     Path bootId = root.resolve("boot_id");
-    assertNotEquals(BootIdFile.readBootId(bootId), BootIdFile.readBootId(bootId));
+    assertNotEquals(HostCrashDetector.readBootId(bootId), HostCrashDetector.readBootId(bootId));
     Files.writeString(bootId, "abc\n");
-    assertEquals("abc", BootIdFile.readBootId(bootId));
+    assertEquals("abc", HostCrashDetector.readBootId(bootId));
   }
 
   @Test
   void readsRecoveryMarkFromFirstRelease() throws Exception {
     Files.write(
-        root.resolve(RecoveryMark.FILE),
+        root.resolve(LogRecoveryStartMarkFile.FILE),
         HexFormat.of()
             .parseHex(
                 "4cac65b800000004626f6f74000000000000002a000000010000000300000000000000"
                     + "000000000100000000000000070002ffffffff00000000000003e8ffffffffffffffff"
                     + "010000000400000000000000290000000100000000000003e8"));
-    RecoveryMark mark = requireNonNull(RecoveryMark.read(root, "boot"));
+    LogRecoveryStartMarkFile mark = requireNonNull(LogRecoveryStartMarkFile.read(root, "boot"));
     assertEquals(42, mark.offset());
     assertEquals(List.of(new LeaderEpochFileCache.Entry(3, 0)), mark.epochs());
     assertEquals(
         List.of(new ProducerStateEntry.BatchMetadata(4, 41, 1, 1000)),
         mark.producers().get(0).batches());
-    assertNull(RecoveryMark.read(root, "another boot"));
+    assertNull(LogRecoveryStartMarkFile.read(root, "another boot"));
   }
 
   /**
    * Writes five batches and a recovery mark, zeroes the records of one batch unless its index is
    * negative, and crashes.
    */
-  private TestLog crashWithCorruptBatch(int corruptIndex) throws IOException {
-    TestLog test = TestLog.create(root);
+  private PartitionLogFixture crashWithCorruptBatch(int corruptIndex) throws IOException {
+    PartitionLogFixture test = PartitionLogFixture.create(root);
     for (String value : List.of("a", "b", "c", "d", "e")) {
-      test.appendValues(TestLog.NOW, value);
+      test.appendValues(PartitionLogFixture.NOW, value);
     }
     assertTrue(test.log.maybeWriteRecoveryMark(0));
     if (corruptIndex >= 0) {
@@ -147,10 +148,10 @@ class DeferredCrcCheckTest {
     }
     test.crash();
     test.log.setOwner(
-        new PartitionLogOwner() {
+        new PartitionLogCallbacks() {
           @Override
           public RateLimitedPartitionLogger logger() {
-            return PartitionLogOwner.NONE.logger();
+            return PartitionLogCallbacks.NONE.logger();
           }
 
           @Override

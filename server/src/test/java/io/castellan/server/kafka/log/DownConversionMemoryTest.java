@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.record.Compression;
-import io.castellan.server.kafka.handler.fetch.DownConvertedSlice;
+import io.castellan.server.kafka.handler.fetch.DownConvertedLogSlice;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.lang.management.ManagementFactory;
@@ -24,12 +24,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DownConversionMemoryTest {
   @TempDir Path root;
 
-  private final List<DownConvertedSlice> pending = new ArrayList<>();
+  private final List<DownConvertedLogSlice> pending = new ArrayList<>();
 
   @Test
   void doesNotRetainDecompressedRecords() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
-      test.append(TestLog.batch(Compression.LZ4, TestLog.NOW, "0".repeat(8 << 20)));
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
+      test.append(
+          PartitionLogFixture.batch(Compression.LZ4, PartitionLogFixture.NOW, "0".repeat(8 << 20)));
       long before = liveHeapBytes();
       for (int i = 0; i < 20; i++) {
         begin(test, 1 << 20, Runnable::run);
@@ -37,16 +38,16 @@ class DownConversionMemoryTest {
       long held = liveHeapBytes() - before;
       assertTrue(held < 64 << 20, "bytes held: " + held);
     } finally {
-      pending.forEach(DownConvertedSlice::release);
+      pending.forEach(DownConvertedLogSlice::release);
     }
   }
 
   @ParameterizedTest
   @CsvSource({"100", "500000", "900000", "2000000"})
   void chunkOverBudgetIsReconvertedToSameBytes(int maxBytes) throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       for (String letter : List.of("a", "b", "c")) {
-        test.appendValues(TestLog.NOW, letter.repeat(400_000));
+        test.appendValues(PartitionLogFixture.NOW, letter.repeat(400_000));
       }
       AtomicInteger chunksConverted = new AtomicInteger();
       for (int i = 0; i < 50; i++) {
@@ -63,21 +64,22 @@ class DownConversionMemoryTest {
       assertEquals(first, send(pending.get(49)));
       assertEquals(chunksOfFirst + 1, chunksConverted.get());
     } finally {
-      pending.forEach(DownConvertedSlice::release);
+      pending.forEach(DownConvertedLogSlice::release);
     }
   }
 
-  private void begin(TestLog test, int maxBytes, Executor executor) {
-    LogSlice slice = test.log.view().read(0, maxBytes, FetchIsolation.LOG_END, true).slice();
+  private void begin(PartitionLogFixture test, int maxBytes, Executor executor) {
+    LogSegmentSlice slice = test.log.view().read(0, maxBytes, FetchIsolation.LOG_END, true).slice();
     assertNotNull(slice);
-    DownConvertedSlice.Params params =
-        new DownConvertedSlice.Params(1, 0, maxBytes, true, 64 << 20);
-    DownConvertedSlice converted = DownConvertedSlice.start(slice, params, executor).records();
+    DownConvertedLogSlice.Params params =
+        new DownConvertedLogSlice.Params(1, 0, maxBytes, true, 64 << 20);
+    DownConvertedLogSlice converted =
+        DownConvertedLogSlice.start(slice, params, executor).records();
     assertNotNull(converted);
     pending.add(converted);
   }
 
-  private static ByteBuf send(DownConvertedSlice converted) {
+  private static ByteBuf send(DownConvertedLogSlice converted) {
     ByteBuf sent = Unpooled.buffer();
     while (sent.readableBytes() < converted.sizeInBytes()) {
       converted.next(

@@ -22,11 +22,12 @@ class LogConfigBehaviorTest {
 
   @Test
   void preallocatedSegmentIsTrimmedWhenClosed() throws Exception {
-    try (TestLog test =
-        TestLog.create(root, "preallocate", "true", "segment.bytes", "20000", "segment.ms", "9")) {
-      test.appendValues(TestLog.NOW, "a");
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(
+            root, "preallocate", "true", "segment.bytes", "20000", "segment.ms", "9")) {
+      test.appendValues(PartitionLogFixture.NOW, "a");
       assertEquals(20_000, size(test, 0));
-      test.appendValues(TestLog.NOW + 10, "b");
+      test.appendValues(PartitionLogFixture.NOW + 10, "b");
       assertEquals(20_000, size(test, 1));
       long used = size(test, 0);
       assertTrue(used > 0 && used < 200, () -> used + " bytes for a segment with one record");
@@ -35,16 +36,17 @@ class LogConfigBehaviorTest {
     }
   }
 
-  private static long size(TestLog test, long baseOffset) throws Exception {
+  private static long size(PartitionLogFixture test, long baseOffset) throws Exception {
     return Files.size(test.directory.resolve("%020d.log".formatted(baseOffset)));
   }
 
   @Test
   void fullIndexRollsSegment() throws Exception {
-    try (TestLog test =
-        TestLog.create(root, "segment.index.bytes", "50", "index.interval.bytes", "0")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(
+            root, "segment.index.bytes", "50", "index.interval.bytes", "0")) {
       for (int i = 0; i < 40; i++) {
-        test.appendValues(TestLog.NOW + i, "v" + i);
+        test.appendValues(PartitionLogFixture.NOW + i, "v" + i);
       }
       assertTrue(test.log.view().segmentCount() >= 10);
       for (String file : test.files()) {
@@ -59,7 +61,8 @@ class LogConfigBehaviorTest {
 
   @Test
   void segmentJitterSpreadsRollTimes() {
-    TopicConfig config = TestLog.config("segment.ms", "10000", "segment.jitter.ms", "4000");
+    TopicConfig config =
+        PartitionLogFixture.config("segment.ms", "10000", "segment.jitter.ms", "4000");
     long[] ages =
         IntStream.range(0, 100)
             .mapToLong(i -> new SegmentRollAge(new TopicPartition("topic", i), config).maxAgeMs())
@@ -70,11 +73,11 @@ class LogConfigBehaviorTest {
 
   @Test
   void flushesAfterFlushMs() throws Exception {
-    try (TestLog test = TestLog.create(root, "flush.ms", "1000")) {
-      test.appendValues(TestLog.NOW, "a");
-      test.log.flushIfDue(TestLog.NOW + 999);
+    try (PartitionLogFixture test = PartitionLogFixture.create(root, "flush.ms", "1000")) {
+      test.appendValues(PartitionLogFixture.NOW, "a");
+      test.log.flushIfDue(PartitionLogFixture.NOW + 999);
       assertEquals(0, test.log.recoveryPoint());
-      test.log.flushIfDue(TestLog.NOW + 1_000);
+      test.log.flushIfDue(PartitionLogFixture.NOW + 1_000);
       assertEquals(1, test.log.recoveryPoint());
     }
   }

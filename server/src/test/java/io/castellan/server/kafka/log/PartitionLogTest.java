@@ -35,22 +35,25 @@ class PartitionLogTest {
 
   @Test
   void appendAssignsOffsetsLeaderEpochAndTimestamp() throws Exception {
-    try (TestLog test = TestLog.create(root, "message.timestamp.type", "LogAppendTime")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(root, "message.timestamp.type", "LogAppendTime")) {
       test.log.becomeLeader(7);
-      ByteBuf batch = TestLog.batch(5, "a", "b", "c").retain();
-      AppendResult first = test.append(batch, 7);
+      ByteBuf batch = PartitionLogFixture.batch(5, "a", "b", "c").retain();
+      LogAppendResult first = test.append(batch, 7);
       assertEquals(0, first.firstOffset());
       assertEquals(2, first.lastOffset());
-      assertEquals(TestLog.NOW, first.logAppendTimeMs());
-      AppendResult second = test.append(TestLog.batch(5, "d"), 7);
+      assertEquals(PartitionLogFixture.NOW, first.logAppendTimeMs());
+      LogAppendResult second = test.append(PartitionLogFixture.batch(5, "d"), 7);
       assertEquals(3, second.firstOffset());
-      LogSlice slice = test.log.view().read(0, 1000, FetchIsolation.HIGH_WATERMARK, true).slice();
+      LogSegmentSlice slice =
+          test.log.view().read(0, 1000, FetchIsolation.HIGH_WATERMARK, true).slice();
       assertNotNull(slice);
-      Records records = new Records().wrap(Unpooled.wrappedBuffer(TestLog.bytes(slice)));
+      Records records =
+          new Records().wrap(Unpooled.wrappedBuffer(PartitionLogFixture.bytes(slice)));
       assertTrue(records.next());
       records.ensureValid();
       assertEquals(7, records.batch().partitionLeaderEpoch());
-      assertEquals(TestLog.NOW, records.maxTimestamp());
+      assertEquals(PartitionLogFixture.NOW, records.maxTimestamp());
       assertEquals(List.of("0:a", "1:b", "2:c", "3:d"), test.readAll());
       batch.release();
     }
@@ -58,10 +61,10 @@ class PartitionLogTest {
 
   @Test
   void maxTimestampLookupIncludesDeletedRecordsWhileSegmentExists() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(3000, "a");
       test.appendValues(1000, "b");
-      test.log.advanceLogStartOffset(1, TestLog.NOW);
+      test.log.advanceLogStartOffset(1, PartitionLogFixture.NOW);
       assertEquals(new TimestampAndOffset(3000, 0, 0), test.log.view().offsetOfMaxTimestamp());
       test.appendValues(3000, "c");
       assertEquals(new TimestampAndOffset(3000, 2, 0), test.log.view().offsetOfMaxTimestamp());
@@ -72,8 +75,8 @@ class PartitionLogTest {
   void readsBackAppendedRecordsAcrossSegmentsAndRestarts() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
-    try (TestLog test =
-        TestLog.create(root, "segment.bytes", "8000", "index.interval.bytes", "300")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(root, "segment.bytes", "8000", "index.interval.bytes", "300")) {
       List<String> expected = new ArrayList<>();
       Compression[] codecs = Compression.values();
       for (int i = 0; i < 400; i++) {
@@ -82,9 +85,10 @@ class PartitionLogTest {
           values[v] = "v" + random.nextInt(1000) + "x".repeat(random.nextInt(200));
           expected.add(expected.size() + ":" + values[v]);
         }
-        AppendResult result =
+        LogAppendResult result =
             test.append(
-                TestLog.batch(codecs[random.nextInt(codecs.length)], TestLog.NOW + i, values));
+                PartitionLogFixture.batch(
+                    codecs[random.nextInt(codecs.length)], PartitionLogFixture.NOW + i, values));
         assertEquals(ErrorCode.NONE, result.error(), "seed " + seed);
       }
       assertTrue(test.log.view().segmentCount() > 5);
@@ -108,10 +112,10 @@ class PartitionLogTest {
 
   @Test
   void readsStopAtHighWatermark() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(1, "a", "b");
-      ByteBuf unreplicated = TestLog.batch(1, "c");
-      test.log.append(unreplicated, 0, TestLog.NOW, AppendOrigin.CLIENT);
+      ByteBuf unreplicated = PartitionLogFixture.batch(1, "c");
+      test.log.append(unreplicated, 0, PartitionLogFixture.NOW, AppendOrigin.CLIENT);
       unreplicated.release();
       assertEquals(List.of("0:a", "1:b"), test.read(0, FetchIsolation.HIGH_WATERMARK));
       assertEquals(List.of("0:a", "1:b", "2:c"), test.read(0, FetchIsolation.LOG_END));
@@ -127,14 +131,16 @@ class PartitionLogTest {
 
   @Test
   void returnsOversizedFirstBatchOnlyWithMinOneBatch() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(1, "x".repeat(500));
       test.appendValues(1, "y".repeat(700));
       test.appendValues(1, "z");
       for (long offset = 0; offset < 3; offset++) {
-        LogSlice whole = test.log.view().read(offset, 10, FetchIsolation.LOG_END, true).slice();
+        LogSegmentSlice whole =
+            test.log.view().read(offset, 10, FetchIsolation.LOG_END, true).slice();
         assertNotNull(whole);
-        Records records = new Records().wrap(Unpooled.wrappedBuffer(TestLog.bytes(whole)));
+        Records records =
+            new Records().wrap(Unpooled.wrappedBuffer(PartitionLogFixture.bytes(whole)));
         assertTrue(records.next());
         assertEquals(offset, records.baseOffset());
         assertFalse(records.next());
@@ -147,7 +153,7 @@ class PartitionLogTest {
 
   @Test
   void recentAppendsCountAsCachedAfterRoll() throws Exception {
-    try (TestLog test = TestLog.create(root, "segment.bytes", "16000000")) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "16000000")) {
       String large = "x".repeat(900_000);
       for (int i = 0; i < 4; i++) {
         test.appendValues(1, large);
@@ -155,14 +161,14 @@ class PartitionLogTest {
       for (int round = 0; round < 2; round++) {
         assertFalse(isLikelyCached(test, 0), "round " + round);
         assertTrue(isLikelyCached(test, 3), "round " + round);
-        test.log.roll(TestLog.NOW);
+        test.log.roll(PartitionLogFixture.NOW);
       }
     }
   }
 
   @Test
   void nonBlockingReadReturnsOnlyRecentAppends() throws Exception {
-    try (TestLog test = TestLog.create(root, "segment.bytes", "2000000")) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "2000000")) {
       test.appendValues(1, "before");
       test.restart();
       assertFalse(readsWithoutBlocking(test, 0));
@@ -178,30 +184,31 @@ class PartitionLogTest {
 
   @Test
   void viewDetectsLaterTruncation() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(1, "kept");
       LogView before = test.log.view();
       test.appendValues(1, "cut");
       assertFalse(before.isTruncatedSince());
-      test.log.truncateTo(1, TestLog.NOW);
+      test.log.truncateTo(1, PartitionLogFixture.NOW);
       assertTrue(before.isTruncatedSince());
     }
   }
 
-  private static boolean readsWithoutBlocking(TestLog test, long offset) {
+  private static boolean readsWithoutBlocking(PartitionLogFixture test, long offset) {
     LogReadResult read = test.log.view().read(offset, 1, FetchIsolation.LOG_END, true, false);
     if (read == null) {
       return false;
     }
-    LogSlice slice = read.slice();
+    LogSegmentSlice slice = read.slice();
     assertNotNull(slice);
     assertEquals(offset, slice.batches(Long.MAX_VALUE).get(0).lastOffset());
     slice.release();
     return true;
   }
 
-  private static boolean isLikelyCached(TestLog test, long offset) {
-    LogSlice slice = test.log.view().read(offset, 1000, FetchIsolation.LOG_END, true).slice();
+  private static boolean isLikelyCached(PartitionLogFixture test, long offset) {
+    LogSegmentSlice slice =
+        test.log.view().read(offset, 1000, FetchIsolation.LOG_END, true).slice();
     assertNotNull(slice);
     boolean cached = slice.isLikelyCached();
     slice.release();
@@ -210,12 +217,13 @@ class PartitionLogTest {
 
   @Test
   void recompressesWithTopicCodec() throws Exception {
-    try (TestLog test = TestLog.create(root, "compression.type", "zstd")) {
-      test.append(TestLog.batch(Compression.GZIP, 1, "a", "b"));
-      test.append(TestLog.batch(Compression.NONE, 1, "c"));
-      LogSlice slice = test.log.view().read(0, 1000, FetchIsolation.LOG_END, true).slice();
+    try (PartitionLogFixture test = PartitionLogFixture.create(root, "compression.type", "zstd")) {
+      test.append(PartitionLogFixture.batch(Compression.GZIP, 1, "a", "b"));
+      test.append(PartitionLogFixture.batch(Compression.NONE, 1, "c"));
+      LogSegmentSlice slice = test.log.view().read(0, 1000, FetchIsolation.LOG_END, true).slice();
       assertNotNull(slice);
-      Records records = new Records().wrap(Unpooled.wrappedBuffer(TestLog.bytes(slice)));
+      Records records =
+          new Records().wrap(Unpooled.wrappedBuffer(PartitionLogFixture.bytes(slice)));
       while (records.next()) {
         assertEquals(Compression.ZSTD, records.batch().compression());
       }
@@ -225,8 +233,8 @@ class PartitionLogTest {
 
   @Test
   void findsOffsetsByTimestamp() throws Exception {
-    try (TestLog test =
-        TestLog.create(root, "segment.bytes", "3000", "index.interval.bytes", "100")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(root, "segment.bytes", "3000", "index.interval.bytes", "100")) {
       for (int i = 0; i < 200; i++) {
         test.appendValues(1000 + 10L * i, "a" + i, "b" + i);
       }
@@ -249,29 +257,33 @@ class PartitionLogTest {
 
   @Test
   void rejectsInvalidBatchesWithoutAppending() throws Exception {
-    try (TestLog test =
-        TestLog.create(root, "max.message.bytes", "2000", "cleanup.policy", "compact")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(
+            root, "max.message.bytes", "2000", "cleanup.policy", "compact")) {
       test.appendValues(1, "good");
-      assertRejected(ErrorCode.CORRUPT_MESSAGE, test, flip(TestLog.batch(1, "v"), 70));
-      assertRejected(ErrorCode.MESSAGE_TOO_LARGE, test, TestLog.batch(1, "x".repeat(2000)));
-      ByteBuf offset = TestLog.batch(1, "v");
+      assertRejected(ErrorCode.CORRUPT_MESSAGE, test, flip(PartitionLogFixture.batch(1, "v"), 70));
+      assertRejected(
+          ErrorCode.MESSAGE_TOO_LARGE, test, PartitionLogFixture.batch(1, "x".repeat(2000)));
+      ByteBuf offset = PartitionLogFixture.batch(1, "v");
       new RecordBatch().wrap(offset, 0).setBaseOffset(5);
       assertRejected(ErrorCode.INVALID_RECORD, test, offset);
-      ByteBuf two = TestLog.batch(1, "v");
-      ByteBuf second = TestLog.batch(1, "w");
+      ByteBuf two = PartitionLogFixture.batch(1, "v");
+      ByteBuf second = PartitionLogFixture.batch(1, "w");
       two.writeBytes(second);
       second.release();
       assertRejected(ErrorCode.INVALID_RECORD, test, two);
       assertRejected(ErrorCode.INVALID_RECORD, test, Unpooled.directBuffer());
       assertRejected(
-          ErrorCode.INVALID_RECORD, test, TestLog.producerBatch(1, 0, 0, false, "no key"));
+          ErrorCode.INVALID_RECORD,
+          test,
+          PartitionLogFixture.producerBatch(1, 0, 0, false, "no key"));
       ByteBuf control = Unpooled.directBuffer();
       new RecordBatchBuilder(control)
           .producer(1, (short) 0, -1, true)
           .marker(1, new ControlRecord(ControlRecord.Type.COMMIT, 0))
           .finish();
       assertRejected(ErrorCode.INVALID_RECORD, test, control);
-      ByteBuf count = TestLog.batch(1, "v", "w");
+      ByteBuf count = PartitionLogFixture.batch(1, "v", "w");
       count.setInt(57, 3);
       count.setInt(17, new RecordBatch().wrap(count, 0).computeCrc());
       assertRejected(ErrorCode.INVALID_RECORD, test, count);
@@ -282,14 +294,15 @@ class PartitionLogTest {
 
   @Test
   void reportsIndexesOfInvalidRecords() throws Exception {
-    try (TestLog test = TestLog.create(root, "message.timestamp.after.max.ms", "1000")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(root, "message.timestamp.after.max.ms", "1000")) {
       ByteBuf buf = Unpooled.directBuffer();
       new RecordBatchBuilder(buf)
-          .append(TestLog.NOW, null, new byte[1])
-          .append(TestLog.NOW + 5000, null, new byte[1])
+          .append(PartitionLogFixture.NOW, null, new byte[1])
+          .append(PartitionLogFixture.NOW + 5000, null, new byte[1])
           .append(-1, null, new byte[1])
           .finish();
-      AppendResult result = test.append(buf);
+      LogAppendResult result = test.append(buf);
       assertEquals(ErrorCode.INVALID_TIMESTAMP, result.error());
       assertEquals(1, result.recordErrors().size());
       assertEquals(1, result.recordErrors().get(0).batchIndex());
@@ -300,37 +313,38 @@ class PartitionLogTest {
     return buf.setByte(index, buf.getByte(index) ^ 1);
   }
 
-  private static void assertRejected(ErrorCode error, TestLog test, ByteBuf records) {
-    AppendResult result = test.append(records);
+  private static void assertRejected(ErrorCode error, PartitionLogFixture test, ByteBuf records) {
+    LogAppendResult result = test.append(records);
     assertEquals(error, result.error(), () -> String.valueOf(result.message()));
     assertEquals(-1, result.firstOffset());
   }
 
   @Test
   void rollsAndDeletesSegmentsByTime() throws Exception {
-    try (TestLog test =
-        TestLog.create(
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(
             root, "segment.ms", "1000", "retention.ms", "5000", "retention.bytes", "-1")) {
       for (int i = 0; i < 10; i++) {
-        test.appendValues(TestLog.NOW + 2000L * i, "v" + i);
+        test.appendValues(PartitionLogFixture.NOW + 2000L * i, "v" + i);
       }
       assertEquals(10, test.log.view().segmentCount());
-      LogSlice retainedSlice = test.log.view().read(0, 1000, FetchIsolation.LOG_END, true).slice();
+      LogSegmentSlice retainedSlice =
+          test.log.view().read(0, 1000, FetchIsolation.LOG_END, true).slice();
       assertNotNull(retainedSlice);
-      assertEquals(7, test.log.applyRetention(TestLog.NOW + 18_001));
+      assertEquals(7, test.log.applyRetention(PartitionLogFixture.NOW + 18_001));
       assertEquals(7, test.log.logStartOffset());
       assertEquals(List.of("7:v7", "8:v8", "9:v9"), test.readAll());
       assertTrue(test.files().contains("00000000000000000000.log.deleted"));
-      test.deletions.deleteDue(TestLog.NOW + 18_000 + 60_002);
+      test.deletions.deleteDue(PartitionLogFixture.NOW + 18_000 + 60_002);
       assertFalse(test.files().contains("00000000000000000000.log.deleted"));
       // The file is deleted, but the slice that retains it can still read it.
-      assertTrue(TestLog.bytes(retainedSlice).length > 0);
+      assertTrue(PartitionLogFixture.bytes(retainedSlice).length > 0);
       assertEquals(
           ErrorCode.OFFSET_OUT_OF_RANGE,
           test.log.view().read(6, 1000, FetchIsolation.LOG_END, true).error());
-      assertEquals(3, test.log.applyRetention(TestLog.NOW + 1_000_000));
+      assertEquals(3, test.log.applyRetention(PartitionLogFixture.NOW + 1_000_000));
       assertEquals(10, test.log.logStartOffset());
-      assertEquals(10, test.appendValues(TestLog.NOW, "later"));
+      assertEquals(10, test.appendValues(PartitionLogFixture.NOW, "later"));
       test.restart();
       assertEquals(List.of("10:later"), test.readAll());
     }
@@ -338,30 +352,31 @@ class PartitionLogTest {
 
   @Test
   void staleViewHandlesDeletedSegments() throws Exception {
-    try (TestLog test =
-        TestLog.create(
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(
             root, "segment.bytes", "1000", "index.interval.bytes", "50", "retention.ms", "1")) {
       for (int i = 0; i < 60; i++) {
         test.appendValues(1, "v" + i);
       }
       test.restart();
       LogView old = test.log.view();
-      assertTrue(test.log.applyRetention(TestLog.NOW) > 2);
+      assertTrue(test.log.applyRetention(PartitionLogFixture.NOW) > 2);
       // The segment was renamed for deletion. An open file stays readable, and a closed one must
       // not be recreated under its old name.
       LogReadResult renamed = old.read(5, 100, FetchIsolation.LOG_END, true);
-      LogSlice slice = renamed.slice();
+      LogSegmentSlice slice = renamed.slice();
       if (slice == null) {
         assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, renamed.error());
       } else {
-        assertTrue(TestLog.bytes(slice).length > 0);
+        assertTrue(PartitionLogFixture.bytes(slice).length > 0);
       }
       test.deletions.deleteDue(Long.MAX_VALUE);
       assertEquals(
           ErrorCode.OFFSET_OUT_OF_RANGE, old.read(6, 100, FetchIsolation.LOG_END, true).error());
       assertNull(old.offsetForTimestamp(1));
       assertFalse(
-          old.segmentOffsetsBefore(TestLog.NOW * 2, 100, FetchIsolation.LOG_END, TestLog.NOW)
+          old.segmentOffsetsBefore(
+                  PartitionLogFixture.NOW * 2, 100, FetchIsolation.LOG_END, PartitionLogFixture.NOW)
               .isEmpty());
       for (String name : test.files()) {
         assertFalse(name.startsWith("00000000000000000000."), name);
@@ -371,7 +386,7 @@ class PartitionLogTest {
 
   @Test
   void listsSegmentOffsetsByModificationTime() throws Exception {
-    try (TestLog test = TestLog.create(root, "segment.bytes", "1000")) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "1000")) {
       for (int i = 0; i < 3; i++) {
         test.appendValues(1, "x".repeat(700));
         test.appendValues(1, "y");
@@ -396,11 +411,11 @@ class PartitionLogTest {
 
   @Test
   void capsListedSegmentOffsetsAtHighWatermark() throws Exception {
-    try (TestLog test = TestLog.create(root, "segment.bytes", "1000")) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "1000")) {
       test.appendValues(1, "a");
-      test.append(TestLog.batch(1, "b"));
-      ByteBuf later = TestLog.batch(1, "x".repeat(900));
-      test.log.append(later, 0, TestLog.NOW, AppendOrigin.CLIENT);
+      test.append(PartitionLogFixture.batch(1, "b"));
+      ByteBuf later = PartitionLogFixture.batch(1, "x".repeat(900));
+      test.log.append(later, 0, PartitionLogFixture.NOW, AppendOrigin.CLIENT);
       later.release();
       assertEquals(
           List.of(3L, 2L, 0L), segmentOffsets(test.log.view(), -1, 10, FetchIsolation.LOG_END));
@@ -412,11 +427,12 @@ class PartitionLogTest {
 
   @Test
   void sizeRetentionKeepsAtLeastRetentionBytes() throws Exception {
-    try (TestLog test = TestLog.create(root, "segment.bytes", "1000", "retention.bytes", "3000")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(root, "segment.bytes", "1000", "retention.bytes", "3000")) {
       for (int i = 0; i < 40; i++) {
-        test.appendValues(TestLog.NOW, "x".repeat(100));
+        test.appendValues(PartitionLogFixture.NOW, "x".repeat(100));
       }
-      assertTrue(test.log.applyRetention(TestLog.NOW) > 0);
+      assertTrue(test.log.applyRetention(PartitionLogFixture.NOW) > 0);
       assertTrue(test.log.view().sizeInBytes() >= 3000);
       assertTrue(test.log.view().sizeInBytes() < 4000);
     }
@@ -424,8 +440,8 @@ class PartitionLogTest {
 
   @Test
   void compactedLogIgnoresTimeAndSizeRetention() throws Exception {
-    try (TestLog test =
-        TestLog.create(
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(
             root,
             "segment.bytes",
             "1000",
@@ -438,9 +454,11 @@ class PartitionLogTest {
       for (int i = 0; i < 40; i++) {
         test.appendValues(1, "x".repeat(100));
       }
-      assertEquals(0, test.log.applyRetention(TestLog.NOW));
-      assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, test.log.advanceLogStartOffset(41, TestLog.NOW));
-      assertEquals(ErrorCode.NONE, test.log.advanceLogStartOffset(20, TestLog.NOW));
+      assertEquals(0, test.log.applyRetention(PartitionLogFixture.NOW));
+      assertEquals(
+          ErrorCode.OFFSET_OUT_OF_RANGE,
+          test.log.advanceLogStartOffset(41, PartitionLogFixture.NOW));
+      assertEquals(ErrorCode.NONE, test.log.advanceLogStartOffset(20, PartitionLogFixture.NOW));
       assertEquals(20, test.log.logStartOffset());
       assertEquals(20, test.readAll().size());
     }
@@ -448,37 +466,40 @@ class PartitionLogTest {
 
   @Test
   void retentionDeletesOnlyBelowHighWatermark() throws Exception {
-    try (TestLog test = TestLog.create(root, "segment.bytes", "1000", "retention.ms", "1")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(root, "segment.bytes", "1000", "retention.ms", "1")) {
       for (int i = 0; i < 40; i++) {
-        ByteBuf batch = TestLog.batch(1, "x".repeat(100));
-        test.log.append(batch, 0, TestLog.NOW, AppendOrigin.CLIENT);
+        ByteBuf batch = PartitionLogFixture.batch(1, "x".repeat(100));
+        test.log.append(batch, 0, PartitionLogFixture.NOW, AppendOrigin.CLIENT);
         batch.release();
       }
-      assertEquals(0, test.log.applyRetention(TestLog.NOW));
+      assertEquals(0, test.log.applyRetention(PartitionLogFixture.NOW));
       test.log.updateHighWatermark(15);
-      assertTrue(test.log.applyRetention(TestLog.NOW) > 0);
+      assertTrue(test.log.applyRetention(PartitionLogFixture.NOW) > 0);
       assertTrue(test.log.logStartOffset() <= 15);
     }
   }
 
   @Test
   void followerKeepsOffsetsAndEpochsAndIgnoresPartialBatch() throws Exception {
-    try (TestLog leader = TestLog.create(root.resolve("a"), "segment.bytes", "700");
-        TestLog follower = TestLog.create(root.resolve("b"), "segment.bytes", "500")) {
+    try (PartitionLogFixture leader =
+            PartitionLogFixture.create(root.resolve("a"), "segment.bytes", "700");
+        PartitionLogFixture follower =
+            PartitionLogFixture.create(root.resolve("b"), "segment.bytes", "500")) {
       for (int i = 0; i < 20; i++) {
-        leader.append(TestLog.batch(1, "v" + i + "x".repeat(50)), i / 5);
+        leader.append(PartitionLogFixture.batch(1, "v" + i + "x".repeat(50)), i / 5);
       }
       while (follower.log.logEndOffset() < 20) {
-        LogSlice slice =
+        LogSegmentSlice slice =
             leader
                 .log
                 .view()
                 .read(follower.log.logEndOffset(), 600, FetchIsolation.LOG_END, true)
                 .slice();
         assertNotNull(slice);
-        ByteBuf fetched = Unpooled.wrappedBuffer(TestLog.bytes(slice));
-        AppendResult result =
-            follower.log.append(fetched, -1, TestLog.NOW, AppendOrigin.REPLICATION);
+        ByteBuf fetched = Unpooled.wrappedBuffer(PartitionLogFixture.bytes(slice));
+        LogAppendResult result =
+            follower.log.append(fetched, -1, PartitionLogFixture.NOW, AppendOrigin.REPLICATION);
         assertEquals(ErrorCode.NONE, result.error(), () -> String.valueOf(result.message()));
       }
       assertEquals(leader.readAll(), follower.readAll());
@@ -491,23 +512,25 @@ class PartitionLogTest {
 
   @Test
   void emptyFollowerAcceptsBatchSpanningLeaderLogStartOffset() throws Exception {
-    try (TestLog leader = TestLog.create(root.resolve("a"));
-        TestLog follower = TestLog.create(root.resolve("b"))) {
-      leader.appendValues(TestLog.NOW, "a", "b", "c");
-      leader.appendValues(TestLog.NOW, "d", "e", "f");
-      assertEquals(ErrorCode.NONE, leader.log.advanceLogStartOffset(4, TestLog.NOW));
-      follower.log.truncateFullyAndStartAt(4, TestLog.NOW);
-      LogSlice slice = leader.log.view().read(4, 1000, FetchIsolation.LOG_END, true).slice();
+    try (PartitionLogFixture leader = PartitionLogFixture.create(root.resolve("a"));
+        PartitionLogFixture follower = PartitionLogFixture.create(root.resolve("b"))) {
+      leader.appendValues(PartitionLogFixture.NOW, "a", "b", "c");
+      leader.appendValues(PartitionLogFixture.NOW, "d", "e", "f");
+      assertEquals(ErrorCode.NONE, leader.log.advanceLogStartOffset(4, PartitionLogFixture.NOW));
+      follower.log.truncateFullyAndStartAt(4, PartitionLogFixture.NOW);
+      LogSegmentSlice slice = leader.log.view().read(4, 1000, FetchIsolation.LOG_END, true).slice();
       assertNotNull(slice);
-      ByteBuf fetched = Unpooled.wrappedBuffer(TestLog.bytes(slice));
-      AppendResult result = follower.log.append(fetched, -1, TestLog.NOW, AppendOrigin.REPLICATION);
+      ByteBuf fetched = Unpooled.wrappedBuffer(PartitionLogFixture.bytes(slice));
+      LogAppendResult result =
+          follower.log.append(fetched, -1, PartitionLogFixture.NOW, AppendOrigin.REPLICATION);
       assertEquals(ErrorCode.NONE, result.error(), () -> String.valueOf(result.message()));
       follower.log.updateHighWatermark(6);
-      assertEquals(ErrorCode.NONE, follower.log.advanceLogStartOffset(4, TestLog.NOW));
+      assertEquals(ErrorCode.NONE, follower.log.advanceLogStartOffset(4, PartitionLogFixture.NOW));
       follower.restart();
       assertEquals(List.of("4:e", "5:f"), follower.readAll());
 
-      AppendResult again = follower.log.append(fetched, -1, TestLog.NOW, AppendOrigin.REPLICATION);
+      LogAppendResult again =
+          follower.log.append(fetched, -1, PartitionLogFixture.NOW, AppendOrigin.REPLICATION);
       assertEquals(
           ErrorCode.CORRUPT_MESSAGE,
           again.error(),
@@ -517,8 +540,8 @@ class PartitionLogTest {
 
   @Test
   void newLeaderDetectsHighWatermarkBehindEpochStart() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
-      test.append(TestLog.batch(TestLog.NOW, "a", "b"), 1);
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
+      test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "a", "b"), 1);
       test.log.updateHighWatermark(1); // a follower's high watermark lags the leader's
       test.log.becomeLeader(2);
       assertTrue(test.log.view().isHighWatermarkBehindEpochStart());
@@ -529,33 +552,33 @@ class PartitionLogTest {
 
   @Test
   void truncationInsideBatchRemovesWholeBatch() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
-      test.appendValues(TestLog.NOW, "a");
-      test.appendValues(TestLog.NOW, "b", "c", "d");
-      test.log.truncateTo(3, TestLog.NOW);
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
+      test.appendValues(PartitionLogFixture.NOW, "a");
+      test.appendValues(PartitionLogFixture.NOW, "b", "c", "d");
+      test.log.truncateTo(3, PartitionLogFixture.NOW);
       assertEquals(1, test.log.logEndOffset());
     }
   }
 
   @Test
   void appendsContinueAfterTruncation() throws Exception {
-    try (TestLog test =
-        TestLog.create(root, "segment.bytes", "500", "index.interval.bytes", "50")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(root, "segment.bytes", "500", "index.interval.bytes", "50")) {
       for (int i = 0; i < 40; i++) {
-        test.append(TestLog.batch(TestLog.NOW + i, "v" + i), i / 10);
+        test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW + i, "v" + i), i / 10);
       }
       for (long truncationOffset : new long[] {37, 20, 19, 3}) {
-        test.log.truncateTo(truncationOffset, TestLog.NOW);
+        test.log.truncateTo(truncationOffset, PartitionLogFixture.NOW);
         assertEquals(truncationOffset, test.log.logEndOffset());
         assertEquals(truncationOffset, test.readAll().size());
         assertEquals((int) ((truncationOffset - 1) / 10), test.log.view().latestLeaderEpoch());
-        assertNull(test.log.view().offsetForTimestamp(TestLog.NOW + truncationOffset));
+        assertNull(test.log.view().offsetForTimestamp(PartitionLogFixture.NOW + truncationOffset));
       }
-      assertEquals(3, test.appendValues(TestLog.NOW, "again"));
+      assertEquals(3, test.appendValues(PartitionLogFixture.NOW, "again"));
       test.crash();
       assertEquals(List.of("0:v0", "1:v1", "2:v2", "3:again"), test.readAll());
-      test.log.truncateFullyAndStartAt(1000, TestLog.NOW);
-      assertEquals(1000, test.appendValues(TestLog.NOW, "far"));
+      test.log.truncateFullyAndStartAt(1000, PartitionLogFixture.NOW);
+      assertEquals(1000, test.appendValues(PartitionLogFixture.NOW, "far"));
       test.restart();
       assertEquals(List.of("1000:far"), test.readAll());
     }
@@ -563,10 +586,10 @@ class PartitionLogTest {
 
   @Test
   void indexFilesAreTrimmedAndCompleteAfterClose() throws Exception {
-    try (TestLog test =
-        TestLog.create(root, "segment.bytes", "2000", "index.interval.bytes", "100")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(root, "segment.bytes", "2000", "index.interval.bytes", "100")) {
       for (int i = 0; i < 60; i++) {
-        test.appendValues(TestLog.NOW + i, "v" + i);
+        test.appendValues(PartitionLogFixture.NOW + i, "v" + i);
       }
       test.restart();
       assertTrue(Files.size(test.directory.resolve("00000000000000000000.index")) % 8 == 0);
@@ -576,7 +599,7 @@ class PartitionLogTest {
     }
   }
 
-  private static String list(TestLog test) {
+  private static String list(PartitionLogFixture test) {
     try {
       return test.files().toString();
     } catch (IOException e) {

@@ -41,12 +41,13 @@ class RecordBatchFuzzTest implements FuzzTarget {
   private static final Compression[] CODECS = Compression.values();
   private static final List<TopicConfig> CONFIGS =
       List.of(
-          TestLog.config(),
-          TestLog.config("compression.type", "uncompressed"),
-          TestLog.config("compression.type", "snappy"),
-          TestLog.config("message.timestamp.type", "LogAppendTime"),
-          TestLog.config("cleanup.policy", "compact", "message.timestamp.before.max.ms", "1000"),
-          TestLog.config("compression.type", "lz4", "max.message.bytes", "200"));
+          PartitionLogFixture.config(),
+          PartitionLogFixture.config("compression.type", "uncompressed"),
+          PartitionLogFixture.config("compression.type", "snappy"),
+          PartitionLogFixture.config("message.timestamp.type", "LogAppendTime"),
+          PartitionLogFixture.config(
+              "cleanup.policy", "compact", "message.timestamp.before.max.ms", "1000"),
+          PartitionLogFixture.config("compression.type", "lz4", "max.message.bytes", "200"));
 
   private record Entry(@Nullable ByteBuffer key, @Nullable ByteBuffer value) {}
 
@@ -68,8 +69,8 @@ class RecordBatchFuzzTest implements FuzzTarget {
     new RecordBatchBuilder(batch)
         .compression(codec)
         .producer(7, (short) 0, 0, false)
-        .append(TestLog.NOW, key, "value value value value".getBytes(UTF_8))
-        .append(TestLog.NOW + 1, key, null, List.of(new RecordHeader("header", key)))
+        .append(PartitionLogFixture.NOW, key, "value value value value".getBytes(UTF_8))
+        .append(PartitionLogFixture.NOW + 1, key, null, List.of(new RecordHeader("header", key)))
         .finish();
     return batch;
   }
@@ -99,7 +100,7 @@ class RecordBatchFuzzTest implements FuzzTarget {
     ByteBuf sent = Unpooled.wrappedBuffer(input);
     TopicConfig config = CONFIGS.get(sent.readUnsignedByte() % CONFIGS.size());
     Compression codec = CODECS[sent.readUnsignedByte() % CODECS.length];
-    BatchCrcFixer.fixCrcs(sent, true);
+    FuzzedBatchCrcFixer.fixCrcs(sent, true);
     if (codec != Compression.NONE && sent.readableBytes() >= RecordBatch.HEADER_SIZE) {
       sent = compress(sent, codec);
     }
@@ -107,15 +108,15 @@ class RecordBatchFuzzTest implements FuzzTarget {
     List<Entry> entries = read(sent);
 
     ByteBuf stored = Unpooled.buffer();
-    AppendResult result =
-        new LeaderAppender(
+    LogAppendResult result =
+        new LeaderLogAppender(
                 new ProducerStateManager("topic-0"),
                 new TxnVerificationState(),
                 (batches, nextOffset, largest, nowMs) -> stored.writeBytes(batches))
             .appendAsLeader(
                 sent,
-                new LeaderAppender.Context(
-                    config, AppendOrigin.CLIENT, null, 0, 0, 0, TestLog.NOW));
+                new LeaderLogAppender.Context(
+                    config, AppendOrigin.CLIENT, null, 0, 0, 0, PartitionLogFixture.NOW));
     assertEquals(1, sent.refCnt());
     if (result.error() != ErrorCode.NONE) {
       assertEquals(0, stored.readableBytes());
@@ -151,7 +152,7 @@ class RecordBatchFuzzTest implements FuzzTarget {
       out.setInt(bodyIndex - Integer.BYTES, out.writerIndex() - bodyIndex);
     }
     out.setInt(Long.BYTES, out.writerIndex() - RecordBatch.LOG_OVERHEAD);
-    BatchCrcFixer.fixCrcs(out, false);
+    FuzzedBatchCrcFixer.fixCrcs(out, false);
     return out;
   }
 

@@ -21,13 +21,13 @@ class RetentionLoggingTest {
   @ParameterizedTest
   @CsvSource({"retention.ms, 1000", "retention.bytes, 72"})
   void retentionLogsPartitionReasonAndOffsets(String key, String value) throws Exception {
-    try (TestLog test = TestLog.create(root, key, value);
-        BrokerLogCapture lines = new BrokerLogCapture()) {
-      test.appendValues(TestLog.NOW - 2000, "a");
-      test.log.roll(TestLog.NOW);
-      test.appendValues(TestLog.NOW, "b");
-      test.log.applyRetention(TestLog.NOW);
-      test.log.applyRetention(TestLog.NOW);
+    try (PartitionLogFixture test = PartitionLogFixture.create(root, key, value);
+        BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
+      test.appendValues(PartitionLogFixture.NOW - 2000, "a");
+      test.log.roll(PartitionLogFixture.NOW);
+      test.appendValues(PartitionLogFixture.NOW, "b");
+      test.log.applyRetention(PartitionLogFixture.NOW);
+      test.log.applyRetention(PartitionLogFixture.NOW);
       assertEquals(
           List.of(
               "INFO Deleting segments partition=topic-0 reason=["
@@ -41,15 +41,16 @@ class RetentionLoggingTest {
 
   @Test
   void warnsOnceWhenFutureTimestampBlocksRetention() throws Exception {
-    try (TestLog test = TestLog.create(root, "retention.ms", Long.toString(DAY_MS));
-        BrokerLogCapture lines = new BrokerLogCapture()) {
-      test.appendValues(TestLog.NOW + 365 * DAY_MS, "a");
-      test.log.roll(TestLog.NOW);
-      test.log.view().segments()[0].setLastModifiedMs(TestLog.NOW);
-      test.log.applyRetention(TestLog.NOW + DAY_MS);
+    try (PartitionLogFixture test =
+            PartitionLogFixture.create(root, "retention.ms", Long.toString(DAY_MS));
+        BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
+      test.appendValues(PartitionLogFixture.NOW + 365 * DAY_MS, "a");
+      test.log.roll(PartitionLogFixture.NOW);
+      test.log.view().segments()[0].setLastModifiedMs(PartitionLogFixture.NOW);
+      test.log.applyRetention(PartitionLogFixture.NOW + DAY_MS);
       assertEquals(List.of(), lines.containing());
-      test.log.applyRetention(TestLog.NOW + DAY_MS + 1);
-      test.log.applyRetention(TestLog.NOW + DAY_MS + 2);
+      test.log.applyRetention(PartitionLogFixture.NOW + DAY_MS + 1);
+      test.log.applyRetention(PartitionLogFixture.NOW + DAY_MS + 2);
       lines.assertOne(
           "WARN Retention by time is blocked",
           "partition=topic-0 timestamp=2024-11-13T22:13:20Z offset=0 nextSegmentOffset=1");
@@ -60,7 +61,7 @@ class RetentionLoggingTest {
   void limitsPerPartitionLinesTo100PlusSummary() {
     List<Runnable> timers = new ArrayList<>();
     RateLimitedPartitionLogger logger = new RateLimitedPartitionLogger(timers::add);
-    try (BrokerLogCapture lines = new BrokerLogCapture()) {
+    try (BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
       for (int i = 0; i < 10_000; i++) {
         logger.log(
             LoggerFactory.getLogger(getClass()),

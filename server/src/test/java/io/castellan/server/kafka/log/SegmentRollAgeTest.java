@@ -15,7 +15,7 @@ class SegmentRollAgeTest {
 
   private static long maxAgeMs(String cleanupPolicy) {
     TopicConfig config =
-        TestLog.config(
+        PartitionLogFixture.config(
             "cleanup.policy",
             cleanupPolicy,
             "segment.ms",

@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.controller.ClusterMemberTestBase;
+import io.castellan.server.kafka.controller.BrokerMembershipTestBase;
 import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.KafkaAclSnapshot;
 import io.castellan.server.kafka.security.ResourcePattern;
 import io.castellan.server.kafka.security.ResourceType;
 import io.castellan.server.kafka.zk.data.ResourceAclZnode;
-import io.castellan.server.kafka.zk.store.ZkAclStore;
+import io.castellan.server.kafka.zk.store.KafkaAclStore;
 import io.castellan.server.zkclient.ZkEndpoints;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.List;
@@ -28,13 +28,13 @@ import org.junit.jupiter.api.Test;
  * Tests that the authorizer's own ZooKeeper session keeps its ACLs current and never drops them by
  * accident.
  */
-class AuthorizerZkSessionTest extends ClusterMemberTestBase {
+class AuthorizerZkSessionTest extends BrokerMembershipTestBase {
   private static final String CHROOT = "/acls";
   private static final String CHANGES = CHROOT + "/kafka-acl-changes";
   private static final String FIRST_CHANGE = CHANGES + "/acl_changes_0000000000";
 
   private AuthorizerZkSession session;
-  private ZkAclStore store;
+  private KafkaAclStore store;
 
   /** Opens the session without an existing chroot and creates an ACL for one topic. */
   @BeforeEach

@@ -9,15 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.DynamicBrokerKeys;
+import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
-import io.castellan.server.kafka.controller.ClusterMemberTestBase;
+import io.castellan.server.kafka.controller.BrokerMembershipTestBase;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.LeaderAndIsrState;
 import io.castellan.server.kafka.txn.core.ProducerIdBlock;
 import io.castellan.server.zkclient.ZkEndpoints;
-import io.castellan.server.zkclient.ZkWrite;
+import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.data.Acl;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests cluster membership against Apache ZooKeeper. A second client acts as the admin tools. */
-final class BrokerLifecycleTest extends ClusterMemberTestBase {
+final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   @Test
   void createsZnodesRegistersAndBecomesController() throws Exception {
     BrokerLifecycle member = joinedMember("");
@@ -144,8 +144,8 @@ final class BrokerLifecycleTest extends ClusterMemberTestBase {
     assertEquals(7, requireNonNull(image.partition("t", 0)).leaderEpoch());
   }
 
-  private static ZkWrite node(String path, String text) {
-    return new ZkWrite.CreateNode(path, bytes(text), Acl.OPEN, CreateMode.PERSISTENT);
+  private static ZkMultiOperation node(String path, String text) {
+    return new ZkMultiOperation.CreateNode(path, bytes(text), Acl.OPEN, CreateMode.PERSISTENT);
   }
 
   @Test
@@ -218,7 +218,7 @@ final class BrokerLifecycleTest extends ClusterMemberTestBase {
         "{\"controller_epoch\":0,\"leader\":99,\"version\":1,\"leader_epoch\":6,\"isr\":[99]}");
     BrokerLifecycle member = joinedMember("");
     awaitImage(member, current -> current.partition("t", 0) != null && !leads(current, "t", 0));
-    assertTrue(DynamicBrokerKeys.takesEffect("unclean.leader.election.enable"));
+    assertTrue(DynamicBrokerConfigKeys.takesEffect("unclean.leader.election.enable"));
     assertEquals(0, member.replicationCounts().uncleanElections());
     setConfig(member, "brokers/<default>", Map.of("unclean.leader.election.enable", "true"));
     awaitImage(member, current -> leads(current, "t", 0));

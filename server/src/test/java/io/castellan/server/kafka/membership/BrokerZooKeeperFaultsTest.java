@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.auth.Principal;
-import io.castellan.server.kafka.controller.ClusterMemberTestBase;
+import io.castellan.server.kafka.controller.BrokerMembershipTestBase;
 import io.castellan.server.kafka.security.DelegationToken;
 import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
 import io.castellan.server.kafka.zk.data.DelegationTokenZnode;
@@ -23,7 +23,7 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Tests a broker whose ZooKeeper was restored from a backup, or denies it access to a znode. */
-class BrokerZooKeeperFaultsTest extends ClusterMemberTestBase {
+class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   @Test
   void appliesConfigChangeWithReusedSequenceNumber() throws Exception {
     BrokerLifecycle broker = joinedMember("");

@@ -10,7 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
-import io.castellan.server.kafka.controller.ClusterMemberTestBase;
+import io.castellan.server.kafka.controller.BrokerMembershipTestBase;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Tests how brokers of different releases use {@code /feature} to choose a znode format. */
-final class FeatureZnodeCompatibilityTest extends ClusterMemberTestBase {
+final class FeatureZnodeCompatibilityTest extends BrokerMembershipTestBase {
   private static final String VERSION = "inter.broker.protocol.version";
 
   @Test
@@ -39,7 +39,7 @@ final class FeatureZnodeCompatibilityTest extends ClusterMemberTestBase {
   @Test
   void warnsWhenProtocolVersionIsNewerThanCluster() throws Exception {
     put("/feature", "{\"features\":{},\"version\":1,\"status\":1}");
-    Logger logger = (Logger) LoggerFactory.getLogger(ZnodeFormatDetector.class);
+    Logger logger = (Logger) LoggerFactory.getLogger(KafkaZnodeVersionSelector.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
     logger.addAppender(lines);

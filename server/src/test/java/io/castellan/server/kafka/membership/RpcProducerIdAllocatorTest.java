@@ -10,7 +10,7 @@ import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.txn.core.ProducerIdBlock;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class RpcProducerIdAllocatorTest {
   private static final ProducerIdBlock FROM_ZOOKEEPER = new ProducerIdBlock(0, 999);
 
-  private final NetworkTransport transport = NetworkTransport.open("ids-test", 1);
+  private final NettyTransport transport = NettyTransport.open("ids-test", 1);
   private final Lane lane =
       new Lane("controller", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
   private ServerSocket controller;

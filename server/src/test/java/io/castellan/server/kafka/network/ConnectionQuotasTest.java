@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.castellan.server.lane.ManualClock;
-import io.castellan.server.net.AcceptGate;
+import io.castellan.server.net.ConnectionAcceptThrottle;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -24,21 +24,21 @@ class ConnectionQuotasTest {
   @Test
   void pausesAcceptingAtMaxConnectionsUntilOneCloses() {
     ConnectionQuotas limits = limits(2, NO_LIMIT, Map.of(), null);
-    AcceptGate gate = limits.newListenerGate("A", () -> resumed.add("A"));
+    ConnectionAcceptThrottle gate = limits.newListenerGate("A", () -> resumed.add("A"));
     assertEquals(0, accept(gate));
-    assertEquals(AcceptGate.UNTIL_OPENED, accept(gate));
+    assertEquals(ConnectionAcceptThrottle.UNTIL_OPENED, accept(gate));
     connections.get(0).close();
     assertEquals(List.of("A"), resumed);
-    assertEquals(AcceptGate.UNTIL_OPENED, accept(gate));
+    assertEquals(ConnectionAcceptThrottle.UNTIL_OPENED, accept(gate));
     assertEquals(2, limits.total());
   }
 
   @Test
   void fullListenerDoesNotBlockOtherListeners() {
     ConnectionQuotas limits = limits(NO_LIMIT, NO_LIMIT, Map.of("A", 1), null);
-    AcceptGate full = limits.newListenerGate("A", () -> resumed.add("A"));
-    AcceptGate other = limits.newListenerGate("B", () -> resumed.add("B"));
-    assertEquals(AcceptGate.UNTIL_OPENED, accept(full));
+    ConnectionAcceptThrottle full = limits.newListenerGate("A", () -> resumed.add("A"));
+    ConnectionAcceptThrottle other = limits.newListenerGate("B", () -> resumed.add("B"));
+    assertEquals(ConnectionAcceptThrottle.UNTIL_OPENED, accept(full));
     assertEquals(0, accept(other));
     connections.get(1).close();
     assertEquals(List.of(), resumed);
@@ -49,17 +49,19 @@ class ConnectionQuotasTest {
   @Test
   void interBrokerListenerIsExemptFromMaxConnections() {
     ConnectionQuotas limits = limits(1, NO_LIMIT, Map.of(), "BROKERS");
-    AcceptGate clients = limits.newListenerGate("CLIENTS", () -> resumed.add("CLIENTS"));
-    AcceptGate brokers = limits.newListenerGate("BROKERS", () -> resumed.add("BROKERS"));
-    assertEquals(AcceptGate.UNTIL_OPENED, accept(clients));
+    ConnectionAcceptThrottle clients =
+        limits.newListenerGate("CLIENTS", () -> resumed.add("CLIENTS"));
+    ConnectionAcceptThrottle brokers =
+        limits.newListenerGate("BROKERS", () -> resumed.add("BROKERS"));
+    assertEquals(ConnectionAcceptThrottle.UNTIL_OPENED, accept(clients));
     assertEquals(0, accept(brokers));
   }
 
   @Test
   void interBrokerListenerIsExemptFromCreationRate() {
     ConnectionQuotas limits = limits(NO_LIMIT, 1, Map.of(), "BROKERS");
-    AcceptGate clients = limits.newListenerGate("CLIENTS", () -> {});
-    AcceptGate brokers = limits.newListenerGate("BROKERS", () -> {});
+    ConnectionAcceptThrottle clients = limits.newListenerGate("CLIENTS", () -> {});
+    ConnectionAcceptThrottle brokers = limits.newListenerGate("BROKERS", () -> {});
     accept(clients);
     assertEquals(1000, accept(clients));
     assertEquals(0, accept(brokers));
@@ -68,16 +70,18 @@ class ConnectionQuotasTest {
   @Test
   void interBrokerListenerIsNotExemptWhenItIsTheOnlyListener() {
     ConnectionQuotas limits = limits(1, NO_LIMIT, Map.of(), "BROKERS");
-    AcceptGate clients = limits.newListenerGate("CLIENTS", () -> resumed.add("CLIENTS"));
-    AcceptGate brokers = limits.newListenerGate("BROKERS", () -> resumed.add("BROKERS"));
+    ConnectionAcceptThrottle clients =
+        limits.newListenerGate("CLIENTS", () -> resumed.add("CLIENTS"));
+    ConnectionAcceptThrottle brokers =
+        limits.newListenerGate("BROKERS", () -> resumed.add("BROKERS"));
     limits.remove(clients);
-    assertEquals(AcceptGate.UNTIL_OPENED, accept(brokers));
+    assertEquals(ConnectionAcceptThrottle.UNTIL_OPENED, accept(brokers));
   }
 
   @Test
   void delaysConnectionsBeyondOneSecondBurst() {
     ConnectionQuotas limits = limits(NO_LIMIT, 10, Map.of(), null);
-    AcceptGate gate = limits.newListenerGate("A", () -> {});
+    ConnectionAcceptThrottle gate = limits.newListenerGate("A", () -> {});
     clock.advanceMs(60_000);
     for (int i = 0; i < 10; i++) {
       assertEquals(0, accept(gate), "a burst of one second's rate is not delayed");
@@ -90,7 +94,7 @@ class ConnectionQuotasTest {
   @Test
   void raisingTheLimitResumesAccepting() {
     ConnectionQuotas limits = limits(1, NO_LIMIT, Map.of(), null);
-    AcceptGate gate = limits.newListenerGate("A", () -> resumed.add("A"));
+    ConnectionAcceptThrottle gate = limits.newListenerGate("A", () -> resumed.add("A"));
     accept(gate);
     limits.update(ConnectionQuotas.Config.NONE);
     assertEquals(List.of("A"), resumed);
@@ -122,7 +126,7 @@ class ConnectionQuotasTest {
         clock);
   }
 
-  private long accept(AcceptGate gate) {
+  private long accept(ConnectionAcceptThrottle gate) {
     EmbeddedChannel connection = new EmbeddedChannel();
     connections.add(connection);
     return gate.onAccepted(connection);

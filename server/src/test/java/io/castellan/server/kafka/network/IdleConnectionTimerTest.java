@@ -13,8 +13,8 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.net.RequestFraming;
-import io.castellan.server.net.RequestGate;
+import io.castellan.server.net.InboundBackpressureHandler;
+import io.castellan.server.net.RequestBoundaryFinder;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.MockTicker;
@@ -37,14 +37,15 @@ class IdleConnectionTimerTest {
   private final Queue<KafkaResponder<Heartbeat.Response>> pending = new ArrayDeque<>();
 
   IdleConnectionTimerTest() {
-    ApiHandlerRegistry handlers = new ApiHandlerRegistry();
+    KafkaApiHandlerRegistry handlers = new KafkaApiHandlerRegistry();
     handlers.register(Heartbeat.Request.class, new DeferringHandler());
-    ConnectionIdentity identity =
-        new ConnectionIdentity(
+    KafkaConnectionIdentity identity =
+        new KafkaConnectionIdentity(
             "PLAINTEXT",
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
             Principal.ANONYMOUS);
-    RequestGate gate = new RequestGate(connection, RequestFraming.lengthPrefixed(1));
+    InboundBackpressureHandler gate =
+        new InboundBackpressureHandler(connection, RequestBoundaryFinder.lengthPrefixed(1));
     connection
         .pipeline()
         .addLast(
@@ -55,7 +56,7 @@ class IdleConnectionTimerTest {
             new KafkaConnection(
                 handlers,
                 codecs,
-                new ConnectionAuthenticator(identity, null, Clock.SYSTEM),
+                new KafkaConnectionAuthenticator(identity, null, Clock.SYSTEM),
                 gate,
                 connection.eventLoop(),
                 ListenerContext.unlimited()));
@@ -115,7 +116,7 @@ class IdleConnectionTimerTest {
   }
 
   private final class DeferringHandler
-      implements ApiHandler<Heartbeat.Request, Heartbeat.Response> {
+      implements KafkaApiHandler<Heartbeat.Request, Heartbeat.Response> {
     @Override
     public void handle(
         RequestContext context,

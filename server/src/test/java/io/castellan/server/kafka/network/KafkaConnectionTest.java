@@ -19,8 +19,8 @@ import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.net.RequestFraming;
-import io.castellan.server.net.RequestGate;
+import io.castellan.server.net.InboundBackpressureHandler;
+import io.castellan.server.net.RequestBoundaryFinder;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -51,27 +51,28 @@ class KafkaConnectionTest {
   private final List<KafkaResponder<SyncGroup.Response>> syncs = new ArrayList<>();
 
   KafkaConnectionTest() {
-    ApiHandlerRegistry handlers = new ApiHandlerRegistry();
+    KafkaApiHandlerRegistry handlers = new KafkaApiHandlerRegistry();
     handlers.<JoinGroup.Request, JoinGroup.Response>register(
         JoinGroup.Request.class, (context, request, responder) -> joins.add(responder));
     handlers.<SyncGroup.Request, SyncGroup.Response>register(
         SyncGroup.Request.class, (context, request, responder) -> syncs.add(responder));
-    ConnectionIdentity identity =
-        new ConnectionIdentity(
+    KafkaConnectionIdentity identity =
+        new KafkaConnectionIdentity(
             "PLAINTEXT",
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
             Principal.ANONYMOUS);
     ListenerContext listenerContext =
         new ListenerContext(
             ConnectionQuotas.none(),
-            ProduceRequestBudget.unbounded(),
+            QueuedProduceRequestLimiter.unbounded(),
             UnfinishedFrames.unbounded(),
             new ClientConnectionCounts(),
             new AdvertisedListenerChecker(),
             startupGate,
             Authorizer.ALLOW_ALL,
             ClientQuotaManager.none());
-    RequestGate gate = new RequestGate(connection, RequestFraming.lengthPrefixed(1));
+    InboundBackpressureHandler gate =
+        new InboundBackpressureHandler(connection, RequestBoundaryFinder.lengthPrefixed(1));
     connection
         .pipeline()
         .addLast(
@@ -82,7 +83,7 @@ class KafkaConnectionTest {
             new KafkaConnection(
                 handlers,
                 codecs,
-                new ConnectionAuthenticator(identity, null, Clock.SYSTEM),
+                new KafkaConnectionAuthenticator(identity, null, Clock.SYSTEM),
                 gate,
                 connection.eventLoop(),
                 listenerContext));
@@ -119,7 +120,7 @@ class KafkaConnectionTest {
             "group", 10_000, 300_000, "member", null, "consumer", List.of(), null));
     sendSyncGroup();
     halfClose();
-    advanceTime(HalfClosedRebalanceTimeouts.GRACE_MS - 1);
+    advanceTime(HalfClosedConnectionRebalanceTimer.GRACE_MS - 1);
     syncs.get(0).send(syncResponse(0));
     advanceTime(0);
     assertEquals(0, receive(SyncGroup.Response.class).errorCode());

@@ -14,10 +14,10 @@ import io.castellan.kafka.protocol.schema.Codec;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.FieldSchema;
 import io.castellan.kafka.protocol.schema.FieldType;
-import io.castellan.kafka.protocol.schema.LimitExceededException;
+import io.castellan.kafka.protocol.schema.MessageDecodeLimits;
+import io.castellan.kafka.protocol.schema.MessageLimitExceededException;
 import io.castellan.kafka.protocol.schema.MessageSchema;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
-import io.castellan.kafka.protocol.schema.ReadLimits;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.kafka.protocol.schema.WireReader;
 import io.castellan.server.fuzz.FuzzTarget;
@@ -205,9 +205,10 @@ class KafkaWireFuzzTest implements FuzzTarget {
 
   private static boolean isWithinLimits(Codec<?> codec, byte[] body) {
     try {
-      codec.read(new WireReader(Unpooled.wrappedBuffer(body), new ReadLimits(8, 64, true)));
+      codec.read(
+          new WireReader(Unpooled.wrappedBuffer(body), new MessageDecodeLimits(8, 64, true)));
       return true;
-    } catch (DecodeException | LimitExceededException rejected) {
+    } catch (DecodeException | MessageLimitExceededException rejected) {
       return false;
     }
   }

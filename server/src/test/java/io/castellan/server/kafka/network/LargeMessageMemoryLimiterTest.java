@@ -22,18 +22,18 @@ class LargeMessageMemoryLimiterTest {
   private static final long MIB = 1 << 20;
 
   private final LargeMessageMemoryLimiter limiter = new LargeMessageMemoryLimiter();
-  private final RequestLimits limits =
-      RequestLimits.of(
+  private final KafkaRequestResourceLimits limits =
+      KafkaRequestResourceLimits.of(
           Map.of(
-                  RequestLimits.MAX_RESPONSE_BYTES_PROPERTY,
+                  KafkaRequestResourceLimits.MAX_RESPONSE_BYTES_PROPERTY,
                   "4000000",
-                  RequestLimits.MAX_HELD_BYTES_PROPERTY,
+                  KafkaRequestResourceLimits.MAX_HELD_BYTES_PROPERTY,
                   "6000000")
               ::get,
           256 * MIB);
 
   /** Encodes a response of roughly the given size. */
-  private OutboundFrame response(int kilobytes) throws RequestRejectedException {
+  private OutboundFrame response(int kilobytes) throws RequestLimitExceededException {
     DescribeGroups.Response response =
         new DescribeGroups.Response(
             0,
@@ -52,9 +52,11 @@ class LargeMessageMemoryLimiterTest {
 
   @Test
   void unreadResponsesShareBudgetUntilReleased() throws Exception {
-    assertFalse(assertThrows(RequestRejectedException.class, () -> response(4100)).isRetriable());
+    assertFalse(
+        assertThrows(RequestLimitExceededException.class, () -> response(4100)).isRetriable());
     OutboundFrame unread = response(3500);
-    assertTrue(assertThrows(RequestRejectedException.class, () -> response(3500)).isRetriable());
+    assertTrue(
+        assertThrows(RequestLimitExceededException.class, () -> response(3500)).isRetriable());
     unread.release();
     response(3500).release();
   }
@@ -64,7 +66,8 @@ class LargeMessageMemoryLimiterTest {
     limiter.reserveRequest(7_000_000, limits);
     assertTrue(
         assertThrows(
-                RequestRejectedException.class, () -> limiter.reserveRequest(2_000_000, limits))
+                RequestLimitExceededException.class,
+                () -> limiter.reserveRequest(2_000_000, limits))
             .isRetriable());
     limiter.releaseRequest(7_000_000);
     limiter.reserveRequest(3_000_000, limits);
@@ -74,22 +77,26 @@ class LargeMessageMemoryLimiterTest {
   @Test
   void defaultsScaleWithHeapAndPropertiesAreValidated() {
     assertEquals(262_144, limits.client().maxEntries());
-    assertEquals(300_000, RequestLimits.of(name -> null, 1024 * MIB).client().maxEntries());
-    RequestLimits lowered =
-        RequestLimits.of(Map.of(RequestLimits.MAX_ENTRIES_PROPERTY, "10")::get, 256 * MIB);
+    assertEquals(
+        300_000, KafkaRequestResourceLimits.of(name -> null, 1024 * MIB).client().maxEntries());
+    KafkaRequestResourceLimits lowered =
+        KafkaRequestResourceLimits.of(
+            Map.of(KafkaRequestResourceLimits.MAX_ENTRIES_PROPERTY, "10")::get, 256 * MIB);
     assertEquals(10, lowered.forApi(ApiKey.METADATA).maxEntries());
     assertEquals(262_144, lowered.forApi(ApiKey.LEADER_AND_ISR).maxEntries());
     assertEquals(
         "-Dcastellan.request.max.entries: 1k is invalid (must be a number from 1 to 2147483647)",
         assertThrows(
                 ConfigException.class,
-                () -> RequestLimits.of(Map.of(RequestLimits.MAX_ENTRIES_PROPERTY, "1k")::get, MIB))
+                () ->
+                    KafkaRequestResourceLimits.of(
+                        Map.of(KafkaRequestResourceLimits.MAX_ENTRIES_PROPERTY, "1k")::get, MIB))
             .getMessage());
   }
 
   @Test
   void newPartitionLimitScalesWithSmallHeap() {
-    RequestLimits small = RequestLimits.of(name -> null, 128 * MIB);
+    KafkaRequestResourceLimits small = KafkaRequestResourceLimits.of(name -> null, 128 * MIB);
     assertEquals(8192, small.maxNewPartitions());
   }
 
@@ -108,7 +115,7 @@ class LargeMessageMemoryLimiterTest {
   }
 
   private static <R extends Record> boolean encodeError(Codec<R> codec) {
-    R response = RequestRejector.errorResponse(codec, "why");
+    R response = OverLimitKafkaRequestRejector.errorResponse(codec, "why");
     if (response != null) {
       ByteBuf bytes = Unpooled.buffer();
       codec.write(response, bytes);

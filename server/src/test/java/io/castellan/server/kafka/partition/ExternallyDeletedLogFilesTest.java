@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.BrokerLogCapture;
+import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
@@ -205,7 +205,7 @@ class ExternallyDeletedLogFilesTest {
     fill();
     Files.write(root.resolve(name), new byte[32]);
     for (int warnings = 1; warnings >= 0; warnings--) {
-      try (BrokerLogCapture lines = new BrokerLogCapture();
+      try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
           ReplicaManagerFixture broker = start()) {
         assertEquals(ErrorCode.NONE, broker.becomeLeader(PARTITION, 3 - warnings));
         assertEquals("abcde", String.join("", broker.values(PARTITION)));
@@ -219,7 +219,7 @@ class ExternallyDeletedLogFilesTest {
   void missingPartitionDirectoryBlocksLeadershipIfReplicated() throws Exception {
     fill();
     delete(root.resolve("one-0"));
-    try (BrokerLogCapture lines = new BrokerLogCapture();
+    try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = start()) {
       lines.assertOne("WARN Partition directories that had records are missing", "[one-0=5]");
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 2, BOTH, BOTH));
@@ -232,7 +232,7 @@ class ExternallyDeletedLogFilesTest {
   @Test
   void logWithOldTopicIdBecomesStrayOnlyForNewTopic() throws Exception {
     fill();
-    try (BrokerLogCapture lines = new BrokerLogCapture();
+    try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = start()) {
       assertEquals(ErrorCode.INCONSISTENT_TOPIC_ID, leadWithAnotherId(broker, false));
       lines.assertOne("ERROR", "topic ID in its log differs", "partition=one-0");
@@ -253,7 +253,7 @@ class ExternallyDeletedLogFilesTest {
   @Test
   void retentionWaitsForTopicConfig() {
     fill();
-    try (BrokerLogCapture lines = new BrokerLogCapture();
+    try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
       for (StorageLane owner : broker.logManager.storageLanes()) {
         ReplicaManagerFixture.await(
@@ -261,13 +261,15 @@ class ExternallyDeletedLogFilesTest {
                 () ->
                     owner
                         .all()
-                        .forEach(hosted -> LogMaintenance.applyRetention(hosted.partition())),
+                        .forEach(
+                            hosted -> LogMaintenanceScheduler.applyRetention(hosted.partition())),
                 owner.lane()));
       }
       lines.assertOne("WARN No controller has assigned this log", "partition=one-0");
       broker.becomeLeader(PARTITION, 2);
       assertEquals("abcde", String.join("", broker.values(PARTITION)));
-      broker.onLaneOf(PARTITION, () -> LogMaintenance.applyRetention(broker.hosted(PARTITION)));
+      broker.onLaneOf(
+          PARTITION, () -> LogMaintenanceScheduler.applyRetention(broker.hosted(PARTITION)));
       assertEquals(List.of(), broker.values(PARTITION));
     }
   }

@@ -12,17 +12,17 @@ import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
-import io.castellan.server.kafka.interbroker.ReplicaFetcherVersions;
+import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
-import io.castellan.server.kafka.replication.core.FollowerSyncState;
+import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
 import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherConfig;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherManager;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.server.simulation.files.FaultyDisk;
-import io.castellan.server.simulation.files.FileOperation;
+import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -55,24 +55,24 @@ class FollowerPartitionTest {
   /** Two fsyncs for each of thousands of new logs would block the storage lanes. */
   @Test
   void topicIdFileIsAwaitedOnlyBeforeFirstRecord() throws Exception {
-    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     List<Runnable> diskTasks = Collections.synchronizedList(new ArrayList<>());
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(
             List.of(root), Map.of(), contextWith(followers), diskTasks::add)) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      FollowerPartitionProxy follower = followers.take();
+      ReplicaFetcherPartitionHandle follower = followers.take();
       Path log = root.resolve("orders-0");
-      assertInstanceOf(FollowerAction.SendRequest.class, runStep(follower::resume));
+      assertInstanceOf(ReplicaFetcherAction.SendRequest.class, runStep(follower::resume));
       assertInstanceOf(
-          FollowerAction.SendRequest.class,
+          ReplicaFetcherAction.SendRequest.class,
           runStep(callback -> follower.onFetched(Unpooled.EMPTY_BUFFER, 0, 0, callback)));
       assertNull(PartitionMetadataFile.read(log));
 
       ByteBuf records = Unpooled.buffer();
       new RecordBatchBuilder(records).append(1000, null, new byte[] {1}).finish();
       assertInstanceOf(
-          FollowerAction.SendRequest.class,
+          ReplicaFetcherAction.SendRequest.class,
           runStep(callback -> follower.onFetched(records, 1, 0, callback)));
       assertEquals(TOPIC_ID, PartitionMetadataFile.read(log));
       assertEquals(1, broker.find(ORDERS).view().logEndOffset());
@@ -83,16 +83,16 @@ class FollowerPartitionTest {
   /** A fetcher scans its partitions for stale ones only after this notification. */
   @Test
   void notifiesFetcherWhenPartitionStopsFollowing() throws Exception {
-    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers), Runnable::run)) {
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1));
-      FollowerPartitionProxy first = followers.take();
+      ReplicaFetcherPartitionHandle first = followers.take();
       assertTrue(first.isCurrent());
       assertEquals(List.of(), abandonedLeaders);
 
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2));
-      FollowerPartitionProxy second = followers.take();
+      ReplicaFetcherPartitionHandle second = followers.take();
       assertFalse(first.isCurrent());
       assertTrue(second.isCurrent());
       assertEquals(List.of(LEADER), abandonedLeaders);
@@ -102,7 +102,7 @@ class FollowerPartitionTest {
       assertEquals(List.of(LEADER, LEADER), abandonedLeaders);
 
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 4));
-      FollowerPartitionProxy last = followers.take();
+      ReplicaFetcherPartitionHandle last = followers.take();
       ReplicaManagerFixture.await(broker.replicaManager.stopReplica(ORDERS, 4, false));
       assertFalse(last.isCurrent());
       assertEquals(List.of(LEADER, LEADER, LEADER), abandonedLeaders);
@@ -112,9 +112,9 @@ class FollowerPartitionTest {
   /** num.replica.fetchers changes while a new leader epoch starts. */
   @Test
   void staleTransferredPartitionDoesNotReplaceCurrentOne() throws Exception {
-    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     BlockingQueue<Integer> connectAttempts = new LinkedBlockingQueue<>();
-    try (NetworkTransport transport = NetworkTransport.open("test-io", 1);
+    try (NettyTransport transport = NettyTransport.open("test-io", 1);
         ReplicaManagerFixture broker =
             new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers));
         ReplicaFetcherManager fetchers =
@@ -127,7 +127,7 @@ class FollowerPartitionTest {
                     1 << 20,
                     1 << 20,
                     1,
-                    ReplicaFetcherVersions.of(InterBrokerVersion.of("3.9")),
+                    ReplicaFetcherApiVersions.of(InterBrokerVersion.of("3.9")),
                     new InterBrokerClientConfig("test", 2_000, 60_000, 1 << 20),
                     ReplicationThrottle.NONE),
                 transport.eventLoops(),
@@ -138,7 +138,7 @@ class FollowerPartitionTest {
                 () -> -1L)) {
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1));
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2));
-      FollowerPartitionProxy stale = followers.take();
+      ReplicaFetcherPartitionHandle stale = followers.take();
       fetchers.addPartition(followers.take());
       fetchers.addPartition(stale);
       transport.eventLoops().submit(connectAttempts::clear).get();
@@ -157,11 +157,11 @@ class FollowerPartitionTest {
    */
   @Test
   void followsLeaderWhoseLogStartsInsideBatch() throws Exception {
-    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers))) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      FollowerPartitionProxy follower = followers.take();
+      ReplicaFetcherPartitionHandle follower = followers.take();
       assertFetchesFrom(0, runStep(follower::resume));
       assertFetchesFrom(2, runStep(callback -> follower.onOutOfRange(2, 3, callback)));
 
@@ -183,12 +183,12 @@ class FollowerPartitionTest {
    */
   @Test
   void crashAfterTruncationPreservesNewEpochStartOffset() throws Exception {
-    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     Map<String, String> config = Map.of("segment.bytes", "200");
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), config, contextWith(followers))) {
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1, config));
-      FollowerPartitionProxy follower = followers.take();
+      ReplicaFetcherPartitionHandle follower = followers.take();
       assertFetchesFrom(0, runStep(follower::resume));
       replicate(follower, 0, 10, 1);
     }
@@ -197,7 +197,7 @@ class FollowerPartitionTest {
     ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), config, contextWith(followers));
     assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2, config));
-    FollowerPartitionProxy follower = followers.take();
+    ReplicaFetcherPartitionHandle follower = followers.take();
     assertFetchesFrom(10, runStep(follower::resume));
     assertFetchesFrom(
         5, runStep(callback -> follower.onDiverging(new LeaderEpochEndOffset(1, 5), callback)));
@@ -216,22 +216,22 @@ class FollowerPartitionTest {
 
   @Test
   void resumesFetchingOnceDiskHasSpace() throws Exception {
-    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     FaultyDisk disk = FaultyDisk.over(root);
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(disk.root()), Map.of(), contextWith(followers))) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      FollowerPartitionProxy follower = followers.take();
+      ReplicaFetcherPartitionHandle follower = followers.take();
       assertFetchesFrom(0, runStep(follower::resume));
       replicate(follower, 0, 1, 1);
       disk.setFreeSpace(10);
-      assertInstanceOf(FollowerAction.BackOff.class, send(follower, 1, 1));
+      assertInstanceOf(ReplicaFetcherAction.BackOff.class, send(follower, 1, 1));
       disk.heal();
       // The disk-full check must pass both before the fetch and when its records arrive.
       ReplicaManagerFixture.await(
           () ->
-              runStep(follower::resume) instanceof FollowerAction.SendRequest
-                  && send(follower, 1, 1) instanceof FollowerAction.SendRequest);
+              runStep(follower::resume) instanceof ReplicaFetcherAction.SendRequest
+                  && send(follower, 1, 1) instanceof ReplicaFetcherAction.SendRequest);
       assertEquals(2, broker.find(ORDERS).view().logEndOffset());
     }
   }
@@ -239,23 +239,24 @@ class FollowerPartitionTest {
   /** All partitions of a fetcher wait for each one's callback, whichever disk they are on. */
   @Test
   void backsOffInsteadOfBlockingFetcherOnFullDisk() throws Exception {
-    BlockingQueue<FollowerPartitionProxy> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     FaultyDisk disk = FaultyDisk.over(root);
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(disk.root()), Map.of(), contextWith(followers))) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      FollowerPartitionProxy follower = followers.take();
+      ReplicaFetcherPartitionHandle follower = followers.take();
       assertFetchesFrom(0, runStep(follower::resume));
       replicate(follower, 0, 10, 1);
       disk.failWhen(
-          FileOperation.of(FileOperation.Kind.WRITE, "offset-checkpoint.tmp"), FaultyDisk.NO_SPACE);
+          SimulatedFileOperation.of(SimulatedFileOperation.Kind.WRITE, "offset-checkpoint.tmp"),
+          FaultyDisk.NO_SPACE);
       LeaderEpochEndOffset earlier = new LeaderEpochEndOffset(1, 5);
       assertInstanceOf(
-          FollowerAction.BackOff.class,
+          ReplicaFetcherAction.BackOff.class,
           runStep(callback -> follower.onDiverging(earlier, callback)));
       disk.heal();
       ReplicaManagerFixture.await(
-          () -> runStep(follower::resume) instanceof FollowerAction.SendRequest);
+          () -> runStep(follower::resume) instanceof ReplicaFetcherAction.SendRequest);
       assertEquals("0\n1\norders 0 0\n", recoveryPoints());
       replicate(follower, 5, 10, 2);
     }
@@ -266,13 +267,15 @@ class FollowerPartitionTest {
   }
 
   /** Delivers records of one leader epoch, one per fetch. */
-  private static void replicate(FollowerPartitionProxy follower, long from, long until, int epoch) {
+  private static void replicate(
+      ReplicaFetcherPartitionHandle follower, long from, long until, int epoch) {
     for (long offset = from; offset < until; offset++) {
       assertFetchesFrom(offset + 1, send(follower, offset, epoch));
     }
   }
 
-  private static FollowerAction send(FollowerPartitionProxy follower, long offset, int epoch) {
+  private static ReplicaFetcherAction send(
+      ReplicaFetcherPartitionHandle follower, long offset, int epoch) {
     ByteBuf records = Unpooled.buffer();
     new RecordBatchBuilder(records)
         .baseOffset(offset)
@@ -282,9 +285,11 @@ class FollowerPartitionTest {
     return runStep(callback -> follower.onFetched(records, 0, 0, callback));
   }
 
-  private static void assertFetchesFrom(long offset, FollowerAction action) {
-    FollowerAction.SendRequest request = assertInstanceOf(FollowerAction.SendRequest.class, action);
-    assertEquals(offset, assertInstanceOf(FollowerSyncState.Fetch.class, request.step()).offset());
+  private static void assertFetchesFrom(long offset, ReplicaFetcherAction action) {
+    ReplicaFetcherAction.SendRequest request =
+        assertInstanceOf(ReplicaFetcherAction.SendRequest.class, action);
+    assertEquals(
+        offset, assertInstanceOf(FollowerFetchStateMachine.Fetch.class, request.step()).offset());
   }
 
   private static ErrorCode follow(ReplicaManagerFixture broker) {
@@ -304,15 +309,16 @@ class FollowerPartitionTest {
                 ORDERS, TOPIC_ID, leader, epoch, both, both, 0, epoch == 1, config)));
   }
 
-  private static FollowerAction runStep(Consumer<Consumer<FollowerAction>> step) {
-    CompletableFuture<FollowerAction> next = new CompletableFuture<>();
+  private static ReplicaFetcherAction runStep(Consumer<Consumer<ReplicaFetcherAction>> step) {
+    CompletableFuture<ReplicaFetcherAction> next = new CompletableFuture<>();
     step.accept(next::complete);
     return ReplicaManagerFixture.await(next);
   }
 
-  private ReplicationContext contextWith(BlockingQueue<FollowerPartitionProxy> followers) {
-    ReplicationContext standalone = TestReplicas.STANDALONE;
-    return new ReplicationContext(
+  private PartitionReplicationContext contextWith(
+      BlockingQueue<ReplicaFetcherPartitionHandle> followers) {
+    PartitionReplicationContext standalone = TestReplicaManagerFactory.STANDALONE;
+    return new PartitionReplicationContext(
         standalone.maxLagMs(),
         standalone.isrEligibility(),
         standalone.isrChangeSubmitter(),
@@ -323,7 +329,7 @@ class FollowerPartitionTest {
           }
 
           @Override
-          public void addPartition(FollowerPartitionProxy follower) {
+          public void addPartition(ReplicaFetcherPartitionHandle follower) {
             followers.add(follower);
           }
 

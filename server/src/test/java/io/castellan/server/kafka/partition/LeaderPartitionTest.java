@@ -11,8 +11,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.AppendResult;
-import io.castellan.server.kafka.log.TestLogConfigs;
+import io.castellan.server.kafka.log.LogAppendResult;
+import io.castellan.server.kafka.log.LogConfigFixtures;
 import io.castellan.server.kafka.replication.core.IsrChange;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ class LeaderPartitionTest {
 
   private record SubmittedChange(IsrChange change, Consumer<AlterPartitionResult> callback) {}
 
-  private final ReplicationStats stats = new ReplicationStats();
+  private final PartitionReplicationStats stats = new PartitionReplicationStats();
 
   @TempDir Path root;
   private final LinkedBlockingQueue<SubmittedChange> submitted = new LinkedBlockingQueue<>();
@@ -49,12 +49,12 @@ class LeaderPartitionTest {
         new ReplicaManagerFixture(
             List.of(root),
             Map.of(),
-            new ReplicationContext(
+            new PartitionReplicationContext(
                 1,
                 (brokerId, brokerEpoch) -> true,
                 (partition, topicId, change, callback) ->
                     submitted.add(new SubmittedChange(change, callback)),
-                TestReplicas.STANDALONE.fetchers(),
+                TestReplicaManagerFactory.STANDALONE.fetchers(),
                 stats));
   }
 
@@ -66,8 +66,8 @@ class LeaderPartitionTest {
   @Test
   void acksAllCompletesOnceWholeIsrHasFetched() {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8, 9), List.of(SELF, 8, 9));
-    CompletableFuture<AppendResult> first = broker.send(ORDERS, ACKS_ALL, "one");
-    CompletableFuture<AppendResult> second = broker.send(ORDERS, ACKS_ALL, "two");
+    CompletableFuture<LogAppendResult> first = broker.send(ORDERS, ACKS_ALL, "one");
+    CompletableFuture<LogAppendResult> second = broker.send(ORDERS, ACKS_ALL, "two");
 
     fetch(8, 2);
     fetch(9, 0);
@@ -83,10 +83,10 @@ class LeaderPartitionTest {
   @Test
   void loweringMinIsrAdvancesHighWatermark() {
     broker.becomeLeader(ORDERS, 1, List.of(SELF), List.of(SELF, 8));
-    broker.find(ORDERS).updateConfig(TestLogConfigs.with(Map.of("min.insync.replicas", "2")));
+    broker.find(ORDERS).updateConfig(LogConfigFixtures.with(Map.of("min.insync.replicas", "2")));
     broker.append(ORDERS, "one");
     assertEquals(0, broker.find(ORDERS).view().highWatermark());
-    broker.find(ORDERS).updateConfig(TestLogConfigs.with(Map.of("min.insync.replicas", "1")));
+    broker.find(ORDERS).updateConfig(LogConfigFixtures.with(Map.of("min.insync.replicas", "1")));
     ReplicaManagerFixture.await(() -> broker.find(ORDERS).view().highWatermark() == 1);
   }
 
@@ -101,7 +101,7 @@ class LeaderPartitionTest {
   @Test
   void laggingFollowerLeavesIsrAndRejoinsWhenCaughtUp() throws Exception {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
-    CompletableFuture<AppendResult> waiting = broker.send(ORDERS, ACKS_ALL, "one");
+    CompletableFuture<LogAppendResult> waiting = broker.send(ORDERS, ACKS_ALL, "one");
     ReplicaManagerFixture.await(
         () -> {
           broker.onLaneOf(ORDERS, () -> broker.hosted(ORDERS).maybeShrinkIsr());
@@ -194,7 +194,7 @@ class LeaderPartitionTest {
             }
           }
         };
-    PartitionProxy partition = broker.find(ORDERS);
+    HostedPartitionHandle partition = broker.find(ORDERS);
     broker.onLaneOf(ORDERS, () -> partition.parkFollower(parked, 1, partition.view()));
   }
 
@@ -273,7 +273,7 @@ class LeaderPartitionTest {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.send(ORDERS, ACKS_ALL, "one");
     broker.send(ORDERS, ACKS_ALL, "two");
-    PartitionProxy partition = broker.find(ORDERS);
+    HostedPartitionHandle partition = broker.find(ORDERS);
     assertFalse(partition.isReadableOnAllIsr(0));
     fetch(8, 2);
     ReplicaManagerFixture.await(() -> partition.isReadableOnAllIsr(2));

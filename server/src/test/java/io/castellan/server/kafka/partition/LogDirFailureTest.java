@@ -8,18 +8,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.AppendResult;
+import io.castellan.server.kafka.log.LogAppendResult;
+import io.castellan.server.kafka.log.LogConfigFixtures;
 import io.castellan.server.kafka.log.LogView;
-import io.castellan.server.kafka.log.TestLogConfigs;
-import io.castellan.server.kafka.log.cleaner.CleanerWorkspace;
+import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.partition.cleaner.LogCleaner;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.simulation.files.FaultyDisk;
-import io.castellan.server.simulation.files.FileOperation;
-import io.castellan.server.simulation.files.FileOperation.Kind;
+import io.castellan.server.simulation.files.SimulatedFileOperation;
+import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -54,7 +54,8 @@ class LogDirFailureTest {
       broker.assertAppends(OTHER, "2");
       Path failing = broker.find(PARTITION).logDirectory();
       disk.failWhen(
-          FileOperation.below(failing).and(FileOperation.changes()), FaultyDisk.INPUT_OUTPUT_ERROR);
+          SimulatedFileOperation.below(failing).and(SimulatedFileOperation.changes()),
+          FaultyDisk.INPUT_OUTPUT_ERROR);
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.append(PARTITION, "lost").error());
       ReplicaManagerFixture.await(
           () -> broker.find(PARTITION).role().error() == ErrorCode.KAFKA_STORAGE_ERROR);
@@ -90,7 +91,7 @@ class LogDirFailureTest {
       assertTrue(accepted.size() < 4, "accepted: " + accepted);
       assertEquals(accepted, broker.values(PARTITION));
       assertTrue(broker.offline.isEmpty(), "the directory stays online");
-      long writes = disk.count(FileOperation.of(Kind.WRITE, ".log"));
+      long writes = disk.count(SimulatedFileOperation.of(Kind.WRITE, ".log"));
       assertTrue(writes < 10, "rejected appends must not reach the disk, writes: " + writes);
       disk.heal();
       ReplicaManagerFixture.await(
@@ -135,7 +136,7 @@ class LogDirFailureTest {
       Lane lane = broker.find(PARTITION).lane();
       CountDownLatch gate = new CountDownLatch(1);
       lane.execute(() -> assertDoesNotThrow(() -> gate.await(20, TimeUnit.SECONDS)));
-      CompletableFuture<AppendResult> lost = broker.send(PARTITION, "staged when upkeep comes");
+      CompletableFuture<LogAppendResult> lost = broker.send(PARTITION, "staged when upkeep comes");
       CompletableFuture<Void> maintenance = new CompletableFuture<>();
       lane.execute(
           () -> {
@@ -159,7 +160,7 @@ class LogDirFailureTest {
     Path a = disk.root().resolve("a");
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), Map.of())) {
       AtomicInteger reports = broker.leaderAndIsrRequests;
-      disk.failWhen(FileOperation.of(Kind.CREATE_DIRECTORY), FaultyDisk.NO_SPACE);
+      disk.failWhen(SimulatedFileOperation.of(Kind.CREATE_DIRECTORY), FaultyDisk.NO_SPACE);
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 1));
       disk.heal();
       // The controller considers the replica offline and must be notified that it is back.
@@ -188,7 +189,7 @@ class LogDirFailureTest {
     assertEquals(List.of(), first.offline);
     assertFalse(Files.exists(a.resolve(".kafka_cleanshutdown")));
 
-    disk.failWhen(FileOperation.of(Kind.WRITE, "index"), FaultyDisk.NO_SPACE);
+    disk.failWhen(SimulatedFileOperation.of(Kind.WRITE, "index"), FaultyDisk.NO_SPACE);
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), small)) {
       assertEquals(1, broker.directories.online().size());
       broker.becomeLeader(PARTITION, 2);
@@ -213,7 +214,7 @@ class LogDirFailureTest {
       broker.assertAppends(OTHER, "2");
       lost = broker.find(PARTITION).logDirectory();
     }
-    disk.failWhen(FileOperation.below(lost), FaultyDisk.INPUT_OUTPUT_ERROR);
+    disk.failWhen(SimulatedFileOperation.below(lost), FaultyDisk.INPUT_OUTPUT_ERROR);
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs, Map.of())) {
       List<Integer> both = List.of(ReplicaManagerFixture.BROKER, 8);
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 2));
@@ -245,10 +246,10 @@ class LogDirFailureTest {
           .find(PARTITION)
           .lane()
           .execute(() -> assertDoesNotThrow(() -> gate.await(20, TimeUnit.SECONDS)));
-      List<CompletableFuture<AppendResult>> burst = new ArrayList<>();
+      List<CompletableFuture<LogAppendResult>> burst = new ArrayList<>();
       List<String> values = List.of("second", "third", "large".repeat(80));
       values.forEach(value -> burst.add(broker.send(PARTITION, value)));
-      disk.failWhen(FileOperation.of(Kind.CREATE), FaultyDisk.NO_SPACE);
+      disk.failWhen(SimulatedFileOperation.of(Kind.CREATE), FaultyDisk.NO_SPACE);
       gate.countDown();
       List<String> acknowledged = new ArrayList<>(List.of("first"));
       for (int i = 0; i < burst.size(); i++) {
@@ -272,22 +273,22 @@ class LogDirFailureTest {
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs, small);
         Lane maintenance = lane("upkeep")) {
       maintenance.start();
-      PartitionProxy healthy = null;
+      HostedPartitionHandle healthy = null;
       for (TopicPartition partition : List.of(PARTITION, OTHER)) {
         broker.becomeLeader(partition, 1);
         for (int i = 0; i < 10; i++) {
           broker.assertAppends(partition, "x".repeat(100));
         }
-        PartitionProxy proxy = broker.find(partition);
+        HostedPartitionHandle proxy = broker.find(partition);
         proxy.updateConfig(
-            TestLogConfigs.with(Map.of("segment.bytes", "300", "cleanup.policy", "compact")));
+            LogConfigFixtures.with(Map.of("segment.bytes", "300", "cleanup.policy", "compact")));
         healthy = proxy.logDirectory().endsWith(full) ? healthy : proxy;
       }
       assertNotNull(healthy);
       LogView log = healthy.view();
       disk.failWhen(
-          FileOperation.below(root.resolve(full))
-              .and(FileOperation.of(Kind.WRITE, "offset-checkpoint.tmp")),
+          SimulatedFileOperation.below(root.resolve(full))
+              .and(SimulatedFileOperation.of(Kind.WRITE, "offset-checkpoint.tmp")),
           FaultyDisk.NO_SPACE);
       try (LogCleaner cleaner =
           new LogCleaner(
@@ -298,8 +299,11 @@ class LogDirFailureTest {
               directory -> {})) {
         cleaner.update(
             new LogCleaner.Config(
-                1, 50, new CleanerWorkspace.Limits(1 << 20, 0.9, 1 << 16), Double.MAX_VALUE));
-        PartitionProxy compacted = healthy;
+                1,
+                50,
+                new LogCleanerThreadResources.Limits(1 << 20, 0.9, 1 << 16),
+                Double.MAX_VALUE));
+        HostedPartitionHandle compacted = healthy;
         ReplicaManagerFixture.await(() -> compacted.view().sizeInBytes() < log.sizeInBytes());
       }
       disk.heal();
@@ -323,12 +327,12 @@ class LogDirFailureTest {
       for (int i = 0; i < 5; i++) {
         broker.assertAppends(PARTITION, "x".repeat(200));
       }
-      Predicate<FileOperation> segmentFsync =
-          FileOperation.below(broker.find(PARTITION).logDirectory())
-              .and(FileOperation.of(Kind.FSYNC, ".log"));
+      Predicate<SimulatedFileOperation> segmentFsync =
+          SimulatedFileOperation.below(broker.find(PARTITION).logDirectory())
+              .and(SimulatedFileOperation.of(Kind.FSYNC, ".log"));
       disk.hangWhen(segmentFsync);
-      new LogMaintenance(
-              new LogMaintenance.Config(never, never, never, 10, never, never, never),
+      new LogMaintenanceScheduler(
+              new LogMaintenanceScheduler.Config(never, never, never, 10, never, never, never),
               () -> never,
               broker.logManager,
               lane,
@@ -356,7 +360,7 @@ class LogDirFailureTest {
       assertNotNull(directory);
       refreshCheckpoints(broker, directory);
       disk.failWhen(
-          FileOperation.below(failing)
+          SimulatedFileOperation.below(failing)
               .and(operation -> writesFail || operation.kind() == Kind.READ),
           FaultyDisk.INPUT_OUTPUT_ERROR);
       refreshCheckpoints(broker, directory);

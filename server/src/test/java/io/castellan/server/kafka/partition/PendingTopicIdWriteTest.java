@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
 import io.castellan.server.simulation.files.FaultyDisk;
-import io.castellan.server.simulation.files.FileOperation;
+import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,7 +64,7 @@ class PendingTopicIdWriteTest {
     PendingTopicIdWrite file = new PendingTopicIdWrite(disk.root(), ID);
     file.cancelAndAwait();
     file.write();
-    assertEquals(0, disk.count(FileOperation.changes()));
+    assertEquals(0, disk.count(SimulatedFileOperation.changes()));
   }
 
   @Test

@@ -9,9 +9,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.AppendResult;
-import io.castellan.server.kafka.log.LogContents;
-import io.castellan.server.kafka.log.TestLogConfigs;
+import io.castellan.server.kafka.log.LogAppendResult;
+import io.castellan.server.kafka.log.LogConfigFixtures;
+import io.castellan.server.kafka.log.PartitionLogTestReader;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
 import io.castellan.server.lane.Clock;
@@ -47,7 +47,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   final LogManager logManager;
   final AtomicInteger leaderAndIsrRequests = new AtomicInteger();
   public final ReplicaAlterLogDirsManager mover;
-  final CheckpointWriter checkpoints;
+  final LogDirCheckpointWriter checkpoints;
   public final AtomicLong moveBytesPerSecond = new AtomicLong(Long.MAX_VALUE);
   public final List<Path> offline = new CopyOnWriteArrayList<>();
   private final Map<String, String> topicConfig;
@@ -55,18 +55,18 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   private final Lane moverLane;
 
   public ReplicaManagerFixture(List<Path> dirs, Map<String, String> topicConfig) {
-    this(dirs, topicConfig, TestReplicas.STANDALONE);
+    this(dirs, topicConfig, TestReplicaManagerFactory.STANDALONE);
   }
 
   ReplicaManagerFixture(
-      List<Path> dirs, Map<String, String> topicConfig, ReplicationContext context) {
+      List<Path> dirs, Map<String, String> topicConfig, PartitionReplicationContext context) {
     this(dirs, topicConfig, context, Runnable::run);
   }
 
   ReplicaManagerFixture(
       List<Path> dirs,
       Map<String, String> topicConfig,
-      ReplicationContext context,
+      PartitionReplicationContext context,
       Executor diskExecutor) {
     this.topicConfig = topicConfig;
     directories = LogDirectories.open(dirs);
@@ -76,15 +76,15 @@ public final class ReplicaManagerFixture implements AutoCloseable {
     moverLane.start();
     logManager = new LogManager(directories, lanes, moverLane, diskExecutor);
     checkpoints = logManager.checkpoints();
-    PartitionTable table = new PartitionTable();
+    HostedPartitionRegistry table = new HostedPartitionRegistry();
     mover = new ReplicaAlterLogDirsManager(logManager, table, moverLane, moveBytesPerSecond::get);
     replicaManager =
         ReplicaManager.open(
             new ReplicaManager.Config(
                 BROKER,
                 2,
-                TestLogConfigs.with(topicConfig),
-                (topic, overrides) -> TestLogConfigs.with(overrides)),
+                LogConfigFixtures.with(topicConfig),
+                (topic, overrides) -> LogConfigFixtures.with(overrides)),
             logManager,
             table,
             context,
@@ -111,8 +111,8 @@ public final class ReplicaManagerFixture implements AutoCloseable {
                 partition, TOPIC_ID, leader, epoch, isr, replicas, 0, epoch == 1, topicConfig)));
   }
 
-  public PartitionProxy find(TopicPartition partition) {
-    PartitionProxy found = replicaManager.table().find(partition);
+  public HostedPartitionHandle find(TopicPartition partition) {
+    HostedPartitionHandle found = replicaManager.table().find(partition);
     assertNotNull(found);
     return found;
   }
@@ -129,11 +129,11 @@ public final class ReplicaManagerFixture implements AutoCloseable {
     throw new AssertionError("no storage lane hosts " + partition);
   }
 
-  public AppendResult append(TopicPartition partition, String... values) {
+  public LogAppendResult append(TopicPartition partition, String... values) {
     return await(send(partition, values));
   }
 
-  CompletableFuture<AppendResult> send(TopicPartition partition, String... values) {
+  CompletableFuture<LogAppendResult> send(TopicPartition partition, String... values) {
     return send(partition, (short) 1, values);
   }
 
@@ -150,17 +150,17 @@ public final class ReplicaManagerFixture implements AutoCloseable {
     await(done);
   }
 
-  CompletableFuture<AppendResult> send(TopicPartition partition, short acks, String... values) {
+  CompletableFuture<LogAppendResult> send(TopicPartition partition, short acks, String... values) {
     ByteBuf records = Unpooled.directBuffer();
     RecordBatchBuilder builder = new RecordBatchBuilder(records);
     for (String value : values) {
       builder.append(1000, null, value.getBytes(StandardCharsets.UTF_8));
     }
     builder.finish();
-    CompletableFuture<AppendResult> outcome = new CompletableFuture<>();
+    CompletableFuture<LogAppendResult> outcome = new CompletableFuture<>();
     find(partition)
         .append(
-            new AppendRequest(
+            new PartitionAppendRequest(
                 records,
                 AppendOrigin.CLIENT,
                 acks,
@@ -174,7 +174,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
 
   /** Returns all record values of a partition in offset order. */
   public List<String> values(TopicPartition partition) {
-    return LogContents.values(find(partition).view());
+    return PartitionLogTestReader.values(find(partition).view());
   }
 
   /** Runs a task on the lane that owns {@link #checkpoints}, which the mover shares. */
@@ -231,7 +231,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   }
 
   public void assertAppends(TopicPartition partition, String value) {
-    AppendResult result = append(partition, value);
+    LogAppendResult result = append(partition, value);
     assertEquals(ErrorCode.NONE, result.error(), () -> "append was rejected: " + result.message());
   }
 }

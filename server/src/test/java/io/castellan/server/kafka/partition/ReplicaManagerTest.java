@@ -11,11 +11,11 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.AppendResult;
 import io.castellan.server.kafka.log.FetchIsolation;
+import io.castellan.server.kafka.log.LogAppendResult;
+import io.castellan.server.kafka.log.LogConfigFixtures;
 import io.castellan.server.kafka.log.LogReadResult;
-import io.castellan.server.kafka.log.LogSlice;
-import io.castellan.server.kafka.log.TestLogConfigs;
+import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.LaneGroup;
@@ -62,15 +62,15 @@ class ReplicaManagerTest {
     assertNull(replicaManager().table().find(ORDERS));
 
     assertEquals(ErrorCode.NONE, lead(ORDERS, 1, List.of(BROKER)));
-    AppendResult result = append(ORDERS, 1, "one", "two");
+    LogAppendResult result = append(ORDERS, 1, "one", "two");
 
     assertEquals(ErrorCode.NONE, result.error());
     assertEquals(0, result.firstOffset());
-    PartitionProxy partition = find(ORDERS);
+    HostedPartitionHandle partition = find(ORDERS);
     assertEquals(2, partition.view().highWatermark());
     assertEquals("orders", replicaManager().table().topicName(TOPIC_ID));
     LogReadResult read = partition.view().read(0, 1000, FetchIsolation.HIGH_WATERMARK, true);
-    LogSlice slice = read.slice();
+    LogSegmentSlice slice = read.slice();
     assertNotNull(slice);
     assertEquals(partition.readableBytes(), slice.sizeInBytes());
     slice.release();
@@ -99,7 +99,7 @@ class ReplicaManagerTest {
   void queuedAppendsAreWrittenTogetherAndCompletedInOrder() throws Exception {
     start("a");
     lead(ORDERS, 1, List.of(BROKER));
-    PartitionProxy partition = find(ORDERS);
+    HostedPartitionHandle partition = find(ORDERS);
     CountDownLatch gate = new CountDownLatch(1);
     partition
         .lane()
@@ -112,7 +112,7 @@ class ReplicaManagerTest {
               }
             });
     List<Long> highWatermarksSeen = new CopyOnWriteArrayList<>();
-    List<CompletableFuture<AppendResult>> sent = new ArrayList<>();
+    List<CompletableFuture<LogAppendResult>> sent = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       sent.add(
           send(ORDERS, i % 2 == 0 ? 1 : -1, 10_000, "v" + i)
@@ -153,7 +153,7 @@ class ReplicaManagerTest {
         replicaManager()
             .becomeLeaderOrFollower(
                 partitionState(ORDERS, TOPIC_ID, 2, List.of(BROKER), List.of(BROKER, 8))));
-    find(ORDERS).updateConfig(TestLogConfigs.with(Map.of("min.insync.replicas", "2")));
+    find(ORDERS).updateConfig(LogConfigFixtures.with(Map.of("min.insync.replicas", "2")));
     assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, append(ORDERS, -1, "two").error());
     assertEquals(ErrorCode.NONE, append(ORDERS, 1, "two").error());
   }
@@ -165,7 +165,7 @@ class ReplicaManagerTest {
         replicaManager()
             .becomeLeaderOrFollower(
                 partitionState(ORDERS, TOPIC_ID, 1, List.of(BROKER, 8), List.of(BROKER, 8))));
-    CompletableFuture<AppendResult> acksAll = send(ORDERS, -1, 100, "one");
+    CompletableFuture<LogAppendResult> acksAll = send(ORDERS, -1, 100, "one");
     assertEquals(ErrorCode.NONE, append(ORDERS, 1, "two").error());
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, await(acksAll).error());
     assertEquals(
@@ -175,7 +175,7 @@ class ReplicaManagerTest {
     assertEquals(0, find(ORDERS).view().highWatermark());
     assertEquals(2, find(ORDERS).view().logEndOffset());
 
-    CompletableFuture<AppendResult> pending = send(ORDERS, -1, 60_000, "three");
+    CompletableFuture<LogAppendResult> pending = send(ORDERS, -1, 60_000, "three");
     CompletableFuture<ErrorCode> replicated = new CompletableFuture<>();
     find(ORDERS).awaitReplicas(60_000, replicated::complete);
     assertFalse(replicated.isDone());
@@ -190,7 +190,7 @@ class ReplicaManagerTest {
     start("a");
     lead(ORDERS, 1, List.of(BROKER));
     append(ORDERS, 1, "one");
-    PartitionProxy before = find(ORDERS);
+    HostedPartitionHandle before = find(ORDERS);
     assertEquals(
         ErrorCode.FENCED_LEADER_EPOCH, await(replicaManager().stopReplica(ORDERS, 0, false)));
     assertEquals(ErrorCode.NONE, await(replicaManager().stopReplica(ORDERS, 1, false)));
@@ -267,7 +267,7 @@ class ReplicaManagerTest {
         LogDirectories.open(List.of(dirs).stream().map(root::resolve).toList());
     LaneGroup lanes =
         new LaneGroup("storage", 2, 1000, Clock.SYSTEM, (lane, error) -> laneFailure.set(error));
-    ReplicaManager replicaManager = TestReplicas.open(BROKER, directories, lanes);
+    ReplicaManager replicaManager = TestReplicaManagerFactory.open(BROKER, directories, lanes);
     running = replicaManager;
     opened = directories;
   }
@@ -319,17 +319,17 @@ class ReplicaManagerTest {
         partition, id, isr.get(0), epoch, isr, replicas, 0, epoch == 1, Map.of());
   }
 
-  private PartitionProxy find(TopicPartition partition) {
-    PartitionProxy found = replicaManager().table().find(partition);
+  private HostedPartitionHandle find(TopicPartition partition) {
+    HostedPartitionHandle found = replicaManager().table().find(partition);
     assertNotNull(found);
     return found;
   }
 
-  private AppendResult append(TopicPartition partition, int acks, String... values) {
+  private LogAppendResult append(TopicPartition partition, int acks, String... values) {
     return await(send(partition, acks, 10_000, values));
   }
 
-  private CompletableFuture<AppendResult> send(
+  private CompletableFuture<LogAppendResult> send(
       TopicPartition partition, int acks, int timeoutMs, String... values) {
     ByteBuf records = Unpooled.directBuffer();
     RecordBatchBuilder builder = new RecordBatchBuilder(records);
@@ -337,10 +337,10 @@ class ReplicaManagerTest {
       builder.append(1000, null, value.getBytes(StandardCharsets.UTF_8));
     }
     builder.finish();
-    CompletableFuture<AppendResult> outcome = new CompletableFuture<>();
+    CompletableFuture<LogAppendResult> outcome = new CompletableFuture<>();
     find(partition)
         .append(
-            new AppendRequest(
+            new PartitionAppendRequest(
                 records,
                 AppendOrigin.CLIENT,
                 (short) acks,

@@ -1,6 +1,6 @@
 package io.castellan.server.simulation.files;
 
-import io.castellan.server.simulation.files.FileOperation.Kind;
+import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;

@@ -13,7 +13,7 @@ import java.util.function.Predicate;
  *
  * <pre>{@code
  * FaultyDisk disk = FaultyDisk.over(temporaryDirectory);
- * disk.failNth(3, FileOperation.of(Kind.FSYNC, ".log"), FaultyDisk.INPUT_OUTPUT_ERROR);
+ * disk.failNth(3, SimulatedFileOperation.of(Kind.FSYNC, ".log"), FaultyDisk.INPUT_OUTPUT_ERROR);
  * SomeStore store = SomeStore.open(disk.root());
  * }</pre>
  */
@@ -28,12 +28,12 @@ public final class FaultyDisk {
    * An injected fault; {@code remaining} is the number of matching operations that succeed first.
    */
   private static final class Fault {
-    final Predicate<FileOperation> matcher;
+    final Predicate<SimulatedFileOperation> matcher;
     final String reason;
     final boolean once;
     int remaining;
 
-    Fault(Predicate<FileOperation> matcher, String reason, boolean once, int remaining) {
+    Fault(Predicate<SimulatedFileOperation> matcher, String reason, boolean once, int remaining) {
       this.matcher = matcher;
       this.reason = reason;
       this.once = once;
@@ -43,15 +43,15 @@ public final class FaultyDisk {
 
   private final Path directory;
   private final FaultyFileSystem fileSystem;
-  private final FileJournal journal;
+  private final SimulatedDiskChangeJournal journal;
   private final List<Fault> faults = new ArrayList<>();
-  private final List<FileOperation> operations = new ArrayList<>();
+  private final List<SimulatedFileOperation> operations = new ArrayList<>();
   private long freeBytes = Long.MAX_VALUE;
-  private Predicate<FileOperation> hanging = operation -> false;
+  private Predicate<SimulatedFileOperation> hanging = operation -> false;
 
   private FaultyDisk(Path directory) throws IOException {
     this.directory = directory.toRealPath();
-    this.journal = new FileJournal(this.directory);
+    this.journal = new SimulatedDiskChangeJournal(this.directory);
     this.fileSystem = new FaultyFileSystem(this);
   }
 
@@ -70,7 +70,7 @@ public final class FaultyDisk {
   }
 
   /** Returns the journal of all changes. */
-  public FileJournal journal() {
+  public SimulatedDiskChangeJournal journal() {
     return journal;
   }
 
@@ -79,7 +79,7 @@ public final class FaultyDisk {
    *
    * @param reason the message of the {@link IOException}
    */
-  public synchronized void failWhen(Predicate<FileOperation> matcher, String reason) {
+  public synchronized void failWhen(Predicate<SimulatedFileOperation> matcher, String reason) {
     faults.add(new Fault(matcher, reason, false, 0));
   }
 
@@ -88,12 +88,13 @@ public final class FaultyDisk {
    *
    * @param n which match to fail, counting from 1
    */
-  public synchronized void failNth(int n, Predicate<FileOperation> matcher, String reason) {
+  public synchronized void failNth(
+      int n, Predicate<SimulatedFileOperation> matcher, String reason) {
     faults.add(new Fault(matcher, reason, true, n - 1));
   }
 
   /** Blocks every matching operation until {@link #heal}, like an unresponsive disk. */
-  public synchronized void hangWhen(Predicate<FileOperation> matcher) {
+  public synchronized void hangWhen(Predicate<SimulatedFileOperation> matcher) {
     hanging = matcher;
   }
 
@@ -114,12 +115,12 @@ public final class FaultyDisk {
   }
 
   /** Returns all operations so far in order, including failed ones. */
-  public synchronized List<FileOperation> operations() {
+  public synchronized List<SimulatedFileOperation> operations() {
     return List.copyOf(operations);
   }
 
   /** Returns the number of matching operations so far. */
-  public synchronized long count(Predicate<FileOperation> matcher) {
+  public synchronized long count(Predicate<SimulatedFileOperation> matcher) {
     return operations.stream().filter(matcher).count();
   }
 
@@ -133,8 +134,10 @@ public final class FaultyDisk {
   }
 
   /** Records an operation before it runs and applies any matching fault. */
-  synchronized void onOperation(FileOperation.Kind kind, Path real, long bytes) throws IOException {
-    FileOperation operation = new FileOperation(kind, fileSystem.wrap(real), bytes);
+  synchronized void onOperation(SimulatedFileOperation.Kind kind, Path real, long bytes)
+      throws IOException {
+    SimulatedFileOperation operation =
+        new SimulatedFileOperation(kind, fileSystem.wrap(real), bytes);
     operations.add(operation);
     while (hanging.test(operation)) {
       try {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.simulation.files.FileOperation.Kind;
+import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -74,7 +74,7 @@ class FaultyDiskTest {
       fsyncDirectory(disk.root());
       channel.write(ByteBuffer.wrap(" and not".getBytes(StandardCharsets.UTF_8)));
     }
-    CrashReplay replay = new CrashReplay(disk.journal());
+    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
     replay.advanceTo(replay.end());
     Path killed = restored("killed");
     replay.afterKill(killed);
@@ -97,7 +97,7 @@ class FaultyDiskTest {
     int before = disk.journal().now();
     Files.move(
         disk.root().resolve("old"), disk.root().resolve("new"), StandardCopyOption.ATOMIC_MOVE);
-    CrashReplay replay = new CrashReplay(disk.journal());
+    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
     replay.advanceTo(replay.end());
     assertTrue(replay.end() > before);
     Path afterPowerLoss = restored("cut");
@@ -109,7 +109,7 @@ class FaultyDiskTest {
       assertEquals(1, names(torn).size(), "a rename must be atomic, seed " + seed);
     }
     fsyncDirectory(disk.root());
-    replay = new CrashReplay(disk.journal());
+    replay = new DiskCrashStateReplayer(disk.journal());
     replay.advanceTo(replay.end());
     Path after = restored("after");
     replay.afterPowerLoss(after);
@@ -119,14 +119,14 @@ class FaultyDiskTest {
   @Test
   void failsNthMatchingOperation() throws IOException {
     FaultyDisk disk = disk();
-    disk.failNth(2, FileOperation.of(Kind.WRITE, ".log"), FaultyDisk.INPUT_OUTPUT_ERROR);
+    disk.failNth(2, SimulatedFileOperation.of(Kind.WRITE, ".log"), FaultyDisk.INPUT_OUTPUT_ERROR);
     Path file = disk.root().resolve("0.log");
     Files.writeString(file, "one");
     Files.writeString(disk.root().resolve("0.index"), "of no concern");
     IOException failed = assertThrows(IOException.class, () -> Files.writeString(file, "two"));
     assertEquals(FaultyDisk.INPUT_OUTPUT_ERROR, failed.getMessage());
     Files.writeString(file, "three");
-    assertEquals(3, disk.count(FileOperation.of(Kind.WRITE, ".log")));
+    assertEquals(3, disk.count(SimulatedFileOperation.of(Kind.WRITE, ".log")));
   }
 
   @Test
@@ -148,7 +148,7 @@ class FaultyDiskTest {
     Files.writeString(real.resolve("d/file"), "before");
     FaultyDisk disk = disk();
     Files.writeString(disk.root().resolve("d/file"), "after");
-    CrashReplay replay = new CrashReplay(disk.journal());
+    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
     Path afterPowerLoss = restored("cut");
     replay.afterPowerLoss(afterPowerLoss);
     assertEquals("before", Files.readString(afterPowerLoss.resolve("d/file")));

@@ -22,7 +22,7 @@ final class FaultyFileSystem extends FileSystem {
   }
 
   Path wrap(Path path) {
-    return new FaultyPath(this, path);
+    return new FaultyFileSystemPath(this, path);
   }
 
   @Override
@@ -75,7 +75,7 @@ final class FaultyFileSystem extends FileSystem {
   @Override
   public PathMatcher getPathMatcher(String syntaxAndPattern) {
     PathMatcher matcher = real.getPathMatcher(syntaxAndPattern);
-    return path -> matcher.matches(FaultyPath.realOf(path));
+    return path -> matcher.matches(FaultyFileSystemPath.realOf(path));
   }
 
   @Override

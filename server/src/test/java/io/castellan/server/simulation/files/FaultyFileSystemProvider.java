@@ -1,6 +1,6 @@
 package io.castellan.server.simulation.files;
 
-import io.castellan.server.simulation.files.FileOperation.Kind;
+import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.channels.FileChannel;
@@ -38,7 +38,7 @@ final class FaultyFileSystemProvider extends FileSystemProvider {
   }
 
   private static Path real(Path path) {
-    return FaultyPath.realOf(path);
+    return FaultyFileSystemPath.realOf(path);
   }
 
   @Override

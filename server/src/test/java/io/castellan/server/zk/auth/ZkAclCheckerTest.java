@@ -21,7 +21,7 @@ class ZkAclCheckerTest {
   private static final ZkAclChecker RULES =
       new ZkAclChecker(
           false,
-          new AuthSchemeRegistry(
+          new ZkAuthSchemeRegistry(
               List.of(
                   new IpAuthScheme(),
                   DigestAuthScheme.DEFAULT,
@@ -85,7 +85,7 @@ class ZkAclCheckerTest {
     // Apache ZooKeeper forwards an X.509 super user in this form.
     assertTrue(RULES.allows(restrictedAcl, Permission.ADMIN, List.of(new Id("super", "CN=admin"))));
     assertTrue(
-        new ZkAclChecker(true, AuthSchemeRegistry.DEFAULT)
+        new ZkAclChecker(true, ZkAuthSchemeRegistry.DEFAULT)
             .allows(restrictedAcl, Permission.READ, List.of()));
   }
 

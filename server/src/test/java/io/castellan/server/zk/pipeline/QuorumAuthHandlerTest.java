@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.auth.DigestMd5SaslMechanism;
-import io.castellan.server.auth.JdkPasswordLogin;
+import io.castellan.server.auth.PasswordSaslClientLogin;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -34,7 +34,7 @@ class QuorumAuthHandlerTest {
   private static EmbeddedChannel newClientChannel(String password) {
     return new EmbeddedChannel(
         new QuorumAuthClientHandler(
-            new JdkPasswordLogin("DIGEST-MD5", "quorum", "name", "zk", password), "host"));
+            new PasswordSaslClientLogin("DIGEST-MD5", "quorum", "name", "zk", password), "host"));
   }
 
   /** Transfers data in both directions, one byte at a time, until both sides are idle. */

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import org.junit.jupiter.api.Test;
 
 class DeadlineTimerTest {
-  private final ManuallyDrivenLane lane = new ManuallyDrivenLane();
+  private final ManualTestExecutor lane = new ManualTestExecutor();
   private long deadlineMs = Long.MAX_VALUE;
   private int fired;
 

@@ -3,8 +3,8 @@ package io.castellan.server.zk.quorum;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.fuzz.FuzzTarget;
-import io.castellan.server.zk.store.SampleTxns;
-import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.server.zk.store.SampleZkTxns;
+import io.castellan.server.zk.txn.ZkWriteRequest;
 import io.castellan.server.zk.zab.ZabMessage;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
@@ -57,7 +57,7 @@ class QuorumWireFuzzTest implements FuzzTarget {
   public List<byte[]> seeds(Path directory) {
     List<byte[]> seeds = new ArrayList<>();
     String config = "server.1=127.0.0.1:2888:3888:participant;2181\nversion=100000000";
-    List<LoggedTxn> history = SampleTxns.history();
+    List<LoggedTxn> history = SampleZkTxns.history();
     history.forEach(txn -> add(seeds, Kind.FROM_LEADER, new ZabMessage.Proposal(txn)));
     add(
         seeds,
@@ -77,8 +77,8 @@ class QuorumWireFuzzTest implements FuzzTarget {
         new ZabMessage.AckEpoch(1, 2),
         new ZabMessage.PingResponse(1, Map.of(7L, 4000)),
         new ZabMessage.Revalidate(7, 4000),
-        new ZabMessage.Request(new WriteRequest(7, 1, OpCode.CREATE, create, identities)),
-        new ZabMessage.Request(new WriteRequest(7, 2, OpCode.MULTI, multi, identities)));
+        new ZabMessage.Request(new ZkWriteRequest(7, 1, OpCode.CREATE, create, identities)),
+        new ZabMessage.Request(new ZkWriteRequest(7, 2, OpCode.MULTI, multi, identities)));
     List<String> addresses = List.of("127.0.0.1:3888", "[::1]:3888");
     seeds.add(seed(Kind.HELLO, new ElectionHello(ElectionHello.Version.V2, 1, addresses)::write));
     seeds.add(

@@ -1,33 +1,33 @@
 package io.castellan.server.zk.request;
 
 import io.castellan.server.config.LocalSessions;
+import io.castellan.server.config.ZkRequestLimits;
 import io.castellan.server.config.ZooFlush;
-import io.castellan.server.config.ZooRequestLimits;
 import io.castellan.server.config.ZooThrottle;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ManualClock;
 import io.castellan.server.net.ResponseSlot;
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.zk.auth.AuthSchemeRegistry;
 import io.castellan.server.zk.auth.ZkAclChecker;
+import io.castellan.server.zk.auth.ZkAuthSchemeRegistry;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
-import io.castellan.server.zk.pipeline.EnsembleDriver;
 import io.castellan.server.zk.pipeline.GroupCommitPolicy;
 import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
-import io.castellan.server.zk.pipeline.SnapshotPersister;
-import io.castellan.server.zk.pipeline.SnapshotScheduler;
-import io.castellan.server.zk.pipeline.SnapshotTrigger;
 import io.castellan.server.zk.pipeline.TxnLogAppender;
-import io.castellan.server.zk.pipeline.TxnLogWriter;
-import io.castellan.server.zk.request.handler.ZkHandlerRegistry;
+import io.castellan.server.zk.pipeline.ZkSnapshotPersister;
+import io.castellan.server.zk.pipeline.ZkSnapshotScheduler;
+import io.castellan.server.zk.pipeline.ZkSnapshotThresholdPolicy;
+import io.castellan.server.zk.pipeline.ZkTxnLogWriter;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.request.handler.ZkRequestHandlerRegistry;
 import io.castellan.server.zk.session.SessionIdGenerator;
 import io.castellan.server.zk.session.SessionTracker;
 import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
-import io.castellan.server.zk.txn.TxnPlanner;
-import io.castellan.server.zk.txn.TxnPlannerConfig;
-import io.castellan.server.zk.zab.StandaloneRole;
+import io.castellan.server.zk.txn.ZkTxnPreparer;
+import io.castellan.server.zk.txn.ZkTxnPreparerConfig;
+import io.castellan.server.zk.zab.ZkStandaloneRole;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
@@ -51,13 +51,13 @@ final class DeterministicZkServer {
 
   final ManualClock clock;
   final List<LoggedTxn> log;
-  final EnsembleDriver ensemble;
-  final ZkClientRegistry clients;
+  final ZkWritePipeline ensemble;
+  final ZkServerConnectionRegistry clients;
   private final Lane lane;
   private final Lane logLane;
   private final Lane snapshotLane;
   private final MemoryLog memoryLog;
-  private final ZkHandlerRegistry requests = new ZkHandlerRegistry();
+  private final ZkRequestHandlerRegistry requests = new ZkRequestHandlerRegistry();
 
   DeterministicZkServer() {
     this(ZooThrottle.NONE);
@@ -87,8 +87,8 @@ final class DeterministicZkServer {
       ManualClock clock,
       ZooThrottle throttle,
       ZnodeTree tree,
-      TxnLogWriter writer,
-      SnapshotPersister snapshotWriter,
+      ZkTxnLogWriter writer,
+      ZkSnapshotPersister snapshotWriter,
       int snapCount) {
     this.clock = clock;
     this.lane = new Lane("ensemble", 1, clock, (failedLane, cause) -> {});
@@ -98,30 +98,30 @@ final class DeterministicZkServer {
     this.log = memoryLog.txns;
     ZooKeeperMetrics metrics = new ZooKeeperMetrics();
     SessionTracker sessions = new SessionTracker(TICK_MS);
-    ZkAclChecker acls = new ZkAclChecker(false, AuthSchemeRegistry.DEFAULT);
-    TxnPlanner planner =
-        new TxnPlanner(
-            acls, session -> EnsembleDriver.check(sessions, session), TxnPlannerConfig.DEFAULT);
-    SnapshotScheduler snapshots =
-        new SnapshotScheduler(snapshotLane, snapshotWriter, metrics.store());
+    ZkAclChecker acls = new ZkAclChecker(false, ZkAuthSchemeRegistry.DEFAULT);
+    ZkTxnPreparer planner =
+        new ZkTxnPreparer(
+            acls, session -> ZkWritePipeline.check(sessions, session), ZkTxnPreparerConfig.DEFAULT);
+    ZkSnapshotScheduler snapshots =
+        new ZkSnapshotScheduler(snapshotLane, snapshotWriter, metrics.store());
     ensemble =
-        new EnsembleDriver(
+        new ZkWritePipeline(
             lane,
             tree,
             sessions,
-            new StandaloneRole(planner, tree, new LeaderSessionTrackerAdapter(sessions, clock)),
+            new ZkStandaloneRole(planner, tree, new LeaderSessionTrackerAdapter(sessions, clock)),
             new TxnLogAppender(
                 logLane,
                 writer,
-                new SnapshotTrigger(snapCount, 0, limit -> 0),
+                new ZkSnapshotThresholdPolicy(snapCount, 0, limit -> 0),
                 new GroupCommitPolicy(ZooFlush.STOCK),
                 metrics.log()),
             snapshots,
             metrics);
     clients =
-        new ZkClientRegistry(
+        new ZkServerConnectionRegistry(
             ensemble,
-            new ZkClientPolicy(
+            new ZkSessionAuthThrottleConfig(
                 2 * TICK_MS,
                 20 * TICK_MS,
                 10_000,
@@ -129,7 +129,7 @@ final class DeterministicZkServer {
                 List.of(),
                 throttle,
                 LocalSessions.OFF,
-                ZooRequestLimits.DEFAULT),
+                ZkRequestLimits.DEFAULT),
             new SessionIdGenerator(1, clock.wallClockMs()));
     ensemble.setClients(clients);
     ensemble.start();
@@ -176,12 +176,13 @@ final class DeterministicZkServer {
   }
 
   /** A test connection that records all responses and watch events. */
-  final class TestClient implements ZkClientChannel {
+  final class TestClient implements ZkServerConnectionHandle {
     final List<ReplyHeader> replies = new ArrayList<>();
-    final List<OutgoingFrame> events = new ArrayList<>();
+    final List<ZkOutgoingFrame> events = new ArrayList<>();
     Connect.@Nullable Response session;
     boolean closed;
-    private final ZkClientState client = new ZkClientState(this, "/1.2.3.4:5", "1.2.3.4", clients);
+    private final ZkServerConnectionState client =
+        new ZkServerConnectionState(this, "/1.2.3.4:5", "1.2.3.4", clients);
 
     private TestClient() {
       lane.execute(client::onConnected);
@@ -219,7 +220,7 @@ final class DeterministicZkServer {
 
     /** Sends a request with an unknown opcode. */
     void sendUnknownOpcode(int xid) {
-      send(xid, OpCode.ERROR, RejectedRequestHandler.UNKNOWN_OPCODE, writer -> {});
+      send(xid, OpCode.ERROR, ZkRejectedRequestHandler.UNKNOWN_OPCODE, writer -> {});
     }
 
     void send(int xid, OpCode op, ZkRequestHandler<?> handler, Consumer<JuteWriter> body) {
@@ -250,7 +251,7 @@ final class DeterministicZkServer {
     }
 
     @Override
-    public void push(OutgoingFrame event) {
+    public void push(ZkOutgoingFrame event) {
       events.add(event);
     }
 
@@ -269,7 +270,7 @@ final class DeterministicZkServer {
       @Override
       public void send(Object message) {
         ByteBuf bytes = Unpooled.buffer();
-        ((OutgoingFrame) message).write(new JuteWriter(bytes));
+        ((ZkOutgoingFrame) message).write(new JuteWriter(bytes));
         JuteReader reader = new JuteReader(bytes);
         if (isConnectResponse) {
           session = Connect.Response.read(reader);
@@ -295,7 +296,7 @@ final class DeterministicZkServer {
   }
 
   /** An in-memory transaction log whose fsync returns immediately. */
-  private static final class MemoryLog implements TxnLogWriter {
+  private static final class MemoryLog implements ZkTxnLogWriter {
     final List<LoggedTxn> txns = new ArrayList<>();
     @Nullable StorageException failure;
 

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ZooDisk;
 import io.castellan.server.lane.ManualClock;
-import io.castellan.server.simulation.files.CrashReplay;
+import io.castellan.server.simulation.files.DiskCrashStateReplayer;
 import io.castellan.server.simulation.files.FaultyDisk;
-import io.castellan.server.simulation.files.FileOperation;
+import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.store.ZkDataDirectories;
@@ -50,7 +50,7 @@ class ZkCrashRecoveryTest {
     long seed = 11;
     FaultyDisk disk = FaultyDisk.over(directory());
     runWorkload(disk, seed);
-    CrashReplay replay = new CrashReplay(disk.journal());
+    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
     for (int step = disk.journal().beginning(); step <= replay.end(); step++) {
       replay.advanceTo(step);
       Path afterKill = directory();
@@ -71,11 +71,11 @@ class ZkCrashRecoveryTest {
   void ackedWritesSurviveFailureOfAnyDiskOperation() throws IOException {
     FaultyDisk healthyDisk = FaultyDisk.over(directory());
     runWorkload(healthyDisk, 13);
-    long changes = healthyDisk.count(FileOperation.changes());
+    long changes = healthyDisk.count(SimulatedFileOperation.changes());
     for (int n = 1; n <= changes; n++) {
       Path directory = directory();
       FaultyDisk disk = FaultyDisk.over(directory);
-      disk.failNth(n, FileOperation.changes(), FaultyDisk.NO_SPACE);
+      disk.failNth(n, SimulatedFileOperation.changes(), FaultyDisk.NO_SPACE);
       ackedByStep.clear();
       runWorkload(disk, 13);
       assertAckedWritesRecovered(directory, Integer.MAX_VALUE, "operation " + n + " failed");

@@ -1,15 +1,15 @@
 package io.castellan.server.zk.request;
 
-import static io.castellan.server.zk.session.ConnectionThrottle.ConnectType.NEW_GLOBAL_SESSION;
-import static io.castellan.server.zk.session.ConnectionThrottle.ConnectType.NEW_LOCAL_SESSION;
-import static io.castellan.server.zk.session.ConnectionThrottle.ConnectType.RECONNECT;
+import static io.castellan.server.zk.session.ZkConnectionThrottle.ConnectType.NEW_GLOBAL_SESSION;
+import static io.castellan.server.zk.session.ZkConnectionThrottle.ConnectType.NEW_LOCAL_SESSION;
+import static io.castellan.server.zk.session.ZkConnectionThrottle.ConnectType.RECONNECT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ZooThrottle;
-import io.castellan.server.zk.session.ConnectionThrottle;
+import io.castellan.server.zk.session.ZkConnectionThrottle;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.message.Create;
@@ -25,7 +25,7 @@ class ZkThrottlingTest {
 
   @Test
   void tokenBucketDrainsAndRefillsOverTime() {
-    ConnectionThrottle throttle = connectionThrottle(3, -1, 0, 1, 1);
+    ZkConnectionThrottle throttle = connectionThrottle(3, -1, 0, 1, 1);
     assertTrue(throttle.tryAdmit(NEW_GLOBAL_SESSION, 0));
     assertTrue(throttle.tryAdmit(RECONNECT, 0));
     assertTrue(throttle.tryAdmit(NEW_GLOBAL_SESSION, 1));
@@ -40,7 +40,7 @@ class ZkThrottlingTest {
 
   @Test
   void newSessionCanCostMoreTokensThanReconnect() {
-    ConnectionThrottle throttle = connectionThrottle(5, -1, 0, 3, 2);
+    ZkConnectionThrottle throttle = connectionThrottle(5, -1, 0, 3, 2);
     assertTrue(throttle.tryAdmit(NEW_GLOBAL_SESSION, 0));
     assertFalse(throttle.tryAdmit(NEW_GLOBAL_SESSION, 0));
     assertTrue(throttle.tryAdmit(RECONNECT, 0));
@@ -53,7 +53,7 @@ class ZkThrottlingTest {
 
   @Test
   void emptyBucketRaisesDropProbability() {
-    ConnectionThrottle throttle = connectionThrottle(1, 0, 0.5, 1, 1);
+    ZkConnectionThrottle throttle = connectionThrottle(1, 0, 0.5, 1, 1);
     assertTrue(throttle.tryAdmit(NEW_GLOBAL_SESSION, 0));
     assertFalse(throttle.tryAdmit(NEW_GLOBAL_SESSION, 1));
     assertFalse(throttle.tryAdmit(NEW_GLOBAL_SESSION, 2));
@@ -196,9 +196,9 @@ class ZkThrottlingTest {
     assertNull(server.ensemble.tree().image().find("/e"));
   }
 
-  private static ConnectionThrottle connectionThrottle(
+  private static ZkConnectionThrottle connectionThrottle(
       int tokens, int freezeTimeMs, double dropIncrease, int openCost, int resumeCost) {
-    return new ConnectionThrottle(
+    return new ZkConnectionThrottle(
         new ZooThrottle.Connections(
             tokens, 9, 1, freezeTimeMs, dropIncrease, 0.1, 1, openCost, 1, resumeCost),
         () -> 0.3,

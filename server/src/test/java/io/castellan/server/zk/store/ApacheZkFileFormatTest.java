@@ -46,11 +46,11 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class ApacheZkFileFormatTest {
   @TempDir Path directory;
-  private ZkDataLayout layout;
+  private ZkDataDirLayout layout;
 
   @BeforeEach
   void makeLayout() {
-    layout = ZkDataLayout.open(directory.resolve("castellan"), directory.resolve("castellan"));
+    layout = ZkDataDirLayout.open(directory.resolve("castellan"), directory.resolve("castellan"));
   }
 
   @Test
@@ -108,9 +108,9 @@ class ApacheZkFileFormatTest {
     new FileSnap(directory.resolve("apache").toFile())
         .serialize(tree, sessions, apache.toFile(), false);
 
-    RecordingTreeSink sink = new RecordingTreeSink();
-    SnapshotReader.read(
-        new ZkDataLayout.ZxidFile(apache, 9),
+    RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
+    ZkSnapshotReader.read(
+        new ZkDataDirLayout.ZxidFile(apache, 9),
         sink,
         TxnLogFixtures.MAX_LENGTH_BYTES,
         System::nanoTime);
@@ -119,16 +119,16 @@ class ApacheZkFileFormatTest {
     assertEquals(sessions, sink.sessions);
 
     sink.digest = new TxnDigest(TxnDigest.VERSION, tree.getTreeDigest());
-    Path castellan = SnapshotFileWriter.write(layout, sink, ZkSnapshotConfig.DEFAULT);
+    Path castellan = ZkSnapshotFileWriter.write(layout, sink, ZkSnapshotConfig.DEFAULT);
     assertArrayEquals(Files.readAllBytes(apache), Files.readAllBytes(castellan));
   }
 
   @ParameterizedTest
-  @EnumSource(SnapshotCompression.class)
-  void apacheReadsCastellanSnapshot(SnapshotCompression compression) throws Exception {
-    RecordingTreeSink sink = apacheSnapshot();
+  @EnumSource(ZkSnapshotCompression.class)
+  void apacheReadsCastellanSnapshot(ZkSnapshotCompression compression) throws Exception {
+    RecordingSnapshotAndTxnVisitor sink = apacheSnapshot();
     Path castellan =
-        SnapshotFileWriter.write(layout, sink, new ZkSnapshotConfig(true, true, compression));
+        ZkSnapshotFileWriter.write(layout, sink, new ZkSnapshotConfig(true, true, compression));
     DataTree read = new DataTree();
     Map<Long, Integer> sessions = new HashMap<>();
     assertEquals(9, new FileSnap(layout.snapshotDirectory().toFile()).deserialize(read, sessions));
@@ -136,9 +136,9 @@ class ApacheZkFileFormatTest {
     assertEquals(sink.sessions, sessions);
     assertEquals(apacheTree().getTreeDigest(), read.getTreeDigest());
 
-    RecordingTreeSink again = new RecordingTreeSink();
-    SnapshotReader.read(
-        new ZkDataLayout.ZxidFile(castellan, 9),
+    RecordingSnapshotAndTxnVisitor again = new RecordingSnapshotAndTxnVisitor();
+    ZkSnapshotReader.read(
+        new ZkDataDirLayout.ZxidFile(castellan, 9),
         again,
         TxnLogFixtures.MAX_LENGTH_BYTES,
         System::nanoTime);
@@ -146,8 +146,8 @@ class ApacheZkFileFormatTest {
   }
 
   @ParameterizedTest
-  @EnumSource(SnapshotCompression.class)
-  void readsCompressedApacheSnapshot(SnapshotCompression compression) throws Exception {
+  @EnumSource(ZkSnapshotCompression.class)
+  void readsCompressedApacheSnapshot(ZkSnapshotCompression compression) throws Exception {
     Path apache =
         Files.createDirectories(directory.resolve("apache"))
             .resolve("snapshot.9" + compression.suffix());
@@ -163,9 +163,9 @@ class ApacheZkFileFormatTest {
     } finally {
       SnapStream.setStreamMode(SnapStream.StreamMode.CHECKED);
     }
-    RecordingTreeSink sink = new RecordingTreeSink();
-    SnapshotReader.read(
-        new ZkDataLayout.ZxidFile(apache, 9),
+    RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
+    ZkSnapshotReader.read(
+        new ZkDataDirLayout.ZxidFile(apache, 9),
         sink,
         TxnLogFixtures.MAX_LENGTH_BYTES,
         System::nanoTime);
@@ -174,15 +174,15 @@ class ApacheZkFileFormatTest {
 
   @Test
   void readsSnapshotsWithoutTrailersOfNewerReleases() throws Exception {
-    RecordingTreeSink sink = apacheSnapshot();
+    RecordingSnapshotAndTxnVisitor sink = apacheSnapshot();
     for (ZkSnapshotConfig form :
         List.of(
-            new ZkSnapshotConfig(false, false, SnapshotCompression.NONE),
-            new ZkSnapshotConfig(true, false, SnapshotCompression.NONE))) {
-      Path file = SnapshotFileWriter.write(layout, sink, form);
-      RecordingTreeSink again = new RecordingTreeSink();
-      SnapshotReader.read(
-          new ZkDataLayout.ZxidFile(file, 9),
+            new ZkSnapshotConfig(false, false, ZkSnapshotCompression.NONE),
+            new ZkSnapshotConfig(true, false, ZkSnapshotCompression.NONE))) {
+      Path file = ZkSnapshotFileWriter.write(layout, sink, form);
+      RecordingSnapshotAndTxnVisitor again = new RecordingSnapshotAndTxnVisitor();
+      ZkSnapshotReader.read(
+          new ZkDataDirLayout.ZxidFile(file, 9),
           again,
           TxnLogFixtures.MAX_LENGTH_BYTES,
           System::nanoTime);
@@ -206,14 +206,14 @@ class ApacheZkFileFormatTest {
     }
   }
 
-  private RecordingTreeSink apacheSnapshot() throws Exception {
+  private RecordingSnapshotAndTxnVisitor apacheSnapshot() throws Exception {
     DataTree tree = apacheTree();
     Path apache = Files.createDirectories(directory.resolve("apache")).resolve("snapshot.9");
     new FileSnap(directory.resolve("apache").toFile())
         .serialize(tree, new HashMap<>(Map.of(5L, 30_000)), apache.toFile(), false);
-    RecordingTreeSink sink = new RecordingTreeSink();
-    SnapshotReader.read(
-        new ZkDataLayout.ZxidFile(apache, 9),
+    RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
+    ZkSnapshotReader.read(
+        new ZkDataDirLayout.ZxidFile(apache, 9),
         sink,
         TxnLogFixtures.MAX_LENGTH_BYTES,
         System::nanoTime);

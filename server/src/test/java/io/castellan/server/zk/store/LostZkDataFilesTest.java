@@ -9,7 +9,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
-import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.tree.ZkSnapshotState;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.txn.ErrorTxn;
@@ -32,16 +32,16 @@ class LostZkDataFilesTest {
 
   @Test
   void remembersLogGapAtEndOfEpochAcrossRestart() throws IOException {
-    ZnodeTree tree = new ZnodeTree(SampleTxns.RULES);
+    ZnodeTree tree = new ZnodeTree(SampleZkTxns.RULES);
     try (ZkDataDirectories directories = open(tree)) {
       writeLog(directories, EPOCH_1 + 1);
       writeLog(directories, EPOCH_1 + 2);
-      Files.delete(ZkDataLayout.of(directory, directory).log(EPOCH_1 + 2));
+      Files.delete(ZkDataDirLayout.of(directory, directory).log(EPOCH_1 + 2));
       assertEquals(1, directories.findMissingFiles().size());
-      directories.writeSnapshot(new SnapshotImage(EPOCH_1 + 2, tree.sessions(), tree.image()));
+      directories.writeSnapshot(new ZkSnapshotState(EPOCH_1 + 2, tree.sessions(), tree.image()));
       writeLog(directories, EPOCH_2 + 1);
     }
-    try (ZkDataDirectories directories = open(new ZnodeTree(SampleTxns.RULES))) {
+    try (ZkDataDirectories directories = open(new ZnodeTree(SampleZkTxns.RULES))) {
       QuorumPeerStore store = directories.quorumPeerStore();
       assertFalse(store.syncSource(0).canSyncFrom(EPOCH_1 + 1), "a DIFF would skip the gap");
       assertTrue(store.syncSource(0).canSyncFrom(EPOCH_2 + 1));
@@ -51,9 +51,9 @@ class LostZkDataFilesTest {
 
   @Test
   void recreatesDeletedDirectoryOnlyOnOriginalVolume() throws IOException {
-    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
+    ZkDataDirLayout layout = ZkDataDirLayout.open(directory, directory);
     AtomicInteger device = new AtomicInteger(1);
-    DataVolumeGuard volumes = new DataVolumeGuard(layout, path -> device.get());
+    UnmountedDataDirDetector volumes = new UnmountedDataDirDetector(layout, path -> device.get());
     Files.delete(layout.logDirectory());
 
     device.set(2);

@@ -21,13 +21,13 @@ class PreallocatedTxnLogTest {
 
   private final Queue<Runnable> executor = new ArrayDeque<>();
   @TempDir private Path directory;
-  private ZkDataLayout layout;
+  private ZkDataDirLayout layout;
   private Path preallocatedFile;
 
   @BeforeEach
   void open() {
-    layout = ZkDataLayout.open(directory, directory);
-    SnapshotFileWriter.write(layout, TxnLogFixtures.rootOnlyTree(0), ZkSnapshotConfig.DEFAULT);
+    layout = ZkDataDirLayout.open(directory, directory);
+    ZkSnapshotFileWriter.write(layout, TxnLogFixtures.rootOnlyTree(0), ZkSnapshotConfig.DEFAULT);
     preallocatedFile = layout.logDirectory().resolve("unfinished-log");
   }
 
@@ -87,7 +87,7 @@ class PreallocatedTxnLogTest {
   }
 
   private void assertRecovers(long last) {
-    RecordingTreeSink sink = new RecordingTreeSink();
+    RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
     new ZkDataRecovery(layout, ZkRecoveryConfig.DEFAULT, System::nanoTime).recover(sink);
     assertEquals(LongStream.rangeClosed(1, last).boxed().toList(), sink.zxids());
   }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
-import io.castellan.server.zk.pipeline.TxnLogWriter;
+import io.castellan.server.zk.pipeline.ZkTxnLogWriter;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
 import java.io.IOException;
@@ -40,9 +40,9 @@ class TxnLogConfigKeysTest {
   @Test
   void rollsLogAtFirstFsyncBeyondSizeLimit() {
     write(30, Map.of("txnLogSizeLimitInKb", "1", "preAllocSize", "0"));
-    List<ZkDataLayout.ZxidFile> logs = ZkDataLayout.of(directory, directory).logs();
+    List<ZkDataDirLayout.ZxidFile> logs = ZkDataDirLayout.of(directory, directory).logs();
     assertTrue(logs.size() >= 3, logs.toString());
-    for (ZkDataLayout.ZxidFile full : logs.subList(0, logs.size() - 1)) {
+    for (ZkDataDirLayout.ZxidFile full : logs.subList(0, logs.size() - 1)) {
       List<Long> positions = TxnLogFixtures.positions(full.path());
       assertTrue(positions.get(positions.size() - 1) > 1024, full + " " + positions);
       assertTrue(positions.get(positions.size() - 2) <= 1024, full + " " + positions);
@@ -80,7 +80,7 @@ class TxnLogConfigKeysTest {
     try (ZkDataDirectories directories =
         ZkDataDirectories.open(config.disk(), new SlowClock(), metrics)) {
       directories.recover(new ZnodeTree(new DataTreeOptions(false, false, false)));
-      TxnLogWriter log = directories.log();
+      ZkTxnLogWriter log = directories.log();
       for (long zxid = 1; zxid <= count; zxid++) {
         log.append(TxnLogFixtures.create(zxid));
         log.fsync();
@@ -90,13 +90,13 @@ class TxnLogConfigKeysTest {
   }
 
   private void deleteAll() {
-    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
+    ZkDataDirLayout layout = ZkDataDirLayout.open(directory, directory);
     layout.logs().forEach(SnapshotAndLogPurger::delete);
     layout.snapshots().forEach(SnapshotAndLogPurger::delete);
   }
 
   private Path log(long zxid) {
-    return ZkDataLayout.of(directory, directory).log(zxid);
+    return ZkDataDirLayout.of(directory, directory).log(zxid);
   }
 
   /** A clock that advances on every read, so that each fsync appears slow. */

@@ -34,16 +34,16 @@ final class TxnLogFixtures {
   }
 
   /** Writes one log file with this range of zxids, without preallocation. */
-  static void write(ZkDataLayout layout, long firstZxid, long lastZxid) {
+  static void write(ZkDataDirLayout layout, long firstZxid, long lastZxid) {
     write(layout, firstZxid, lastZxid, TxnLogFixtures::create);
   }
 
-  static void writeWithoutDigests(ZkDataLayout layout, long firstZxid, long lastZxid) {
+  static void writeWithoutDigests(ZkDataDirLayout layout, long firstZxid, long lastZxid) {
     write(layout, firstZxid, lastZxid, TxnLogFixtures::withoutDigest);
   }
 
   private static void write(
-      ZkDataLayout layout, long firstZxid, long lastZxid, LongFunction<LoggedTxn> txn) {
+      ZkDataDirLayout layout, long firstZxid, long lastZxid, LongFunction<LoggedTxn> txn) {
     try (TxnLog log =
         new TxnLog(
             layout,
@@ -68,8 +68,8 @@ final class TxnLogFixtures {
     return positions;
   }
 
-  static RecordingTreeSink rootOnlyTree(long zxid) {
-    RecordingTreeSink tree = new RecordingTreeSink();
+  static RecordingSnapshotAndTxnVisitor rootOnlyTree(long zxid) {
+    RecordingSnapshotAndTxnVisitor tree = new RecordingSnapshotAndTxnVisitor();
     tree.beginLoad(zxid);
     tree.loadNode(
         "/",

@@ -24,8 +24,8 @@ import java.util.List;
 class TxnLogFuzzTest implements FuzzTarget {
   @Override
   public List<byte[]> seeds(Path directory) throws IOException {
-    ZkDataLayout layout = new ZkDataLayout(directory, directory);
-    List<LoggedTxn> history = SampleTxns.history();
+    ZkDataDirLayout layout = new ZkDataDirLayout(directory, directory);
+    List<LoggedTxn> history = SampleZkTxns.history();
     List<byte[]> seeds = new ArrayList<>();
     for (int count : new int[] {3, history.size()}) {
       ZkTxnLogConfig config = new ZkTxnLogConfig(0, 0, true, 1000);
@@ -46,7 +46,7 @@ class TxnLogFuzzTest implements FuzzTarget {
   @Override
   public boolean fuzz(byte[] input, Path directory) throws IOException {
     repairChecksums(Unpooled.wrappedBuffer(input));
-    ZkDataLayout layout = new ZkDataLayout(directory, directory);
+    ZkDataDirLayout layout = new ZkDataDirLayout(directory, directory);
     Files.write(layout.log(1), input);
     ZnodeTree tree;
     try {
@@ -76,10 +76,10 @@ class TxnLogFuzzTest implements FuzzTarget {
     }
   }
 
-  private static ZnodeTree recover(ZkDataLayout layout) {
-    ZnodeTree tree = new ZnodeTree(SampleTxns.RULES);
+  private static ZnodeTree recover(ZkDataDirLayout layout) {
+    ZnodeTree tree = new ZnodeTree(SampleZkTxns.RULES);
     new ZkDataRecovery(layout, new ZkRecoveryConfig(TxnLogFixtures.MAX_LENGTH_BYTES, true), () -> 0)
-        .recover(new DigestCheckingTreeSink(tree));
+        .recover(new DigestVerifyingDataTreeLoader(tree));
     return tree;
   }
 }

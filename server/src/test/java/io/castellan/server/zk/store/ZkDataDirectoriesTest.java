@@ -55,17 +55,17 @@ class ZkDataDirectoriesTest {
   @Test
   void omitsDisabledSnapshotTrailers() throws IOException {
     assertEquals(
-        SnapshotFormat.ZXID_TAIL_BYTES,
+        ZkSnapshotFormat.ZXID_TAIL_BYTES,
         snapshotBytes("a", Map.of())
             - snapshotBytes("b", Map.of("serializeLastProcessedZxid.enabled", "false")));
     assertEquals(
-        SnapshotFormat.ZXID_TAIL_BYTES + SnapshotFormat.DIGEST_TAIL_BYTES,
+        ZkSnapshotFormat.ZXID_TAIL_BYTES + ZkSnapshotFormat.DIGEST_TAIL_BYTES,
         snapshotBytes("c", Map.of()) - snapshotBytes("d", Map.of("digest.enabled", "false")));
   }
 
   @Test
   void recoversFromLogWithoutSnapshotOnlyWithTrustEmpty() throws IOException {
-    TxnLogFixtures.write(ZkDataLayout.open(directory, directory), 1, 3);
+    TxnLogFixtures.write(ZkDataDirLayout.open(directory, directory), 1, 3);
     StorageException error =
         assertThrows(StorageException.class, () -> startOnce(Map.of("digest.enabled", "false")));
     assertTrue(
@@ -106,7 +106,7 @@ class ZkDataDirectoriesTest {
   @Test
   void countsDigestMismatchesDuringReplay() {
     startOnce(Map.of());
-    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
+    ZkDataDirLayout layout = ZkDataDirLayout.open(directory, directory);
     TxnLogFixtures.write(layout, 1, 3); // these transactions have bogus digests
     assertEquals(3, startOnce(Map.of()).digestMismatchCount());
     assertEquals(0, startOnce(Map.of("digest.enabled", "false")).digestMismatchCount());
@@ -114,14 +114,14 @@ class ZkDataDirectoriesTest {
 
   @Test
   void checksSnapshotDigestWhenReplayReachesItsZxid() {
-    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
+    ZkDataDirLayout layout = ZkDataDirLayout.open(directory, directory);
     TxnLogFixtures.writeWithoutDigests(layout, 1, 3);
     ZnodeTree fullTree = startOnce(Map.of("snapshot.trust.empty", "true"));
     long digestOfThree = fullTree.image().digest();
     for (long digestZxid : new long[] {1, 3}) {
       for (long digest : new long[] {digestOfThree, digestOfThree + 1}) {
         ZnodeTree tree = new ZnodeTree(new DataTreeOptions(true, false, false));
-        DigestCheckingTreeSink loading = new DigestCheckingTreeSink(tree);
+        DigestVerifyingDataTreeLoader loading = new DigestVerifyingDataTreeLoader(tree);
         loading.beginLoad(0);
         loading.loadNode("/", null, Acl.OPEN, new StatPersisted(0, 0, 0, 0, 0, 0, 0, 0, 0));
         loading.loadDigest(digestZxid, new TxnDigest(TxnDigest.VERSION, digest));
@@ -138,13 +138,13 @@ class ZkDataDirectoriesTest {
 
   @Test
   void logsSnapshotLoadProgressEveryFiveSeconds() {
-    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
-    RecordingTreeSink tree = TxnLogFixtures.rootOnlyTree(1);
+    ZkDataDirLayout layout = ZkDataDirLayout.open(directory, directory);
+    RecordingSnapshotAndTxnVisitor tree = TxnLogFixtures.rootOnlyTree(1);
     for (int i = 0; i < 4096; i++) {
       tree.loadNode("/node-" + i, null, Acl.OPEN, new StatPersisted(1, 1, 0, 0, 0, 0, 0, 0, 1));
     }
-    SnapshotFileWriter.write(layout, tree, ZkSnapshotConfig.DEFAULT);
-    Logger logger = (Logger) LoggerFactory.getLogger(SnapshotReader.class);
+    ZkSnapshotFileWriter.write(layout, tree, ZkSnapshotConfig.DEFAULT);
+    Logger logger = (Logger) LoggerFactory.getLogger(ZkSnapshotReader.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
     logger.addAppender(lines);
@@ -153,7 +153,7 @@ class ZkDataDirectoriesTest {
       // per clock read, which happens every 1024 nodes
       long step = TimeUnit.SECONDS.toNanos(3);
       new ZkDataRecovery(layout, ZkRecoveryConfig.DEFAULT, () -> nanos.addAndGet(step))
-          .recover(new RecordingTreeSink());
+          .recover(new RecordingSnapshotAndTxnVisitor());
     } finally {
       logger.detachAppender(lines);
     }

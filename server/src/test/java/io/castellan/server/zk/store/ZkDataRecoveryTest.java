@@ -22,16 +22,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class ZkDataRecoveryTest {
   @TempDir Path directory;
-  private ZkDataLayout layout;
+  private ZkDataDirLayout layout;
 
   @BeforeEach
   void makeLayout() {
-    layout = ZkDataLayout.open(directory, directory);
+    layout = ZkDataDirLayout.open(directory, directory);
   }
 
   @Test
   void startsEmptyInEmptyDirectory() {
-    RecordingTreeSink sink = new RecordingTreeSink();
+    RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
     ZkDataRecovery.Result recovered = recover(sink);
     assertEquals(0, recovered.lastZxid());
     assertNull(recovered.snapshot());
@@ -46,11 +46,11 @@ class ZkDataRecoveryTest {
     TxnLogFixtures.write(layout, 1, 2);
     TxnLogFixtures.write(layout, 3, 5);
     TxnLogFixtures.write(layout, 6, 7);
-    RecordingTreeSink sink = new RecordingTreeSink();
+    RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
     ZkDataRecovery.Result recovered = recover(sink);
     assertEquals(List.of(4L, 5L, 6L, 7L), sink.zxids());
     assertEquals(7, recovered.lastZxid());
-    assertEquals(layout.snapshot(3, SnapshotCompression.NONE), recovered.snapshot());
+    assertEquals(layout.snapshot(3, ZkSnapshotCompression.NONE), recovered.snapshot());
   }
 
   @Test
@@ -63,26 +63,28 @@ class ZkDataRecoveryTest {
       byte[] flipped = original.clone();
       flipped[at] ^= 1;
       Files.write(newest, flipped);
-      RecordingTreeSink sink = new RecordingTreeSink();
+      RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
       ZkDataRecovery.Result recovered = recover(sink);
       assertEquals(5, recovered.lastZxid());
       assertEquals(
-          layout.snapshot(0, SnapshotCompression.NONE), recovered.snapshot(), "byte " + at);
+          layout.snapshot(0, ZkSnapshotCompression.NONE), recovered.snapshot(), "byte " + at);
       assertEquals(List.of(1L, 2L, 3L, 4L, 5L), sink.zxids());
     }
     for (int size = 0; size < original.length; size++) {
       Files.write(newest, Arrays.copyOf(original, size));
-      Path used = recover(new RecordingTreeSink()).snapshot();
+      Path used = recover(new RecordingSnapshotAndTxnVisitor()).snapshot();
       // Truncated exactly after its first or second checksum, the file is a valid snapshot of an
       // older release.
       boolean olderForm =
-          size == original.length - SnapshotFormat.ZXID_TAIL_BYTES
+          size == original.length - ZkSnapshotFormat.ZXID_TAIL_BYTES
               || size
                   == original.length
-                      - SnapshotFormat.ZXID_TAIL_BYTES
-                      - SnapshotFormat.DIGEST_TAIL_BYTES;
+                      - ZkSnapshotFormat.ZXID_TAIL_BYTES
+                      - ZkSnapshotFormat.DIGEST_TAIL_BYTES;
       assertEquals(
-          olderForm ? newest : layout.snapshot(0, SnapshotCompression.NONE), used, "size " + size);
+          olderForm ? newest : layout.snapshot(0, ZkSnapshotCompression.NONE),
+          used,
+          "size " + size);
     }
   }
 
@@ -92,15 +94,15 @@ class ZkDataRecoveryTest {
    */
   @ParameterizedTest
   @EnumSource(
-      value = SnapshotCompression.class,
+      value = ZkSnapshotCompression.class,
       names = {"GZ", "SNAPPY"})
-  void loadsDamagedCompressedSnapshotCorrectlyOrSkipsIt(SnapshotCompression compression)
+  void loadsDamagedCompressedSnapshotCorrectlyOrSkipsIt(ZkSnapshotCompression compression)
       throws IOException {
     snapshot(0);
-    RecordingTreeSink tree = TxnLogFixtures.rootOnlyTree(3);
+    RecordingSnapshotAndTxnVisitor tree = TxnLogFixtures.rootOnlyTree(3);
     tree.sessions.put(5L, 30_000);
     Path newest =
-        SnapshotFileWriter.write(layout, tree, new ZkSnapshotConfig(true, true, compression));
+        ZkSnapshotFileWriter.write(layout, tree, new ZkSnapshotConfig(true, true, compression));
     TxnLogFixtures.write(layout, 1, 5);
     byte[] original = Files.readAllBytes(newest);
     int usable = 0;
@@ -116,7 +118,7 @@ class ZkDataRecoveryTest {
 
   private boolean recoversFrom(Path newest, byte[] content) throws IOException {
     Files.write(newest, content);
-    RecordingTreeSink sink = new RecordingTreeSink();
+    RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
     ZkDataRecovery.Result recovered = recover(sink);
     assertEquals(5, recovered.lastZxid());
     boolean used = newest.equals(recovered.snapshot());
@@ -127,7 +129,7 @@ class ZkDataRecoveryTest {
 
   @Test
   void failsWhenNoSnapshotIsValid() throws IOException {
-    Files.writeString(layout.snapshot(0, SnapshotCompression.NONE), "this is not a snapshot");
+    Files.writeString(layout.snapshot(0, ZkSnapshotCompression.NONE), "this is not a snapshot");
     String problem = recoveryError();
     assertTrue(
         problem.endsWith(
@@ -141,7 +143,7 @@ class ZkDataRecoveryTest {
     TxnLogFixtures.write(layout, 1, 2);
     String problem = recoveryError();
     assertTrue(problem.contains("snapshot.trust.empty"), problem);
-    RecordingTreeSink sink = new RecordingTreeSink();
+    RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
     new ZkDataRecovery(
             layout, new ZkRecoveryConfig(TxnLogFixtures.MAX_LENGTH_BYTES, true), System::nanoTime)
         .recover(sink);
@@ -159,7 +161,7 @@ class ZkDataRecoveryTest {
       Files.write(file, Arrays.copyOf(original, size));
       int truncatedSize = size;
       long kept = positions.stream().skip(1).filter(end -> end <= truncatedSize).count();
-      RecordingTreeSink sink = new RecordingTreeSink();
+      RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
       assertEquals(kept, recover(sink).lastZxid(), "size " + size);
       assertEquals(LongStream.rangeClosed(1, kept).boxed().toList(), sink.zxids());
       if (kept == 0) {
@@ -167,7 +169,7 @@ class ZkDataRecoveryTest {
       } else {
         assertEquals(positions.get((int) kept), Files.size(file), "size " + size);
       }
-      assertEquals(kept, recover(new RecordingTreeSink()).lastZxid(), "size " + size);
+      assertEquals(kept, recover(new RecordingSnapshotAndTxnVisitor()).lastZxid(), "size " + size);
     }
   }
 
@@ -180,7 +182,7 @@ class ZkDataRecoveryTest {
     long lastAt = TxnLogFixtures.positions(file).get(2);
     for (int size = (int) lastAt; size < original.length; size++) {
       Files.write(file, Arrays.copyOf(Arrays.copyOf(original, size), original.length + 5000));
-      assertEquals(2, recover(new RecordingTreeSink()).lastZxid(), "size " + size);
+      assertEquals(2, recover(new RecordingSnapshotAndTxnVisitor()).lastZxid(), "size " + size);
     }
   }
 
@@ -250,7 +252,7 @@ class ZkDataRecoveryTest {
     byte[] original = Files.readAllBytes(layout.log(1));
     Files.write(layout.log(1), Arrays.copyOf(original, original.length - 1));
     TxnLogFixtures.write(layout, 3, 5);
-    assertEquals(5, recover(new RecordingTreeSink()).lastZxid());
+    assertEquals(5, recover(new RecordingSnapshotAndTxnVisitor()).lastZxid());
   }
 
   @Test
@@ -258,14 +260,14 @@ class ZkDataRecoveryTest {
     snapshot(0);
     TxnLogFixtures.write(layout, 1, 3);
     TxnLogFixtures.write(layout, 0x200000001L, 0x200000002L);
-    assertEquals(0x200000002L, recover(new RecordingTreeSink()).lastZxid());
+    assertEquals(0x200000002L, recover(new RecordingSnapshotAndTxnVisitor()).lastZxid());
   }
 
   @Test
   void deletesUnfinishedSnapshot() throws IOException {
-    Path unfinished = ZkDataLayout.unfinished(layout.snapshot(9, SnapshotCompression.NONE));
+    Path unfinished = ZkDataDirLayout.unfinished(layout.snapshot(9, ZkSnapshotCompression.NONE));
     Files.writeString(unfinished, "x");
-    assertNull(recover(new RecordingTreeSink()).snapshot());
+    assertNull(recover(new RecordingSnapshotAndTxnVisitor()).snapshot());
     assertFalse(Files.exists(unfinished));
   }
 
@@ -275,7 +277,7 @@ class ZkDataRecoveryTest {
     Path other = directory.resolve("logs");
     String problem =
         String.valueOf(
-            assertThrows(StorageException.class, () -> ZkDataLayout.open(other, directory))
+            assertThrows(StorageException.class, () -> ZkDataDirLayout.open(other, directory))
                 .getMessage());
     assertTrue(problem.contains("a snapshot in the log directory"), problem);
   }
@@ -287,7 +289,7 @@ class ZkDataRecoveryTest {
     TxnLogFixtures.write(layout, 1, 3);
     TxnLogFixtures.write(layout, 4, 5);
     TxnLogTruncator.truncate(layout, 2, TxnLogFixtures.MAX_LENGTH_BYTES);
-    RecordingTreeSink sink = new RecordingTreeSink();
+    RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
     assertEquals(2, recover(sink).lastZxid());
     assertEquals(List.of(1L, 2L), sink.zxids());
   }
@@ -304,21 +306,21 @@ class ZkDataRecoveryTest {
     assertEquals(4, SnapshotAndLogPurger.run(layout, 3));
     assertEquals(List.of(20L, 30L, 40L), layout.snapshots().stream().map(f -> f.zxid()).toList());
     assertEquals(List.of(16L, 26L), layout.logs().stream().map(f -> f.zxid()).toList());
-    assertEquals(45, recover(new RecordingTreeSink()).lastZxid());
+    assertEquals(45, recover(new RecordingSnapshotAndTxnVisitor()).lastZxid());
   }
 
-  private ZkDataRecovery.Result recover(RecordingTreeSink sink) {
+  private ZkDataRecovery.Result recover(RecordingSnapshotAndTxnVisitor sink) {
     return new ZkDataRecovery(layout, ZkRecoveryConfig.DEFAULT, System::nanoTime).recover(sink);
   }
 
   private String recoveryError() {
     StorageException error =
-        assertThrows(StorageException.class, () -> recover(new RecordingTreeSink()));
+        assertThrows(StorageException.class, () -> recover(new RecordingSnapshotAndTxnVisitor()));
     return String.valueOf(error.getMessage());
   }
 
   private Path snapshot(long zxid) {
-    return SnapshotFileWriter.write(
+    return ZkSnapshotFileWriter.write(
         layout, TxnLogFixtures.rootOnlyTree(zxid), ZkSnapshotConfig.DEFAULT);
   }
 }

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.simulation.files.CrashReplay;
+import io.castellan.server.simulation.files.DiskCrashStateReplayer;
 import io.castellan.server.simulation.files.FaultyDisk;
-import io.castellan.server.simulation.files.FileOperation;
-import io.castellan.server.simulation.files.FileOperation.Kind;
+import io.castellan.server.simulation.files.SimulatedFileOperation;
+import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.zk.protocol.OpCode;
@@ -49,7 +49,7 @@ class ZkStorePowerLossTest {
   void recoversAllFsyncedTransactionsAfterCrashAtAnyPoint(long seed) throws IOException {
     FaultyDisk disk = FaultyDisk.over(real);
     runWorkload(disk, 0, new Random(seed), 12);
-    CrashReplay replay = new CrashReplay(disk.journal());
+    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
     for (int moment = disk.journal().beginning(); moment <= replay.end(); moment++) {
       replay.advanceTo(moment);
       Path killed = target();
@@ -73,24 +73,24 @@ class ZkStorePowerLossTest {
   @Test
   void dataRecoveredAfterKillSurvivesLaterPowerLoss() throws IOException {
     FaultyDisk first = FaultyDisk.over(real);
-    ZkDataLayout layout = runWorkload(first, 0, new Random(7), 5);
+    ZkDataDirLayout layout = runWorkload(first, 0, new Random(7), 5);
     TxnLog unsynced = open(layout);
     for (long zxid = 1; zxid <= 40; zxid++) {
       unsynced.append(TxnLogFixtures.create(lastAcknowledged(Integer.MAX_VALUE) + zxid));
     }
     // Simulates a process that was killed before its fsync returned.
-    first.failWhen(FileOperation.of(Kind.FSYNC), FaultyDisk.INPUT_OUTPUT_ERROR);
+    first.failWhen(SimulatedFileOperation.of(Kind.FSYNC), FaultyDisk.INPUT_OUTPUT_ERROR);
     assertThrows(StorageException.class, unsynced::fsync);
     unsynced.close();
     first.heal();
 
-    RecordingTreeSink found = new RecordingTreeSink();
+    RecordingSnapshotAndTxnVisitor found = new RecordingSnapshotAndTxnVisitor();
     long last = recover(layout, found);
     assertEquals(lastAcknowledged(Integer.MAX_VALUE) + 40, last);
     int moment = first.journal().now();
     acknowledged.put(moment, last);
     runWorkload(first, last, new Random(8), 5);
-    CrashReplay replay = new CrashReplay(first.journal());
+    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(first.journal());
     for (; moment <= replay.end(); moment++) {
       replay.advanceTo(moment);
       Path afterPowerCut = target();
@@ -106,7 +106,7 @@ class ZkStorePowerLossTest {
     for (int n = 1; n <= changes; n++) {
       Path directory = target();
       FaultyDisk disk = FaultyDisk.over(directory);
-      disk.failNth(n, FileOperation.changes(), reason);
+      disk.failNth(n, SimulatedFileOperation.changes(), reason);
       acknowledged.clear();
       acknowledged.put(0, 0L);
       try {
@@ -123,13 +123,13 @@ class ZkStorePowerLossTest {
   @Test
   void failedSnapshotLeavesNoSnapshotFile() throws IOException {
     FaultyDisk disk = FaultyDisk.over(real);
-    ZkDataLayout layout = runWorkload(disk, 0, new Random(6), 2);
+    ZkDataDirLayout layout = runWorkload(disk, 0, new Random(6), 2);
     disk.clearOperations();
     snapshot(layout, 1000);
-    long changes = disk.count(FileOperation.changes());
-    Files.delete(layout.snapshot(1000, SnapshotCompression.NONE));
+    long changes = disk.count(SimulatedFileOperation.changes());
+    Files.delete(layout.snapshot(1000, ZkSnapshotCompression.NONE));
     for (int n = 1; n <= changes; n++) {
-      disk.failNth(n, FileOperation.changes(), FaultyDisk.NO_SPACE);
+      disk.failNth(n, SimulatedFileOperation.changes(), FaultyDisk.NO_SPACE);
       assertThrows(StorageException.class, () -> snapshot(layout, 1000), "operation " + n);
       disk.heal();
       assertFalse(
@@ -140,7 +140,7 @@ class ZkStorePowerLossTest {
   /** Losing an fsynced page must not silently discard the entries after it. */
   @Test
   void failsRecoveryWhenFsyncedPageIsMissing() throws IOException {
-    ZkDataLayout layout = ZkDataLayout.open(real, real);
+    ZkDataDirLayout layout = ZkDataDirLayout.open(real, real);
     snapshot(layout, 0);
     try (TxnLog log = open(layout)) {
       for (long zxid = 1; zxid <= 300; zxid++) {
@@ -160,7 +160,7 @@ class ZkStorePowerLossTest {
       StorageException error =
           assertThrows(
               StorageException.class,
-              () -> recover(layout, new RecordingTreeSink()),
+              () -> recover(layout, new RecordingSnapshotAndTxnVisitor()),
               "page " + page);
       assertTrue(String.valueOf(error.getMessage()).contains("a valid entry follows"));
     }
@@ -168,7 +168,7 @@ class ZkStorePowerLossTest {
 
   @Test
   void failsRecoveryOnFlippedBitInLastBatch() throws IOException {
-    ZkDataLayout layout = ZkDataLayout.open(real, real);
+    ZkDataDirLayout layout = ZkDataDirLayout.open(real, real);
     snapshot(layout, 0);
     try (TxnLog log = open(layout)) {
       LongStream.rangeClosed(1, 200).mapToObj(TxnLogFixtures::create).forEach(log::append);
@@ -180,13 +180,15 @@ class ZkStorePowerLossTest {
       damaged[at] ^= 0x10;
       Files.write(file, damaged);
       assertThrows(
-          StorageException.class, () -> recover(layout, new RecordingTreeSink()), "byte " + at);
+          StorageException.class,
+          () -> recover(layout, new RecordingSnapshotAndTxnVisitor()),
+          "byte " + at);
     }
   }
 
   /** Writes small and large batches of transactions with occasional snapshots. */
-  private ZkDataLayout runWorkload(FaultyDisk disk, long lastZxid, Random random, int batches) {
-    ZkDataLayout layout = ZkDataLayout.open(disk.root(), disk.root());
+  private ZkDataDirLayout runWorkload(FaultyDisk disk, long lastZxid, Random random, int batches) {
+    ZkDataDirLayout layout = ZkDataDirLayout.open(disk.root(), disk.root());
     if (lastZxid == 0) {
       snapshot(layout, 0);
       acknowledged.put(disk.journal().now(), 0L);
@@ -229,14 +231,14 @@ class ZkStorePowerLossTest {
     FaultyDisk disk = FaultyDisk.over(target());
     disk.clearOperations();
     runWorkload(disk, 0, new Random(5), 6);
-    return (int) disk.count(FileOperation.changes());
+    return (int) disk.count(SimulatedFileOperation.changes());
   }
 
   private void check(Path directory, int moment, String scenario) throws IOException {
     String description = scenario + ", journal position " + moment;
     long lastAcked = lastAcknowledged(moment);
-    RecordingTreeSink sink = new RecordingTreeSink();
-    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
+    RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
+    ZkDataDirLayout layout = ZkDataDirLayout.open(directory, directory);
     long last;
     try {
       last = recover(layout, sink);
@@ -247,7 +249,10 @@ class ZkStorePowerLossTest {
     List<Long> zxids = sink.zxids();
     long first = last - zxids.size() + 1;
     assertEquals(LongStream.rangeClosed(first, last).boxed().toList(), zxids, description);
-    assertEquals(last, recover(layout, new RecordingTreeSink()), description + ", second recovery");
+    assertEquals(
+        last,
+        recover(layout, new RecordingSnapshotAndTxnVisitor()),
+        description + ", second recovery");
   }
 
   private long lastAcknowledged(int moment) {
@@ -255,18 +260,18 @@ class ZkStorePowerLossTest {
     return entry == null ? 0 : entry.getValue();
   }
 
-  private static long recover(ZkDataLayout layout, RecordingTreeSink sink) {
+  private static long recover(ZkDataDirLayout layout, RecordingSnapshotAndTxnVisitor sink) {
     return new ZkDataRecovery(layout, ZkRecoveryConfig.DEFAULT, System::nanoTime)
         .recover(sink)
         .lastZxid();
   }
 
-  private static TxnLog open(ZkDataLayout layout) {
+  private static TxnLog open(ZkDataDirLayout layout) {
     return new TxnLog(layout, LOG_CONFIG, System::nanoTime, new ZooKeeperMetrics().log());
   }
 
-  private static void snapshot(ZkDataLayout layout, long zxid) {
-    SnapshotFileWriter.write(layout, TxnLogFixtures.rootOnlyTree(zxid), ZkSnapshotConfig.DEFAULT);
+  private static void snapshot(ZkDataDirLayout layout, long zxid) {
+    ZkSnapshotFileWriter.write(layout, TxnLogFixtures.rootOnlyTree(zxid), ZkSnapshotConfig.DEFAULT);
   }
 
   private Path target() throws IOException {

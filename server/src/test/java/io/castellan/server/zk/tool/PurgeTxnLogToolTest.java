@@ -27,7 +27,7 @@ class PurgeTxnLogToolTest {
       Path castellan = fill("castellan" + separate, separate);
       String logs = separate ? "log" : "data";
       String expected =
-          ApacheToolOutput.of(
+          ApacheZkToolOutputCapture.of(
               () ->
                   PurgeTxnLog.purge(
                       apache.resolve(logs).toFile(), apache.resolve("data").toFile(), 3));

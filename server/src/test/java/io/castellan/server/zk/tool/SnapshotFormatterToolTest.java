@@ -51,7 +51,8 @@ class SnapshotFormatterToolTest {
 
   private String assertListingMatchesApache(boolean content) throws Exception {
     String apache =
-        ApacheToolOutput.of(() -> new SnapshotFormatter().run(snapshot.toString(), content, false));
+        ApacheZkToolOutputCapture.of(
+            () -> new SnapshotFormatter().run(snapshot.toString(), content, false));
     // skip Apache ZooKeeper's log lines
     apache = apache.substring(apache.indexOf("ZNode Details"));
     CapturedToolOutput castellan =
@@ -64,7 +65,8 @@ class SnapshotFormatterToolTest {
   @Test
   void jsonOutputMatchesApache() throws Exception {
     String apache =
-        ApacheToolOutput.of(() -> new SnapshotFormatter().run(snapshot.toString(), false, true));
+        ApacheZkToolOutputCapture.of(
+            () -> new SnapshotFormatter().run(snapshot.toString(), false, true));
     apache = apache.substring(apache.indexOf("[1,0"));
     CapturedToolOutput castellan = run(0, "-json", snapshot.toString());
     // Apache ZooKeeper lists children in hash set order, which also affects their inode numbers.

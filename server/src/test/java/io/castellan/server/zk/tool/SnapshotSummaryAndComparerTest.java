@@ -65,7 +65,7 @@ class SnapshotSummaryAndComparerTest {
         int maxDepth = depth;
         String apache =
             withoutLog(
-                ApacheToolOutput.of(
+                ApacheZkToolOutputCapture.of(
                     () -> new SnapshotRecursiveSummary().run(after, start, maxDepth)));
         String castellan = summary(0, after, start, Integer.toString(depth)).out();
         assertEquals(blocks(apache), blocks(castellan), start + " " + depth);
@@ -109,7 +109,9 @@ class SnapshotSummaryAndComparerTest {
     System.setIn(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)));
     String apache;
     try {
-      apache = ApacheToolOutput.of(() -> SnapshotComparer.main(arguments.toArray(new String[0])));
+      apache =
+          ApacheZkToolOutputCapture.of(
+              () -> SnapshotComparer.main(arguments.toArray(new String[0])));
     } finally {
       System.setIn(terminal);
     }

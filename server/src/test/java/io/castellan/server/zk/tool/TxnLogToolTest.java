@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.store.TxnLog;
-import io.castellan.server.zk.store.ZkDataLayout;
+import io.castellan.server.zk.store.ZkDataDirLayout;
 import io.castellan.server.zk.store.ZkTxnLogConfig;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
@@ -53,7 +53,7 @@ class TxnLogToolTest {
 
   @BeforeEach
   void writeLog() {
-    ZkDataLayout layout = ZkDataLayout.open(directory, directory);
+    ZkDataDirLayout layout = ZkDataDirLayout.open(directory, directory);
     try (TxnLog written =
         new TxnLog(
             layout,

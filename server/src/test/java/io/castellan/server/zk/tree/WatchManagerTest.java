@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /** Tests adding, triggering and removing watches. */
 class WatchManagerTest {
   private final WatchManager table = new WatchManager();
-  private TreeImage image = TreeImage.empty(DataTreeOptions.DEFAULT);
+  private ImmutableDataTree image = ImmutableDataTree.empty(DataTreeOptions.DEFAULT);
   private long zxid;
 
   private static final class RecordingWatcher implements ServerWatcher {
@@ -111,19 +111,19 @@ class WatchManagerTest {
   }
 
   private void create(String path) {
-    TreeEditor edit = new TreeEditor(image);
+    DataTreeEditor edit = new DataTreeEditor(image);
     assertTrue(edit.create(path, null, Acl.OPEN, 0, 1, ++zxid, 0));
     fire(edit);
   }
 
   private void delete(String path) {
-    TreeEditor edit = new TreeEditor(image);
+    DataTreeEditor edit = new DataTreeEditor(image);
     assertTrue(edit.delete(path, ++zxid));
     fire(edit);
   }
 
-  private void fire(TreeEditor edit) {
-    TreeEditor.EditResult done = edit.finish();
+  private void fire(DataTreeEditor edit) {
+    DataTreeEditor.EditResult done = edit.finish();
     image = done.image();
     done.changes().forEach(change -> table.trigger(change, zxid));
   }

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 class ZnodeQuotaTrackerTest {
   private static final String HARD = "count=-1,bytes=-1=;byteHardLimit=20;countHardLimit=4";
 
-  private final TreeEditor edit = new TreeEditor(TreeImage.empty(DataTreeOptions.DEFAULT));
+  private final DataTreeEditor edit =
+      new DataTreeEditor(ImmutableDataTree.empty(DataTreeOptions.DEFAULT));
 
   @Test
   void tracksUsageAcrossCreateSetDataAndDelete() {

@@ -3,10 +3,10 @@ package io.castellan.server.zk.txn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
-import io.castellan.server.zk.auth.AuthSchemeRegistry;
 import io.castellan.server.zk.auth.ZkAclChecker;
+import io.castellan.server.zk.auth.ZkAuthSchemeRegistry;
 import io.castellan.server.zk.tree.DataTreeOptions;
-import io.castellan.server.zk.tree.TreeImage;
+import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.KeeperError;
@@ -52,14 +52,14 @@ class ApacheDataTreeComparisonTest {
   private static final long[] SESSIONS = {0x100000000000001L, 0x100000000000002L, 0x2L};
 
   private final ZnodeTree tree = new ZnodeTree(DataTreeOptions.DEFAULT);
-  private final OutstandingChanges pending = new OutstandingChanges(tree);
-  private final TxnPlanner planner =
-      new TxnPlanner(
-          new ZkAclChecker(false, AuthSchemeRegistry.DEFAULT),
+  private final OutstandingZnodeChanges pending = new OutstandingZnodeChanges(tree);
+  private final ZkTxnPreparer planner =
+      new ZkTxnPreparer(
+          new ZkAclChecker(false, ZkAuthSchemeRegistry.DEFAULT),
           id -> KeeperError.OK,
-          TxnPlannerConfig.DEFAULT);
+          ZkTxnPreparerConfig.DEFAULT);
   private final DataTree apacheTree = new DataTree();
-  private final Deque<PlannedTxn> outstanding = new ArrayDeque<>();
+  private final Deque<PreparedZkTxn> outstanding = new ArrayDeque<>();
   private long zxid;
 
   @ParameterizedTest
@@ -68,7 +68,7 @@ class ApacheDataTreeComparisonTest {
     Random random = new Random(seed);
     for (long session : SESSIONS) {
       plan(
-          new WriteRequest(
+          new ZkWriteRequest(
               session, 0, OpCode.CREATE_SESSION, new CreateSession.Request(1), List.of()));
     }
     for (int step = 0; step < STEPS; step++) {
@@ -85,13 +85,13 @@ class ApacheDataTreeComparisonTest {
     }
   }
 
-  private void plan(WriteRequest request) {
+  private void plan(ZkWriteRequest request) {
     zxid++;
     outstanding.add(planner.plan(request, pending, zxid, 1_700_000_000_000L + zxid));
   }
 
   private void commitOne() throws IOException {
-    PlannedTxn planned = outstanding.remove();
+    PreparedZkTxn planned = outstanding.remove();
     LoggedTxn txn = planned.txn();
     tree.commit(txn.header(), txn.txn(), planned.result());
     pending.onCommitted(planned);
@@ -106,28 +106,28 @@ class ApacheDataTreeComparisonTest {
     assertEquals(tree.image().digest(), txn.digest().treeDigest());
   }
 
-  private WriteRequest request(Random random) {
+  private ZkWriteRequest request(Random random) {
     long session = SESSIONS[random.nextInt(SESSIONS.length)];
     List<Id> identities = List.of(new Id("digest", "u:hash"));
     int kind = random.nextInt(100);
     if (kind == 0) {
-      return WriteRequest.closeSession(session, 1);
+      return ZkWriteRequest.closeSession(session, 1);
     } else if (kind < 6) {
       SetAcl.Request set = new SetAcl.Request(path(random, 3), acl(random), random.nextInt(4) - 1);
-      return new WriteRequest(session, 1, OpCode.SET_ACL, set, identities);
+      return new ZkWriteRequest(session, 1, OpCode.SET_ACL, set, identities);
     } else if (kind < 25) {
       List<Multi.Part> parts = new ArrayList<>();
       for (int i = random.nextInt(5); i >= 0; i--) {
         parts.add(part(random));
       }
-      return new WriteRequest(session, 1, OpCode.MULTI, new Multi.Request(parts), identities);
+      return new ZkWriteRequest(session, 1, OpCode.MULTI, new Multi.Request(parts), identities);
     }
     Multi.Part part = part(random);
     if (part.type() == OpCode.CHECK) {
-      return new WriteRequest(
+      return new ZkWriteRequest(
           session, 1, OpCode.MULTI, new Multi.Request(List.of(part)), identities);
     }
-    return new WriteRequest(session, 1, part.type(), part.op(), identities);
+    return new ZkWriteRequest(session, 1, part.type(), part.op(), identities);
   }
 
   private Multi.Part part(Random random) {
@@ -241,7 +241,7 @@ class ApacheDataTreeComparisonTest {
   }
 
   /** Recomputes the digest from scratch by loading the whole tree into a new one. */
-  private static long recomputeDigest(TreeImage image) {
+  private static long recomputeDigest(ImmutableDataTree image) {
     ZnodeTree copy = new ZnodeTree(DataTreeOptions.DEFAULT);
     copy.beginLoad(0);
     image.forEach(

@@ -34,7 +34,7 @@ final class LeaderReconfigHandlerTest {
             new QuorumConfigState(last, last, true),
             SELF,
             CONFIG,
-            new LearnerTable(ObserverSyncLimits.DEFAULT));
+            new ConnectedLearnerRegistry(ObserverSyncLimits.DEFAULT));
     String newMembers = "server.1=a:1:2;9,server.2=b:1:2;9,group.1=1:2,weight.1=0,weight.2=0";
 
     assertEquals(
@@ -49,16 +49,16 @@ final class LeaderReconfigHandlerTest {
             new QuorumConfigState(at(2888, 1), at(2889, 2), true),
             SELF,
             CONFIG,
-            new LearnerTable(ObserverSyncLimits.DEFAULT));
+            new ConnectedLearnerRegistry(ObserverSyncLimits.DEFAULT));
     LoggedTxn reconfig =
         new LoggedTxn(
             new TxnHeader(7, 1, 2, 0, OpCode.RECONFIG.code()),
             new SetDataTxn("/zookeeper/config", new byte[0], 1),
             null);
-    List<ZabStep> steps = new ArrayList<>();
+    List<ZabAction> steps = new ArrayList<>();
     handler.onCommitted(reconfig, new OutstandingProposals(), 0, steps);
     assertTrue(handler.hasResigned());
     handler.switchLeaderIfDrained(0, 0, steps);
-    assertTrue(steps.contains(new ZabStep.SwitchLeader(SELF)), steps.toString());
+    assertTrue(steps.contains(new ZabAction.SwitchLeader(SELF)), steps.toString());
   }
 }

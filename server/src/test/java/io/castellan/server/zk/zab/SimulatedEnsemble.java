@@ -1,12 +1,12 @@
 package io.castellan.server.zk.zab;
 
 import io.castellan.server.config.Membership;
+import io.castellan.server.simulation.DiscreteEventSimulation;
 import io.castellan.server.simulation.FaultInjector;
 import io.castellan.server.simulation.NetworkFaults;
 import io.castellan.server.simulation.SimulatedHost;
 import io.castellan.server.simulation.SimulatedNetwork;
-import io.castellan.server.simulation.Simulation;
-import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.tree.ZkSnapshotState;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.message.Create;
@@ -28,12 +28,12 @@ final class SimulatedEnsemble {
   /** The maximum clock skew. */
   private static final long DAY_MS = 86_400_000;
 
-  final Simulation simulation;
+  final DiscreteEventSimulation simulation;
   final InjectedZabBug mutation;
   final Membership membership;
   final boolean reconfigures;
   final ZabInvariantChecker checker = new ZabInvariantChecker();
-  final List<SnapshotImage> images = new ArrayList<>();
+  final List<ZkSnapshotState> images = new ArrayList<>();
   final List<SimulatedZabServer> servers = new ArrayList<>();
   final SimulatedNetwork<Object> links;
 
@@ -68,7 +68,7 @@ final class SimulatedEnsemble {
    */
   SimulatedEnsemble(
       long seed, int voters, int observers, InjectedZabBug mutation, boolean reconfigures) {
-    this.simulation = new Simulation(seed);
+    this.simulation = new DiscreteEventSimulation(seed);
     this.reconfigures = reconfigures;
     this.mutation = mutation;
     this.commitLogCount = (int) simulation.between(2, 40);
@@ -107,12 +107,12 @@ final class SimulatedEnsemble {
           if (message instanceof ElectionMessage notification) {
             server.onNotification(from, notification);
           } else {
-            server.peers().onSegment(from, (SimulatedPeerConnections.Segment) message);
+            server.peers().onSegment(from, (SimulatedQuorumPeerConnections.Segment) message);
           }
         });
   }
 
-  long storeImage(SnapshotImage image) {
+  long storeImage(ZkSnapshotState image) {
     images.add(image);
     return images.size() - 1L;
   }

@@ -3,7 +3,7 @@ package io.castellan.server.zk.zab;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.simulation.SimulatedDisk;
-import io.castellan.server.zk.zab.election.ElectionCandidateState;
+import io.castellan.server.zk.zab.election.ZkElectionCandidateState;
 import io.castellan.server.zk.zab.quorum.QuorumConfigState;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -60,10 +60,10 @@ final class SimulatedQuorumConfigStore {
   }
 
   /** Returns the state with which the server enters an election. */
-  ElectionCandidateState candidateState(long lastZxid, long currentEpoch) {
+  ZkElectionCandidateState candidateState(long lastZxid, long currentEpoch) {
     ServerLine own = quorumConfig.active().find(serverId);
     boolean observes = own != null && own.observer();
-    return new ElectionCandidateState(
+    return new ZkElectionCandidateState(
         quorumConfig.quorumVerifier(),
         lastZxid,
         currentEpoch,
@@ -83,11 +83,11 @@ final class SimulatedQuorumConfigStore {
     return received.version() > quorumConfig.active().version() ? received : null;
   }
 
-  void write(ZabStep.WriteNextConfig step) {
+  void write(ZabAction.WriteNextConfig step) {
     write(NEXT, step.next());
   }
 
-  void write(ZabStep.ActivateConfig step) {
+  void write(ZabAction.ActivateConfig step) {
     write(ACTIVE, step.active());
   }
 

@@ -1,12 +1,12 @@
 package io.castellan.server.zk.zab;
 
 import io.castellan.server.lane.Clock;
-import io.castellan.server.simulation.Simulation;
+import io.castellan.server.simulation.DiscreteEventSimulation;
 import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
 import io.castellan.server.zk.session.SessionTracker;
-import io.castellan.server.zk.session.TrackedSession;
+import io.castellan.server.zk.session.TrackedZkSession;
 import io.castellan.server.zk.tree.ZnodeTree;
-import io.castellan.server.zk.txn.WriteRequest;
+import io.castellan.server.zk.txn.ZkWriteRequest;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.txn.CloseSessionTxn;
 import io.castellan.zk.protocol.txn.CreateSessionTxn;
@@ -42,7 +42,7 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
    */
   private record Waiting(int cxid, Consumer<Boolean> response) {}
 
-  SimulatedSessionTracker(Simulation simulation) {
+  SimulatedSessionTracker(DiscreteEventSimulation simulation) {
     this.clock =
         new Clock() {
           @Override
@@ -87,7 +87,7 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
   }
 
   void heartbeat(long sessionId) {
-    TrackedSession session = tracker.find(sessionId);
+    TrackedZkSession session = tracker.find(sessionId);
     if (session != null) {
       tracker.touch(session, clock.monotonicMs());
     }
@@ -102,10 +102,10 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
    * Marks expired sessions as closing and returns the closeSession requests for the leader to
    * propose.
    */
-  List<WriteRequest> expire() {
-    List<TrackedSession> expired = tracker.expired(clock.monotonicMs());
+  List<ZkWriteRequest> expire() {
+    List<TrackedZkSession> expired = tracker.expired(clock.monotonicMs());
     expired.forEach(tracker::setClosing);
-    return expired.stream().map(session -> WriteRequest.closeSession(session.id(), 0)).toList();
+    return expired.stream().map(session -> ZkWriteRequest.closeSession(session.id(), 0)).toList();
   }
 
   void onApplied(LoggedTxn txn) {

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.zab;
 
 import io.castellan.server.simulation.SimulatedDisk;
-import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.tree.ZkSnapshotState;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.List;
@@ -32,7 +32,7 @@ final class SimulatedSnapshotStore {
         : List.of(text.split(",")).stream().map(Long::valueOf).toList();
   }
 
-  private SnapshotImage image(long key) {
+  private ZkSnapshotState image(long key) {
     return cluster.images.get((int) key);
   }
 
@@ -42,7 +42,7 @@ final class SimulatedSnapshotStore {
    * @param tree an empty tree
    */
   ZnodeTree recover(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
-    SnapshotImage last = last();
+    ZkSnapshotState last = last();
     if (last != null) {
       tree.load(last);
     }
@@ -56,7 +56,7 @@ final class SimulatedSnapshotStore {
     return tree;
   }
 
-  private @Nullable SnapshotImage last() {
+  private @Nullable ZkSnapshotState last() {
     List<Long> keys = keys();
     return keys.isEmpty() ? null : image(keys.get(keys.size() - 1));
   }
@@ -65,14 +65,14 @@ final class SimulatedSnapshotStore {
     return keys().isEmpty() ? 0 : image(keys().get(0)).zxid();
   }
 
-  void add(SnapshotImage image) {
+  void add(ZkSnapshotState image) {
     long key = cluster.storeImage(image);
     String before = Objects.requireNonNull(disk.read(FILE));
     disk.writeAndFsync(FILE, before.isEmpty() ? "" + key : before + "," + key);
   }
 
   /** Replaces all snapshots with the given one. */
-  void replaceAll(SnapshotImage image, boolean skipFsync) {
+  void replaceAll(ZkSnapshotState image, boolean skipFsync) {
     String key = Long.toString(cluster.storeImage(image));
     if (skipFsync) {
       disk.write(FILE, key);

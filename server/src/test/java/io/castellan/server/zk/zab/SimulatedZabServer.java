@@ -1,19 +1,19 @@
 package io.castellan.server.zk.zab;
 
 import io.castellan.server.config.Membership;
+import io.castellan.server.simulation.DiscreteEventSimulation;
 import io.castellan.server.simulation.SimulatedDisk;
 import io.castellan.server.simulation.SimulatedHost;
-import io.castellan.server.simulation.Simulation;
 import io.castellan.server.zk.tree.DataTreeOptions;
-import io.castellan.server.zk.tree.SnapshotImage;
+import io.castellan.server.zk.tree.ZkSnapshotState;
 import io.castellan.server.zk.tree.ZnodeTree;
-import io.castellan.server.zk.txn.PlannedTxn;
-import io.castellan.server.zk.txn.WriteRequest;
-import io.castellan.server.zk.zab.election.ElectionCandidateState;
-import io.castellan.server.zk.zab.election.ElectionStep;
-import io.castellan.server.zk.zab.election.ElectionTimeouts;
+import io.castellan.server.zk.txn.PreparedZkTxn;
+import io.castellan.server.zk.txn.ZkWriteRequest;
 import io.castellan.server.zk.zab.election.FastLeaderElection;
+import io.castellan.server.zk.zab.election.FastLeaderElectionOutput;
+import io.castellan.server.zk.zab.election.FastLeaderElectionTimeouts;
 import io.castellan.server.zk.zab.election.ZabElectionResult;
+import io.castellan.server.zk.zab.election.ZkElectionCandidateState;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.castellan.zk.protocol.quorum.PeerState;
@@ -34,22 +34,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedZabServer implements SimulatedHost.Program {
   static final QuorumTimeouts TIMES = new QuorumTimeouts(200, 10, 5);
-  private static final ElectionTimeouts ELECTION = new ElectionTimeouts(200, 200, 2000);
+  private static final FastLeaderElectionTimeouts ELECTION =
+      new FastLeaderElectionTimeouts(200, 200, 2000);
   private static final long NEVER = -1;
   private static final DataTreeOptions RULES = new DataTreeOptions(true, false, false);
 
   private final SimulatedEnsemble cluster;
-  private final Simulation simulation;
+  private final DiscreteEventSimulation simulation;
   private final SimulatedDisk<LoggedTxn> disk;
   final SimulatedHost host;
 
-  private final SimulatedPeerConnections peers;
+  private final SimulatedQuorumPeerConnections peers;
   private final SimulatedQuorumConfigStore quorumConfig;
   private final SimulatedSnapshotStore snapshots;
   private final SimulatedSessionTracker sessions;
   private final ZnodeTree tree = newTree();
-  private CommittedLog committedLog = new CommittedLog(1);
-  private ZabRole role = new LookingRole();
+  private CommittedProposalCache committedLog = new CommittedProposalCache(1);
+  private ZabRole role = new ZabLookingRole();
   private @Nullable FastLeaderElection election;
   private long acceptedEpoch;
   private long currentEpoch;
@@ -61,7 +62,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   private boolean leaving;
   private boolean adopting;
   private boolean needsFullSync;
-  private final Deque<ZabStep> steps = new ArrayDeque<>();
+  private final Deque<ZabAction> steps = new ArrayDeque<>();
 
   SimulatedZabServer(SimulatedEnsemble cluster, int id) {
     this.cluster = cluster;
@@ -69,7 +70,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     this.disk = new SimulatedDisk<>(simulation);
     this.disk.setMaxLatency(cluster.diskMs);
     this.host = new SimulatedHost(simulation, id, this);
-    this.peers = new SimulatedPeerConnections(cluster, this);
+    this.peers = new SimulatedQuorumPeerConnections(cluster, this);
     boolean skipFsync = cluster.mutation == InjectedZabBug.SKIPS_CONFIG_FSYNC;
     this.quorumConfig =
         new SimulatedQuorumConfigStore(
@@ -115,14 +116,14 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   }
 
   boolean isServingLeader() {
-    return serving && role instanceof LeaderRole;
+    return serving && role instanceof ZabLeaderRole;
   }
 
   ZnodeTree tree() {
     return tree;
   }
 
-  SimulatedPeerConnections peers() {
+  SimulatedQuorumPeerConnections peers() {
     return peers;
   }
 
@@ -141,14 +142,14 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     adopting = false;
     needsFullSync = false;
     serving = false;
-    role = new LookingRole();
+    role = new ZabLookingRole();
     sessions.restart();
     quorumConfig.restart();
-    committedLog = new CommittedLog(cluster.commitLogCount);
+    committedLog = new CommittedProposalCache(cluster.commitLogCount);
     recover(committedLog::add);
     long logEpoch = Zxid.epoch(tree.lastZxid());
     acceptedEpoch = readLong("accepted");
-    // As in EpochFiles, allow for a crash between writing the history and writing currentEpoch.
+    // As in ZabEpochFiles, allow for a crash between writing the history and writing currentEpoch.
     currentEpoch = Math.max(readLong("current"), Math.min(logEpoch, acceptedEpoch));
     cluster.checker.onStarted(id(), acceptedEpoch, currentEpoch, tree.lastZxid());
     election = new FastLeaderElection(id(), candidateState(), ELECTION);
@@ -158,7 +159,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   @Override
   public void onCrash() {
     serving = false;
-    role = new LookingRole();
+    role = new ZabLookingRole();
     election = null;
     peers.closeAll();
     disk.crash();
@@ -169,7 +170,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     tree.replaceWith(found, found.lastZxid());
   }
 
-  private ElectionCandidateState candidateState() {
+  private ZkElectionCandidateState candidateState() {
     return quorumConfig.candidateState(tree.lastZxid(), currentEpoch);
   }
 
@@ -206,13 +207,13 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     host.after(
         disk.nextLatencyMs(),
         () -> {
-          quorumConfig.write(new ZabStep.ActivateConfig(newer));
+          quorumConfig.write(new ZabAction.ActivateConfig(newer));
           adopting = false;
           lookForLeader();
         });
   }
 
-  private void execute(FastLeaderElection current, ElectionStep step) {
+  private void execute(FastLeaderElection current, FastLeaderElectionOutput step) {
     if (adopting) {
       return;
     }
@@ -236,8 +237,8 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   private void begin(ZabElectionResult result) {
     term++;
     simulation.trace("server " + id() + " " + result);
-    PeerDiskState diskState =
-        new PeerDiskState(
+    PeerEpochAndZxidState diskState =
+        new PeerEpochAndZxidState(
             id(),
             acceptedEpoch,
             currentEpoch,
@@ -245,13 +246,13 @@ final class SimulatedZabServer implements SimulatedHost.Program {
             snapshots.oldestZxid(),
             needsFullSync);
     long leader = result.vote().leader();
-    SimulatedRoleFactory roleFactory =
-        new SimulatedRoleFactory(
+    SimulatedZabRoleFactory roleFactory =
+        new SimulatedZabRoleFactory(
             cluster, diskState, quorumConfig.current(), committedLog, sessions);
     sessions.begin(result.state() != PeerState.LEADING);
     switch (result.state()) {
       case LEADING -> {
-        LeaderRole leaderRole = roleFactory.newLeader(tree);
+        ZabLeaderRole leaderRole = roleFactory.newLeader(tree);
         FastLeaderElection current = Objects.requireNonNull(election);
         leaderRole.setElectionView(current::historyEpoch, current::wasLookingSince);
         role = leaderRole;
@@ -259,7 +260,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
       }
       case FOLLOWING -> {
         peers.connect(leader);
-        FollowerRole followerRole = roleFactory.newFollower(leader, RULES);
+        ZabFollowerRole followerRole = roleFactory.newFollower(leader, RULES);
         if (cluster.observerMasters) {
           followerRole.enableObserverMaster(tree);
         }
@@ -268,7 +269,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
       }
       case OBSERVING -> {
         peers.connect(cluster.observerMaster(leader));
-        ObserverRole observerRole = roleFactory.newObserver(leader, RULES);
+        ZabObserverRole observerRole = roleFactory.newObserver(leader, RULES);
         role = observerRole;
         execute(observerRole.begin());
       }
@@ -310,16 +311,18 @@ final class SimulatedZabServer implements SimulatedHost.Program {
 
   /** Submits a client's write. */
   void submit(long sessionId, int cxid, OpCode op, Object body) {
-    WriteRequest request = new WriteRequest(sessionId, cxid, op, body, List.of());
+    ZkWriteRequest request = new ZkWriteRequest(sessionId, cxid, op, body, List.of());
     execute(role.onRequest(request, host.nowMs()));
   }
 
   // Steps.
 
-  private void execute(List<ZabStep> newSteps) {
+  private void execute(List<ZabAction> newSteps) {
     if (cluster.mutation == InjectedZabBug.WRITES_EPOCH_BEFORE_HISTORY) {
-      newSteps.stream().filter(s -> s instanceof ZabStep.WriteCurrentEpoch).forEach(steps::add);
-      newSteps.stream().filter(s -> !(s instanceof ZabStep.WriteCurrentEpoch)).forEach(steps::add);
+      newSteps.stream().filter(s -> s instanceof ZabAction.WriteCurrentEpoch).forEach(steps::add);
+      newSteps.stream()
+          .filter(s -> !(s instanceof ZabAction.WriteCurrentEpoch))
+          .forEach(steps::add);
     } else {
       steps.addAll(newSteps);
     }
@@ -330,12 +333,12 @@ final class SimulatedZabServer implements SimulatedHost.Program {
 
   private void step() {
     stepping = true;
-    for (ZabStep next = steps.poll(); next != null; next = steps.poll()) {
+    for (ZabAction next = steps.poll(); next != null; next = steps.poll()) {
       if (!tryExecute(next)) {
         if (cluster.mutation != InjectedZabBug.SENDS_WITHOUT_WAITING) {
           return;
         }
-        ZabStep diskStep = next;
+        ZabAction diskStep = next;
         host.after(disk.nextLatencyMs(), () -> executeDiskStep(diskStep));
       }
     }
@@ -343,33 +346,33 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   }
 
   /** Executes a step. Returns false if it was handed to the disk and later steps must wait. */
-  private boolean tryExecute(ZabStep step) {
-    if (step instanceof ZabStep.LogPlanned planned) {
+  private boolean tryExecute(ZabAction step) {
+    if (step instanceof ZabAction.LogPlanned planned) {
       append(planned.txn().txn());
-    } else if (step instanceof ZabStep.Log log) {
+    } else if (step instanceof ZabAction.Log log) {
       append(log.txn());
-    } else if (step instanceof ZabStep.Commit commit) {
+    } else if (step instanceof ZabAction.Commit commit) {
       commit.txns().forEach(this::apply);
-    } else if (step instanceof ZabStep.Apply apply) {
-      apply(PlannedTxn.of(apply.txn(), tree));
-    } else if (step instanceof ZabStep.Send send) {
+    } else if (step instanceof ZabAction.Apply apply) {
+      apply(PreparedZkTxn.of(apply.txn(), tree));
+    } else if (step instanceof ZabAction.Send send) {
       send.to().forEach(connection -> send(connection, send.message()));
-    } else if (step instanceof ZabStep.DropLearner drop) {
+    } else if (step instanceof ZabAction.DropLearner drop) {
       simulation.trace("server " + id() + " drops a learner: " + drop.reason());
       peers.close(drop.connection());
-    } else if (step instanceof ZabStep.StartServing serve) {
+    } else if (step instanceof ZabAction.StartServing serve) {
       serve(serve);
-    } else if (step instanceof ZabStep.RequireFullSync) {
+    } else if (step instanceof ZabAction.RequireFullSync) {
       needsFullSync = true;
-    } else if (step instanceof ZabStep.LeaveRole leave) {
+    } else if (step instanceof ZabAction.LeaveRole leave) {
       leave(leave.reason());
-    } else if (step instanceof ZabStep.LeaveOnStaleLeaderEpoch staleEpoch) {
+    } else if (step instanceof ZabAction.LeaveOnStaleLeaderEpoch staleEpoch) {
       leave("the leader has stale epoch " + staleEpoch.epoch());
-    } else if (step instanceof ZabStep.SearchTxnLog search) {
+    } else if (step instanceof ZabAction.SearchTxnLog search) {
       host.after(
           disk.nextLatencyMs(),
           () -> execute(role.onLogSearched(search.connection(), isLogged(search.zxid()))));
-    } else if (step instanceof ZabStep.SendFromTxnLog part) {
+    } else if (step instanceof ZabAction.SendFromTxnLog part) {
       cluster.checker.txnLogSyncs++;
       for (LoggedTxn txn : List.copyOf(disk.log())) {
         if (txn.zxid() > part.afterZxid() && txn.zxid() < part.untilZxid()) {
@@ -377,24 +380,24 @@ final class SimulatedZabServer implements SimulatedHost.Program {
           send(part.connection(), new ZabMessage.Commit(txn.zxid()));
         }
       }
-    } else if (step instanceof ZabStep.SwitchLeader switchLeader) {
+    } else if (step instanceof ZabAction.SwitchLeader switchLeader) {
       switchLeader(switchLeader.leader());
-    } else if (step instanceof ZabStep.Fsync
+    } else if (step instanceof ZabAction.Fsync
         && cluster.mutation == InjectedZabBug.SKIPS_HISTORY_FSYNC) {
       return true;
-    } else if (step instanceof ZabStep.SessionRevalidated checked) {
+    } else if (step instanceof ZabAction.SessionRevalidated checked) {
       sessions.respond(
           checked.sessionId(), SimulatedSessionTracker.REVALIDATE_CXID, checked.valid());
-    } else if (!(step instanceof ZabStep.SyncDone)) {
+    } else if (!(step instanceof ZabAction.SyncDone)) {
       if (cluster.mutation == InjectedZabBug.SENDS_WITHOUT_WAITING) {
         return false;
       }
-      ZabStep diskStep = step;
+      ZabAction diskStep = step;
       host.after(
           disk.nextLatencyMs(),
           () -> {
             executeDiskStep(diskStep);
-            if (!(diskStep instanceof ZabStep.Fsync)) {
+            if (!(diskStep instanceof ZabAction.Fsync)) {
               step();
             }
           });
@@ -403,27 +406,27 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     return true;
   }
 
-  private void executeDiskStep(ZabStep step) {
-    if (step instanceof ZabStep.WriteAcceptedEpoch write) {
+  private void executeDiskStep(ZabAction step) {
+    if (step instanceof ZabAction.WriteAcceptedEpoch write) {
       acceptedEpoch = write.epoch();
       write(
           "accepted", write.epoch(), cluster.mutation == InjectedZabBug.SKIPS_ACCEPTED_EPOCH_FSYNC);
-    } else if (step instanceof ZabStep.WriteCurrentEpoch write) {
+    } else if (step instanceof ZabAction.WriteCurrentEpoch write) {
       currentEpoch = write.epoch();
       write("current", write.epoch(), cluster.mutation == InjectedZabBug.SKIPS_CURRENT_EPOCH_FSYNC);
       maybeCrashSoon();
-    } else if (step instanceof ZabStep.WriteNextConfig proposal) {
+    } else if (step instanceof ZabAction.WriteNextConfig proposal) {
       quorumConfig.write(proposal);
       updateElectionConfig();
-    } else if (step instanceof ZabStep.ActivateConfig activation) {
+    } else if (step instanceof ZabAction.ActivateConfig activation) {
       cluster.checker.configurations.add(activation.active().version());
       quorumConfig.write(activation);
       updateElectionConfig();
-    } else if (step instanceof ZabStep.TruncateTo truncate) {
+    } else if (step instanceof ZabAction.TruncateTo truncate) {
       truncate(truncate.zxid());
-    } else if (step instanceof ZabStep.InstallSnapshot install) {
+    } else if (step instanceof ZabAction.InstallSnapshot install) {
       install(install.image());
-    } else if (step instanceof ZabStep.Fsync) {
+    } else if (step instanceof ZabAction.Fsync) {
       disk.fsync(host, this::step);
     }
   }
@@ -509,7 +512,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   }
 
   /** Truncates later transactions, saves the leader's snapshot, and discards the divergent log. */
-  private void install(SnapshotImage image) {
+  private void install(ZkSnapshotState image) {
     needsFullSync = false;
     cluster.checker.onTruncated(id(), image.zxid());
     disk.truncate((int) disk.log().stream().filter(txn -> txn.zxid() <= image.zxid()).count());
@@ -520,7 +523,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     tree.replaceWith(loaded, image.zxid());
   }
 
-  private void apply(PlannedTxn planned) {
+  private void apply(PreparedZkTxn planned) {
     LoggedTxn txn = planned.txn();
     tree.commit(txn.header(), txn.txn(), planned.result());
     cluster.checker.onApplied(id(), txn.zxid(), tree);
@@ -545,13 +548,13 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     return Zxid.isFirst(tree.lastZxid()) ? 0 : tree.lastZxid();
   }
 
-  private void serve(ZabStep.StartServing serve) {
+  private void serve(ZabAction.StartServing serve) {
     simulation.trace("server " + id() + " " + role.mode() + " serves in epoch " + serve.epoch());
     serving = true;
     servingPeriod++;
     sessions.serve(tree);
     Objects.requireNonNull(election).onEpochEstablished(serve.epoch());
-    if (role instanceof LeaderRole) {
+    if (role instanceof ZabLeaderRole) {
       cluster.checker.onEstablished(id(), serve.epoch(), tree);
       tree.beginEpoch(serve.lastZxid());
     }
@@ -573,7 +576,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   }
 
   private void leave(String reason, Runnable next) {
-    if (leaving || role instanceof LookingRole) {
+    if (leaving || role instanceof ZabLookingRole) {
       return;
     }
     cluster.onLeaving(id(), reason);
@@ -585,14 +588,14 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   }
 
   private void afterLeaving(Runnable next) {
-    List<ZabStep> left =
+    List<ZabAction> left =
         cluster.mutation == InjectedZabBug.VOTES_BELOW_LAST_LOGGED_ZXID
             ? List.of()
             : role.onRoleEnded();
-    role = new LookingRole();
+    role = new ZabLookingRole();
     serving = false;
     execute(left);
-    execute(List.of(new ZabStep.Fsync()));
+    execute(List.of(new ZabAction.Fsync()));
     afterSteps(() -> onLeft(next));
   }
 
@@ -611,7 +614,8 @@ final class SimulatedZabServer implements SimulatedHost.Program {
       cluster.checker.onVote(id(), tree.lastZxid(), Math.max(lastLogged(), tree.lastZxid()));
     }
     if (simulation.chance(0.2)) { // take an occasional snapshot, as a real server does
-      snapshots.add(new SnapshotImage(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image()));
+      snapshots.add(
+          new ZkSnapshotState(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image()));
     }
     next.run();
   }

@@ -3,7 +3,7 @@ package io.castellan.server.zk.zab;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.simulation.Simulation;
+import io.castellan.server.simulation.DiscreteEventSimulation;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
@@ -26,7 +26,7 @@ final class SimulatedZkClient {
   private static final int EPHEMERAL = 1;
 
   private final SimulatedEnsemble cluster;
-  private final Simulation simulation;
+  private final DiscreteEventSimulation simulation;
   private final Set<String> ownedPaths = new LinkedHashSet<>();
   private @Nullable SimulatedZabServer server;
   private long servingPeriod;

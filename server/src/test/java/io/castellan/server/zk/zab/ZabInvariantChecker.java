@@ -18,7 +18,7 @@ final class ZabInvariantChecker {
   private final AckedWritesSurviveInvariant writes = new AckedWritesSurviveInvariant();
   private final TreeDigestInvariant trees = new TreeDigestInvariant();
   private final MonotonicZxidInvariant zxids = new MonotonicZxidInvariant();
-  private final AckedStateDurableInvariant ackedState = new AckedStateDurableInvariant();
+  private final ZabAckDurabilityInvariant ackedState = new ZabAckDurabilityInvariant();
 
   /** The number of DIFF, TRUNC and SNAP syncs. */
   final Map<LearnerSyncPlan.Kind, Integer> syncs = new EnumMap<>(LearnerSyncPlan.Kind.class);
@@ -59,7 +59,7 @@ final class ZabInvariantChecker {
     EphemeralOwnerInvariant.check(server, tree);
   }
 
-  /** Records a sent message; see {@link AckedStateDurableInvariant#onSent}. */
+  /** Records a sent message; see {@link ZabAckDurabilityInvariant#onSent}. */
   void onSent(long server, long epoch, ZabMessage message, long historyZxid) {
     ackedState.onSent(server, epoch, message, historyZxid);
   }

@@ -1,8 +1,8 @@
 package io.castellan.zk.protocol.data;
 
+import io.castellan.zk.protocol.jute.JuteNullStringMarker;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
-import io.castellan.zk.protocol.jute.NullString;
 
 /**
  * An identity under one authentication scheme.
@@ -23,7 +23,7 @@ public record Id(String scheme, String id) {
    */
   public static final Id AUTH = new Id("auth", "");
 
-  /** Reads an identity; a null scheme or id reads as {@link NullString#MARKER}. */
+  /** Reads an identity; a null scheme or id reads as {@link JuteNullStringMarker#MARKER}. */
   public static Id read(JuteReader reader) {
     return new Id(reader.readStringOrMarker("scheme"), reader.readStringOrMarker("id"));
   }

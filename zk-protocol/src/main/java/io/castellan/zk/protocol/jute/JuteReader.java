@@ -86,10 +86,10 @@ public final class JuteReader {
     return value;
   }
 
-  /** Reads a string; a null one reads as {@link NullString#MARKER}. */
+  /** Reads a string; a null one reads as {@link JuteNullStringMarker#MARKER}. */
   public String readStringOrMarker(String field) {
     String value = readNullableString(field);
-    return value == null ? NullString.MARKER : value;
+    return value == null ? JuteNullStringMarker.MARKER : value;
   }
 
   /** Reads a nullable string. Invalid UTF-8 bytes are decoded as U+FFFD. */

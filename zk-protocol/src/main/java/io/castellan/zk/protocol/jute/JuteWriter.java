@@ -42,9 +42,12 @@ public final class JuteWriter {
     buf.writeLong(value);
   }
 
-  /** Writes a string; {@code null} and {@link NullString#MARKER} are written as a null string. */
+  /**
+   * Writes a string; {@code null} and {@link JuteNullStringMarker#MARKER} are written as a null
+   * string.
+   */
   public void writeString(@Nullable String value) {
-    if (value == null || NullString.is(value)) {
+    if (value == null || JuteNullStringMarker.is(value)) {
       buf.writeInt(NULL_LENGTH);
       return;
     }

@@ -7,7 +7,7 @@ import io.castellan.kafka.protocol.message.LeaderAndIsr;
 import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.BrokerRequestQueue;
+import io.castellan.server.kafka.controller.core.ControllerToBrokerQueue;
 import io.castellan.server.kafka.interbroker.BrokerApiVersions;
 import io.castellan.server.kafka.interbroker.InterBrokerCallback;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
@@ -29,11 +29,11 @@ final class BrokerChannel {
   private static final Logger log = LoggerFactory.getLogger(BrokerChannel.class);
   private static final int RETRY_MS = 100;
 
-  private final ControlRequestBuilder defaultRequestBuilder;
+  private final ControllerToBrokerRequestBuilder defaultRequestBuilder;
   private final Supplier<Map<Integer, BrokerImage>> liveBrokers;
   private final ControllerChannelManager.ResponseListener listener;
   private final Lane lane;
-  private final BrokerRequestQueue queue;
+  private final ControllerToBrokerQueue queue;
   private BrokerImage broker;
   private InterBrokerClient client;
   private BrokerLivenessProbe livenessProbe;
@@ -41,7 +41,7 @@ final class BrokerChannel {
   /**
    * Builds requests in the versions that the broker supports. Null until they have been negotiated.
    */
-  private @Nullable ControlRequestBuilder requestBuilder;
+  private @Nullable ControllerToBrokerRequestBuilder requestBuilder;
 
   private boolean requestInFlight;
   private boolean failing;
@@ -54,9 +54,9 @@ final class BrokerChannel {
    */
   BrokerChannel(
       BrokerImage broker,
-      BrokerRequestQueue queue,
+      ControllerToBrokerQueue queue,
       InterBrokerClient client,
-      ControlRequestBuilder requestBuilder,
+      ControllerToBrokerRequestBuilder requestBuilder,
       Supplier<Map<Integer, BrokerImage>> liveBrokers,
       ControllerChannelManager.ResponseListener listener,
       Lane lane,
@@ -118,13 +118,13 @@ final class BrokerChannel {
    * Returns whether this channel serves the given queue, which is replaced when the broker
    * restarts.
    */
-  boolean usesQueue(@Nullable BrokerRequestQueue other) {
+  boolean usesQueue(@Nullable ControllerToBrokerQueue other) {
     return queue == other;
   }
 
   /** Sends the next queued request unless one is in flight. */
   void sendNext() {
-    BrokerRequestQueue.QueuedRequest queued = requestInFlight || closed ? null : queue.next();
+    ControllerToBrokerQueue.QueuedRequest queued = requestInFlight || closed ? null : queue.next();
     if (queued != null) {
       requestInFlight = true;
       send(queued);
@@ -139,7 +139,7 @@ final class BrokerChannel {
   }
 
   /** Fetches the broker's supported API versions and then sends the request. */
-  private void negotiateVersions(BrokerRequestQueue.QueuedRequest queued) {
+  private void negotiateVersions(ControllerToBrokerQueue.QueuedRequest queued) {
     BrokerApiVersions.fetch(
         client,
         supported ->
@@ -153,13 +153,13 @@ final class BrokerChannel {
         reason -> lane.execute(() -> onFailed(queued, ApiKey.API_VERSIONS, reason)));
   }
 
-  private void send(BrokerRequestQueue.QueuedRequest queued) {
-    ControlRequestBuilder requestBuilder = this.requestBuilder;
+  private void send(ControllerToBrokerQueue.QueuedRequest queued) {
+    ControllerToBrokerRequestBuilder requestBuilder = this.requestBuilder;
     if (requestBuilder == null) {
       negotiateVersions(queued);
       return;
     }
-    if (queued instanceof BrokerRequestQueue.LeaderAndIsrBatch leaderAndIsr) {
+    if (queued instanceof ControllerToBrokerQueue.LeaderAndIsrBatch leaderAndIsr) {
       LeaderAndIsr.Request request =
           requestBuilder.leaderAndIsr(broker, leaderAndIsr, liveBrokers.get());
       int version = requestBuilder.versions().leaderAndIsr();
@@ -170,7 +170,7 @@ final class BrokerChannel {
           request,
           LeaderAndIsr.Response.class,
           response -> readLeaderAndIsrResponse(leaderAndIsr, response));
-    } else if (queued instanceof BrokerRequestQueue.UpdateMetadataBatch metadata) {
+    } else if (queued instanceof ControllerToBrokerQueue.UpdateMetadataBatch metadata) {
       send(
           queued,
           ApiKey.UPDATE_METADATA,
@@ -181,7 +181,7 @@ final class BrokerChannel {
             ErrorCode error = ErrorCode.forCode(response.errorCode());
             return () -> checkTopLevelError(ApiKey.UPDATE_METADATA, error);
           });
-    } else if (queued instanceof BrokerRequestQueue.StopReplicaBatch stops) {
+    } else if (queued instanceof ControllerToBrokerQueue.StopReplicaBatch stops) {
       send(
           queued,
           ApiKey.STOP_REPLICA,
@@ -199,7 +199,7 @@ final class BrokerChannel {
    *     during the call
    */
   private <Q extends Record, R extends Record> void send(
-      BrokerRequestQueue.QueuedRequest queued,
+      ControllerToBrokerQueue.QueuedRequest queued,
       ApiKey api,
       int version,
       Q request,
@@ -234,7 +234,7 @@ final class BrokerChannel {
     sendNext();
   }
 
-  private void onFailed(BrokerRequestQueue.QueuedRequest queued, ApiKey api, String reason) {
+  private void onFailed(ControllerToBrokerQueue.QueuedRequest queued, ApiKey api, String reason) {
     if (closed) {
       return;
     }
@@ -258,7 +258,7 @@ final class BrokerChannel {
   }
 
   private Runnable readLeaderAndIsrResponse(
-      BrokerRequestQueue.LeaderAndIsrBatch leaderAndIsr, LeaderAndIsr.Response response) {
+      ControllerToBrokerQueue.LeaderAndIsrBatch leaderAndIsr, LeaderAndIsr.Response response) {
     ErrorCode error = ErrorCode.forCode(response.errorCode());
     Map<TopicPartition, ErrorCode> errors = new HashMap<>();
     response
@@ -293,7 +293,7 @@ final class BrokerChannel {
   }
 
   private Runnable readStopReplicaResponse(
-      BrokerRequestQueue.StopReplicaBatch stops, StopReplica.Response response) {
+      ControllerToBrokerQueue.StopReplicaBatch stops, StopReplica.Response response) {
     ErrorCode error = ErrorCode.forCode(response.errorCode());
     Map<TopicPartition, ErrorCode> errors = new HashMap<>();
     response

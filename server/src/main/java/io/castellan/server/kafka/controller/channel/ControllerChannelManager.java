@@ -2,12 +2,12 @@ package io.castellan.server.kafka.controller.channel;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.BrokerRequestQueue;
-import io.castellan.server.kafka.controller.core.BrokerRequestQueues;
 import io.castellan.server.kafka.controller.core.ControllerOutput;
 import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerToBrokerQueue;
+import io.castellan.server.kafka.controller.core.ControllerToBrokerQueues;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
-import io.castellan.server.kafka.interbroker.ControlRequestVersions;
+import io.castellan.server.kafka.interbroker.ControllerRpcVersions;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.BrokerImage;
@@ -67,7 +67,7 @@ public final class ControllerChannelManager {
   public record Config(
       int controllerId,
       int controllerEpoch,
-      ControlRequestVersions versions,
+      ControllerRpcVersions versions,
       String interBrokerListener,
       String controlListener,
       InterBrokerClientConfig clientConfig) {
@@ -84,8 +84,8 @@ public final class ControllerChannelManager {
   private final InterBrokerClientFactory clientFactory;
   private final ResponseListener listener;
   private final Lane lane;
-  private final ControlRequestBuilder requestBuilder;
-  private final BrokerRequestQueues queues;
+  private final ControllerToBrokerRequestBuilder requestBuilder;
+  private final ControllerToBrokerQueues queues;
   private final Map<Integer, BrokerChannel> channels = new TreeMap<>();
   private boolean started;
 
@@ -96,9 +96,9 @@ public final class ControllerChannelManager {
     this.clientFactory = clientFactory;
     this.listener = listener;
     this.lane = lane;
-    this.queues = new BrokerRequestQueues(config.controllerId());
+    this.queues = new ControllerToBrokerQueues(config.controllerId());
     this.requestBuilder =
-        new ControlRequestBuilder(
+        new ControllerToBrokerRequestBuilder(
             config.controllerId(),
             config.controllerEpoch(),
             config.versions(),
@@ -130,7 +130,7 @@ public final class ControllerChannelManager {
     return gone;
   }
 
-  private void ensureChannel(int id, BrokerRequestQueue queue) {
+  private void ensureChannel(int id, ControllerToBrokerQueue queue) {
     BrokerImage broker = Objects.requireNonNull(queues.liveBrokers().get(id));
     BrokerEndpoint endpoint = config.endpoint(broker);
     if (endpoint == null) {

@@ -6,8 +6,8 @@
  *
  * <p>A failed request is resent unchanged even if the state has moved on. The broker may already
  * have executed it, newer updates wait behind it in the {@link
- * io.castellan.server.kafka.controller.core.BrokerRequestQueue}, and epochs make the repetition
- * harmless.
+ * io.castellan.server.kafka.controller.core.ControllerToBrokerQueue}, and epochs make the
+ * repetition harmless.
  */
 @NullMarked
 package io.castellan.server.kafka.controller.channel;

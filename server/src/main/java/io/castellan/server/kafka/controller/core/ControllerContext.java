@@ -19,7 +19,7 @@ final class ControllerContext {
   /** Live brokers in controlled shutdown, which must not be elected leader. */
   final Set<Integer> shuttingDownBrokers = new HashSet<>();
 
-  final Map<String, ControllerTopic> topics = new HashMap<>();
+  final Map<String, ControllerTopicState> topics = new HashMap<>();
 
   /** Topics with a pending deletion request. */
   final Set<String> topicsToDelete = new HashSet<>();
@@ -53,7 +53,7 @@ final class ControllerContext {
   }
 
   /** Returns the ISR size below which no replica of the partition acknowledges acks=all writes. */
-  int minIsr(ControllerPartition partition) {
+  int minIsr(ControllerPartitionState partition) {
     return config
         .minIsr()
         .applyAsInt(
@@ -97,7 +97,7 @@ final class ControllerContext {
   }
 
   /** Returns the partition's replicas that are in a failed log directory. */
-  List<Integer> failedReplicas(ControllerPartition partition) {
+  List<Integer> failedReplicas(ControllerPartitionState partition) {
     return failedReplicasByBroker.isEmpty()
         ? List.of()
         : partition.assignment.replicas().stream()
@@ -109,12 +109,12 @@ final class ControllerContext {
    * Returns whether the controller manages the topic's partitions: the topic has started and is not
    * marked for deletion.
    */
-  boolean isActive(ControllerTopic topic) {
+  boolean isActive(ControllerTopicState topic) {
     return topic.started && !topic.deleting && !topicsToDelete.contains(topic.name);
   }
 
-  @Nullable ControllerPartition find(TopicPartition topicPartition) {
-    ControllerTopic topic = topics.get(topicPartition.topic());
+  @Nullable ControllerPartitionState find(TopicPartition topicPartition) {
+    ControllerTopicState topic = topics.get(topicPartition.topic());
     return topic == null ? null : topic.partitions.get(topicPartition.partition());
   }
 }

@@ -35,12 +35,12 @@ public final class ControllerOutput {
   public record NewLeader(TopicPartition topicPartition, int leader, boolean unclean) {}
 
   private final Map<Integer, List<LeaderAndIsrUpdate>> leaderAndIsrUpdates = new TreeMap<>();
-  private final Map<String, ControllerTopic> changedTopics = new LinkedHashMap<>();
+  private final Map<String, ControllerTopicState> changedTopics = new LinkedHashMap<>();
   private final ClusterDelta delta = new ClusterDelta();
   private final List<TopicImage> removedTopics = new ArrayList<>();
   private final Map<String, Set<Integer>> blockedDeletions = new TreeMap<>();
   private final List<StopReplica> stopReplicas = new ArrayList<>();
-  private final List<ControllerWrite> writes = new ArrayList<>();
+  private final List<ControllerZnodeWrite> writes = new ArrayList<>();
   private final List<NewLeader> newLeaders = new ArrayList<>();
   private final List<TopicPartition> completedWrites = new ArrayList<>();
   private final List<TopicPartition> skippedLeaderCandidates = new ArrayList<>();
@@ -56,7 +56,7 @@ public final class ControllerOutput {
     stopReplicas.add(stop);
   }
 
-  void write(ControllerWrite write) {
+  void write(ControllerZnodeWrite write) {
     writes.add(write);
   }
 
@@ -65,7 +65,7 @@ public final class ControllerOutput {
   }
 
   /** Marks a topic as changed. Its image is taken when the event has been fully processed. */
-  void markTopicChanged(ControllerTopic topic) {
+  void markTopicChanged(ControllerTopicState topic) {
     changedTopics.put(topic.name, topic);
   }
 
@@ -86,7 +86,7 @@ public final class ControllerOutput {
     completedWrites.add(partition);
   }
 
-  void markCompletedIfNoPendingWrite(@Nullable ControllerPartition partition) {
+  void markCompletedIfNoPendingWrite(@Nullable ControllerPartitionState partition) {
     if (partition != null && partition.pendingState == null) {
       completedWrites.add(partition.topicPartition);
     }
@@ -110,7 +110,7 @@ public final class ControllerOutput {
 
   /** Completes the output by adding the changed topics to the delta. */
   ControllerOutput build(ControllerContext context) {
-    for (ControllerTopic topic : changedTopics.values()) {
+    for (ControllerTopicState topic : changedTopics.values()) {
       if (topic.hasHadLeader() && !topic.deleting) {
         delta.putTopic(topic.image(context));
       }
@@ -145,7 +145,7 @@ public final class ControllerOutput {
   }
 
   /** Returns the ZooKeeper writes in order. */
-  public List<ControllerWrite> writes() {
+  public List<ControllerZnodeWrite> writes() {
     return writes;
   }
 

@@ -58,7 +58,7 @@ public final class ControllerStateMachine {
 
   /** Returns the name of the topic with this ID, even if it is not visible to clients, or null. */
   public @Nullable String topicName(Uuid id) {
-    for (ControllerTopic topic : context.topics.values()) {
+    for (ControllerTopicState topic : context.topics.values()) {
       if (id.equals(topic.id)) {
         return topic.name;
       }
@@ -85,8 +85,8 @@ public final class ControllerStateMachine {
    * ControllerOutput#completedWrites()}.
    */
   public boolean hasNoPendingWrite(TopicPartition topicPartition) {
-    ControllerTopic topic = context.topics.get(topicPartition.topic());
-    ControllerPartition partition = context.find(topicPartition);
+    ControllerTopicState topic = context.topics.get(topicPartition.topic());
+    ControllerPartitionState partition = context.find(topicPartition);
     return topic == null
         || partition == null
         || (partition.pendingState == null && !topic.hasPendingAssignment(partition));
@@ -106,7 +106,7 @@ public final class ControllerStateMachine {
    */
   public ControllerOutput start(
       Map<Integer, BrokerImage> brokers,
-      Collection<TopicSnapshot> snapshots,
+      Collection<TopicZkSnapshot> snapshots,
       Set<String> deleteRequests) {
     return process(
         output -> {
@@ -114,7 +114,7 @@ public final class ControllerStateMachine {
           output.delta().setBrokers(context.liveBrokers);
           output.delta().setController(context.config.brokerId());
           snapshots.stream()
-              .map(TopicSnapshot::name)
+              .map(TopicZkSnapshot::name)
               .filter(name -> context.config.deleteTopicEnabled() && deleteRequests.contains(name))
               .forEach(context.topicsToDelete::add);
           addTopics(snapshots, output);
@@ -145,7 +145,7 @@ public final class ControllerStateMachine {
           context.liveBrokers.putAll(brokers);
           Set<Integer> dataLossSuspects = context.withPossibleDataLoss(newBrokers);
           if (!dataLossSuspects.isEmpty()) {
-            for (ControllerTopic topic : context.topics.values()) {
+            for (ControllerTopicState topic : context.topics.values()) {
               topic
                   .partitions
                   .values()
@@ -163,7 +163,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles topics that were newly read from ZooKeeper. */
-  public ControllerOutput onNewTopics(Collection<TopicSnapshot> snapshots) {
+  public ControllerOutput onNewTopics(Collection<TopicZkSnapshot> snapshots) {
     return process(output -> addTopics(snapshots, output));
   }
 
@@ -220,7 +220,7 @@ public final class ControllerStateMachine {
     return process(
         output -> {
           for (String name : names) {
-            ControllerTopic topic = context.topics.get(name);
+            ControllerTopicState topic = context.topics.get(name);
             boolean deletedByController =
                 topic != null && topic.deleting && !deletions.hasPendingReplicas(name);
             if (topic != null && !deletedByController) {
@@ -234,7 +234,7 @@ public final class ControllerStateMachine {
                   .forEach(removed -> output.markWriteCompleted(removed.topicPartition));
               if (context.topicsToDelete.contains(name)) {
                 deletions.onTopicDeleted(name);
-                output.write(new ControllerWrite.RemoveDeleteRequest(name));
+                output.write(new ControllerZnodeWrite.RemoveDeleteRequest(name));
               }
             }
           }
@@ -284,7 +284,7 @@ public final class ControllerStateMachine {
     return onTopic(
         name,
         (topic, output) -> {
-          List<ControllerPartition> rejected = topicWriter.onTooLarge(topic);
+          List<ControllerPartitionState> rejected = topicWriter.onTooLarge(topic);
           reassignments.onWriteTooLarge(rejected, output);
           // These partitions were skipped while the write was pending.
           partitionStateMachine.reconcile(topic, rejected, output);
@@ -321,7 +321,7 @@ public final class ControllerStateMachine {
    * @param found the state now in ZooKeeper, or null if there is none
    */
   public ControllerOutput onStateConflict(
-      TopicPartition topicPartition, TopicSnapshot.@Nullable VersionedState found) {
+      TopicPartition topicPartition, TopicZkSnapshot.@Nullable VersionedState found) {
     return process(
         output ->
             onPartition(
@@ -351,7 +351,7 @@ public final class ControllerStateMachine {
    * notification.
    */
   public ControllerOutput onIsrChangeNotification(
-      TopicPartition topicPartition, TopicSnapshot.VersionedState read) {
+      TopicPartition topicPartition, TopicZkSnapshot.VersionedState read) {
     return process(
         output ->
             onPartition(
@@ -429,7 +429,7 @@ public final class ControllerStateMachine {
         output ->
             failed.forEach(
                 (topicPartition, isFailed) -> {
-                  ControllerTopic topic = context.topics.get(topicPartition.topic());
+                  ControllerTopicState topic = context.topics.get(topicPartition.topic());
                   if (topic != null && context.setFailed(broker, topicPartition, isFailed)) {
                     output.markTopicChanged(topic);
                     onPartition(
@@ -530,8 +530,8 @@ public final class ControllerStateMachine {
   }
 
   /** Returns the operations that are waiting for offline brokers or log directories. */
-  public List<StalledOperation> stalledOperations() {
-    return StalledOperation.findAll(context, deletions);
+  public List<StalledControllerOperation> stalledOperations() {
+    return StalledControllerOperation.findAll(context, deletions);
   }
 
   /** Returns the ids of the registered brokers. */
@@ -544,11 +544,11 @@ public final class ControllerStateMachine {
     return reassignments.ongoing();
   }
 
-  private void addTopics(Collection<TopicSnapshot> snapshots, ControllerOutput output) {
+  private void addTopics(Collection<TopicZkSnapshot> snapshots, ControllerOutput output) {
     Set<Integer> dataLossSuspects = context.withPossibleDataLoss(context.liveBrokers.keySet());
-    for (TopicSnapshot snapshot : snapshots) {
-      ControllerTopic topic =
-          new ControllerTopic(snapshot.name(), snapshot.znode(), snapshot.version());
+    for (TopicZkSnapshot snapshot : snapshots) {
+      ControllerTopicState topic =
+          new ControllerTopicState(snapshot.name(), snapshot.znode(), snapshot.version());
       if (context.topics.putIfAbsent(topic.name, topic) != null) {
         continue;
       }
@@ -556,7 +556,7 @@ public final class ControllerStateMachine {
           .states()
           .forEach(
               (partitionIndex, found) -> {
-                ControllerPartition partition = topic.partitions.get(partitionIndex);
+                ControllerPartitionState partition = topic.partitions.get(partitionIndex);
                 if (partition != null) {
                   partition.state = found.state();
                   partition.version = found.version();
@@ -581,7 +581,7 @@ public final class ControllerStateMachine {
    * until it is assigned. A topic marked for deletion is not started, because that would recreate
    * deleted replicas and make it visible to clients again.
    */
-  private void startTopic(ControllerTopic topic, ControllerOutput output) {
+  private void startTopic(ControllerTopicState topic, ControllerOutput output) {
     if (context.topicsToDelete.contains(topic.name)) {
       return;
     }
@@ -609,8 +609,8 @@ public final class ControllerStateMachine {
     }
   }
 
-  private void reconcile(Predicate<ControllerPartition> filter, ControllerOutput output) {
-    for (ControllerTopic topic : context.topics.values()) {
+  private void reconcile(Predicate<ControllerPartitionState> filter, ControllerOutput output) {
+    for (ControllerTopicState topic : context.topics.values()) {
       partitionStateMachine.reconcile(
           topic, topic.partitions.values().stream().filter(filter).toList(), output);
     }
@@ -623,7 +623,7 @@ public final class ControllerStateMachine {
   }
 
   private ControllerOutput onTopic(String name, TopicEvent event) {
-    ControllerTopic topic = context.topics.get(name);
+    ControllerTopicState topic = context.topics.get(name);
     return process(
         output -> {
           if (topic != null) {
@@ -633,7 +633,7 @@ public final class ControllerStateMachine {
   }
 
   private interface TopicEvent {
-    void apply(ControllerTopic topic, ControllerOutput output);
+    void apply(ControllerTopicState topic, ControllerOutput output);
   }
 
   /**
@@ -641,8 +641,10 @@ public final class ControllerStateMachine {
    * unblocked.
    */
   private void onPartition(
-      TopicPartition topicPartition, Consumer<ControllerPartition> event, ControllerOutput output) {
-    ControllerPartition partition = context.find(topicPartition);
+      TopicPartition topicPartition,
+      Consumer<ControllerPartitionState> event,
+      ControllerOutput output) {
+    ControllerPartitionState partition = context.find(topicPartition);
     if (partition != null) {
       event.accept(partition);
       if (context.topicsToDelete.contains(topicPartition.topic())) {

@@ -29,8 +29,8 @@ final class IsrChangeProcessor {
    * @return null if the partition has a write in flight; resubmit the request when it completes
    */
   @Nullable IsrChangeResult process(IsrChangeRequest request, ControllerOutput output) {
-    ControllerTopic topic = context.topics.get(request.topicPartition().topic());
-    ControllerPartition partition = context.find(request.topicPartition());
+    ControllerTopicState topic = context.topics.get(request.topicPartition().topic());
+    ControllerPartitionState partition = context.find(request.topicPartition());
     PartitionStateZnode state = partition == null ? null : partition.state;
     if (topic != null && !topic.started) {
       // The topic is waiting for its ID. An Apache Kafka leader would not retry after
@@ -75,7 +75,7 @@ final class IsrChangeProcessor {
   private @Nullable ErrorCode validate(
       IsrChangeRequest request,
       PartitionStateZnode proposed,
-      ControllerPartition partition,
+      ControllerPartitionState partition,
       PartitionStateZnode state) {
     if (request.leaderEpoch() > state.leaderEpoch()
         || request.partitionEpoch() > partition.version) {
@@ -111,7 +111,7 @@ final class IsrChangeProcessor {
    * joining member must also not be shutting down.
    */
   private boolean areEligible(
-      IsrChangeRequest request, ControllerPartition partition, PartitionStateZnode state) {
+      IsrChangeRequest request, ControllerPartitionState partition, PartitionStateZnode state) {
     List<Integer> isr = request.isr();
     for (int i = 0; i < isr.size(); i++) {
       int member = isr.get(i);

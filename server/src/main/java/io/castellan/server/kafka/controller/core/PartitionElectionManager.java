@@ -28,8 +28,8 @@ public final class PartitionElectionManager {
 
   void elect(ElectionType type, Collection<TopicPartition> partitions, ControllerOutput output) {
     for (TopicPartition topicPartition : partitions) {
-      ControllerTopic topic = context.topics.get(topicPartition.topic());
-      ControllerPartition partition = context.find(topicPartition);
+      ControllerTopicState topic = context.topics.get(topicPartition.topic());
+      ControllerPartitionState partition = context.find(topicPartition);
       if (topic != null && partition != null && isNeeded(type, partition)) {
         partition.requestedElection = type;
         partitionStateMachine.reconcile(topic, List.of(partition), output);
@@ -38,7 +38,7 @@ public final class PartitionElectionManager {
   }
 
   /** Returns whether the current leader does not already satisfy this type of election. */
-  private static boolean isNeeded(ElectionType type, ControllerPartition partition) {
+  private static boolean isNeeded(ElectionType type, ControllerPartitionState partition) {
     PartitionStateZnode state = partition.state;
     return state != null
         && switch (type) {
@@ -54,7 +54,7 @@ public final class PartitionElectionManager {
    *     clients get {@code NONE} for it
    */
   public ErrorCode electionStatus(ElectionType type, TopicPartition topicPartition) {
-    ControllerPartition partition = context.find(topicPartition);
+    ControllerPartitionState partition = context.find(topicPartition);
     if (partition == null || context.topicsToDelete.contains(topicPartition.topic())) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
@@ -82,11 +82,11 @@ public final class PartitionElectionManager {
   public List<TopicPartition> imbalancedPartitions(int percentage) {
     Map<Integer, Integer> preferredCounts = new HashMap<>();
     Map<Integer, List<TopicPartition>> notLedByPreferred = new HashMap<>();
-    for (ControllerTopic topic : context.topics.values()) {
+    for (ControllerTopicState topic : context.topics.values()) {
       if (!context.isActive(topic)) {
         continue;
       }
-      for (ControllerPartition partition : topic.partitions.values()) {
+      for (ControllerPartitionState partition : topic.partitions.values()) {
         int preferredLeader = partition.assignment.replicas().get(0);
         preferredCounts.merge(preferredLeader, 1, Integer::sum);
         if (!partition.isLedBy(preferredLeader)) {
@@ -110,7 +110,7 @@ public final class PartitionElectionManager {
   }
 
   private boolean canLead(int broker, TopicPartition topicPartition) {
-    ControllerPartition partition = context.find(topicPartition);
+    ControllerPartitionState partition = context.find(topicPartition);
     return partition != null
         && partition.state != null
         && partition.state.isr().contains(broker)
@@ -130,7 +130,7 @@ public final class PartitionElectionManager {
             partition.pendingState != null && partition.assignment.replicas().contains(broker));
   }
 
-  private List<TopicPartition> partitions(Predicate<ControllerPartition> filter) {
+  private List<TopicPartition> partitions(Predicate<ControllerPartitionState> filter) {
     return context.topics.values().stream()
         .filter(topic -> !context.topicsToDelete.contains(topic.name))
         .flatMap(topic -> topic.partitions.values().stream())

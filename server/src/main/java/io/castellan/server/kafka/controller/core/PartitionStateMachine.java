@@ -33,12 +33,14 @@ final class PartitionStateMachine {
    * change.
    */
   void reconcile(
-      ControllerTopic topic, Collection<ControllerPartition> partitions, ControllerOutput output) {
+      ControllerTopicState topic,
+      Collection<ControllerPartitionState> partitions,
+      ControllerOutput output) {
     if (!context.isActive(topic)) {
       return;
     }
     Map<Integer, PartitionStateZnode> initialStates = new TreeMap<>();
-    for (ControllerPartition partition : partitions) {
+    for (ControllerPartitionState partition : partitions) {
       PartitionStateZnode desired =
           partition.pendingState == null && !topic.hasPendingReplicaRemoval(partition)
               ? desiredState(topic, partition, output)
@@ -49,12 +51,13 @@ final class PartitionStateMachine {
           initialStates.put(partition.topicPartition.partition(), desired);
         } else {
           output.write(
-              new ControllerWrite.SetState(partition.topicPartition, desired, partition.version));
+              new ControllerZnodeWrite.SetState(
+                  partition.topicPartition, desired, partition.version));
         }
       }
     }
     if (!initialStates.isEmpty()) {
-      output.write(new ControllerWrite.CreateStates(topic.name, initialStates));
+      output.write(new ControllerZnodeWrite.CreateStates(topic.name, initialStates));
     }
   }
 
@@ -63,7 +66,7 @@ final class PartitionStateMachine {
    * can lead yet.
    */
   private @Nullable PartitionStateZnode desiredState(
-      ControllerTopic topic, ControllerPartition partition, ControllerOutput output) {
+      ControllerTopicState topic, ControllerPartitionState partition, ControllerOutput output) {
     PartitionStateZnode state = partition.state;
     partition.completingReassignment =
         partition.canCompleteReassignment()
@@ -118,7 +121,7 @@ final class PartitionStateMachine {
       return null;
     }
     partition.pendingTriggers =
-        new ControllerPartition.WriteTriggers(
+        new ControllerPartitionState.WriteTriggers(
             partition.needsEpochBump, dataLossSuspects, requestedElection);
     partition.needsEpochBump = false;
     if (next.leader() != state.leader() && next.leader() != PartitionImage.NO_LEADER) {
@@ -132,13 +135,14 @@ final class PartitionStateMachine {
    * Returns whether all target replicas are online and not shutting down. The old replicas are not
    * deleted before then.
    */
-  private boolean areTargetReplicasAvailable(ControllerPartition partition) {
+  private boolean areTargetReplicasAvailable(ControllerPartitionState partition) {
     return partition.targetReplicas().stream()
         .allMatch(
             id -> context.isOnline(id, partition.topicPartition) && context.isNotShuttingDown(id));
   }
 
-  private PartitionLeaderElection election(ControllerPartition partition, List<Integer> replicas) {
+  private PartitionLeaderElection election(
+      ControllerPartitionState partition, List<Integer> replicas) {
     return new PartitionLeaderElection(
         replicas,
         id -> context.isOnline(id, partition.topicPartition),
@@ -148,7 +152,7 @@ final class PartitionStateMachine {
 
   /** Rewrites the state with a new leader epoch and notifies all replicas. */
   void bumpLeaderEpoch(
-      ControllerTopic topic, ControllerPartition partition, ControllerOutput output) {
+      ControllerTopicState topic, ControllerPartitionState partition, ControllerOutput output) {
     partition.needsEpochBump = true;
     reconcile(topic, List.of(partition), output);
   }
@@ -159,7 +163,7 @@ final class PartitionStateMachine {
    * @see IsrChangeProcessor
    */
   void alterIsr(
-      ControllerPartition partition, PartitionStateZnode proposed, ControllerOutput output) {
+      ControllerPartitionState partition, PartitionStateZnode proposed, ControllerOutput output) {
     PartitionStateZnode before = partition.state == null ? proposed : partition.state;
     int minIsr = context.minIsr(partition);
     PartitionStateZnode desired =
@@ -169,11 +173,11 @@ final class PartitionStateMachine {
     partition.pendingState = desired;
     partition.changedByLeader = true;
     output.write(
-        new ControllerWrite.SetState(partition.topicPartition, desired, partition.version));
+        new ControllerZnodeWrite.SetState(partition.topicPartition, desired, partition.version));
   }
 
   /** Handles the successful write of the pending state. */
-  void onWritten(ControllerPartition partition, int version, ControllerOutput output) {
+  void onWritten(ControllerPartitionState partition, int version, ControllerOutput output) {
     if (partition.pendingState != null) {
       applyStoredState(partition, partition.pendingState, version, output);
     }
@@ -185,8 +189,8 @@ final class PartitionStateMachine {
    * @param found the stored state, or null if there is none
    */
   void onConflict(
-      ControllerPartition partition,
-      TopicSnapshot.@Nullable VersionedState found,
+      ControllerPartitionState partition,
+      TopicZkSnapshot.@Nullable VersionedState found,
       ControllerOutput output) {
     if (found == null) {
       recreateState(partition, output);
@@ -204,7 +208,9 @@ final class PartitionStateMachine {
 
   /** Handles an ISR change that a leader wrote directly to ZooKeeper (before KIP-497). */
   void onIsrChangeNotification(
-      ControllerPartition partition, TopicSnapshot.VersionedState read, ControllerOutput output) {
+      ControllerPartitionState partition,
+      TopicZkSnapshot.VersionedState read,
+      ControllerOutput output) {
     // If a write is in flight, its version conflict will reveal the same state.
     if (partition.pendingState == null
         && partition.state != null
@@ -218,22 +224,22 @@ final class PartitionStateMachine {
    * Recreates an externally deleted state znode from the pending state. Unlike an initial state, it
    * has a leader epoch that no replica has seen and the ISR that holds all acknowledged records.
    */
-  private void recreateState(ControllerPartition partition, ControllerOutput output) {
-    ControllerTopic topic = context.topics.get(partition.topicPartition.topic());
+  private void recreateState(ControllerPartitionState partition, ControllerOutput output) {
+    ControllerTopicState topic = context.topics.get(partition.topicPartition.topic());
     PartitionStateZnode desired = partition.pendingState;
     if (desired == null || topic == null || context.topicsToDelete.contains(topic.name)) {
       abortWrite(partition, output);
       return;
     }
     output.write(
-        new ControllerWrite.CreateStates(
+        new ControllerZnodeWrite.CreateStates(
             topic.name, Map.of(partition.topicPartition.partition(), desired)));
   }
 
   /**
    * Abandons the pending write. The state is computed again when the partition is next reconciled.
    */
-  static void abortWrite(ControllerPartition partition, ControllerOutput output) {
+  static void abortWrite(ControllerPartitionState partition, ControllerOutput output) {
     partition.onWriteFailed(false);
     partition.pendingState = null;
     output.markWriteCompleted(partition.topicPartition);
@@ -244,7 +250,7 @@ final class PartitionStateMachine {
    * partition again.
    */
   private void applyStoredState(
-      ControllerPartition partition,
+      ControllerPartitionState partition,
       PartitionStateZnode state,
       int version,
       ControllerOutput output) {
@@ -256,7 +262,7 @@ final class PartitionStateMachine {
     partition.pendingState = null;
     partition.pendingTriggers = null;
     partition.stateUnreadable = false;
-    ControllerTopic topic = context.topics.get(partition.topicPartition.topic());
+    ControllerTopicState topic = context.topics.get(partition.topicPartition.topic());
     if (topic == null || topic.deleting) {
       return;
     }
@@ -282,8 +288,8 @@ final class PartitionStateMachine {
    * that only gets StopReplica keeps accepting records.
    */
   private void notifyReplicas(
-      ControllerTopic topic,
-      ControllerPartition partition,
+      ControllerTopicState topic,
+      ControllerPartitionState partition,
       boolean isNew,
       int previousLeader,
       ControllerOutput output) {
@@ -310,11 +316,12 @@ final class PartitionStateMachine {
   }
 
   /** Sends newly available brokers the current state of all their partitions. */
-  void sendStatesToBrokers(ControllerTopic topic, Set<Integer> brokerIds, ControllerOutput output) {
+  void sendStatesToBrokers(
+      ControllerTopicState topic, Set<Integer> brokerIds, ControllerOutput output) {
     if (!topic.started || topic.deleting) {
       return;
     }
-    for (ControllerPartition partition : topic.partitions.values()) {
+    for (ControllerPartitionState partition : topic.partitions.values()) {
       PartitionStateZnode state = partition.state;
       if (state == null) {
         continue;
@@ -337,7 +344,7 @@ final class PartitionStateMachine {
   }
 
   private static LeaderAndIsrUpdate leaderAndIsrUpdate(
-      ControllerTopic topic, ControllerPartition partition, PartitionStateZnode state) {
+      ControllerTopicState topic, ControllerPartitionState partition, PartitionStateZnode state) {
     return new LeaderAndIsrUpdate(
         partition.topicPartition,
         topic.idOrZero(),

@@ -50,7 +50,7 @@ final class ReassignmentManager {
    */
   @Nullable ReassignmentError validate(
       TopicPartition topicPartition, @Nullable List<Integer> target) {
-    ControllerPartition partition = context.find(topicPartition);
+    ControllerPartitionState partition = context.find(topicPartition);
     if (partition == null || context.topicsToDelete.contains(topicPartition.topic())) {
       return new ReassignmentError(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "The partition does not exist.");
@@ -91,7 +91,7 @@ final class ReassignmentManager {
    * reassignment deletes the replicas that it added. Apache Kafka has no such check.
    */
   private static @Nullable ReassignmentError checkKeepsIsrMember(
-      ControllerPartition partition, List<Integer> kept) {
+      ControllerPartitionState partition, List<Integer> kept) {
     // The pending state may be stored before the new assignment is.
     for (PartitionStateZnode state : Arrays.asList(partition.state, partition.pendingState)) {
       if (state != null
@@ -117,7 +117,7 @@ final class ReassignmentManager {
       TopicPartition topicPartition, @Nullable List<Integer> target, ControllerOutput output) {
     if (validate(topicPartition, target) == null) {
       if (znodeReassignments.remove(topicPartition) != null) {
-        output.write(new ControllerWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+        output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
       }
       start(topicPartition, target, output);
     }
@@ -126,8 +126,8 @@ final class ReassignmentManager {
   /** Starts, replaces or cancels a partition's reassignment. */
   private void start(
       TopicPartition topicPartition, @Nullable List<Integer> target, ControllerOutput output) {
-    ControllerTopic topic = context.topics.get(topicPartition.topic());
-    ControllerPartition partition = context.find(topicPartition);
+    ControllerTopicState topic = context.topics.get(topicPartition.topic());
+    ControllerPartitionState partition = context.find(topicPartition);
     if (topic == null || partition == null) {
       return;
     }
@@ -153,7 +153,7 @@ final class ReassignmentManager {
       if (znodeReassignments.putIfAbsent(entry.getKey(), entry.getValue()) != null) {
         continue;
       }
-      ControllerPartition partition = context.find(entry.getKey());
+      ControllerPartitionState partition = context.find(entry.getKey());
       if (validate(entry.getKey(), entry.getValue()) != null
           || (partition != null
               && latestAssignment(partition).equals(Assignment.of(entry.getValue())))) {
@@ -164,13 +164,13 @@ final class ReassignmentManager {
       }
     }
     if (changed) {
-      output.write(new ControllerWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+      output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
     }
   }
 
   /** Adopts an assignment that has been written to the topic's znode. */
   void onAssignmentWritten(
-      ControllerPartition partition, Assignment assignment, ControllerOutput output) {
+      ControllerPartitionState partition, Assignment assignment, ControllerOutput output) {
     if (!partition.assignment.equals(assignment)) {
       Set<Integer> previousReplicas = partition.allReplicas();
       assignment.replicas().forEach(previousReplicas::remove);
@@ -180,25 +180,25 @@ final class ReassignmentManager {
     }
     if (!assignment.isBeingReassigned()
         && znodeReassignments.remove(partition.topicPartition) != null) {
-      output.write(new ControllerWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+      output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
     }
   }
 
   /** Drops reassignments that do not fit in the topic's znode. */
-  void onWriteTooLarge(Collection<ControllerPartition> partitions, ControllerOutput output) {
+  void onWriteTooLarge(Collection<ControllerPartitionState> partitions, ControllerOutput output) {
     boolean znodeChanged = false;
-    for (ControllerPartition partition : partitions) {
+    for (ControllerPartitionState partition : partitions) {
       partition.reassignmentTooLarge = true;
       znodeChanged |= znodeReassignments.remove(partition.topicPartition) != null;
     }
     if (znodeChanged) {
-      output.write(new ControllerWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+      output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
     }
   }
 
   /** Returns why the last requested reassignment did not start, or null if it started. */
   @Nullable ReassignmentError lastFailure(TopicPartition topicPartition) {
-    ControllerPartition partition = context.find(topicPartition);
+    ControllerPartitionState partition = context.find(topicPartition);
     return partition != null && partition.reassignmentTooLarge
         ? new ReassignmentError(
             ErrorCode.POLICY_VIOLATION,
@@ -212,7 +212,7 @@ final class ReassignmentManager {
    * member can lead. This happens if a replica fails during a cancellation, a leader writes the ISR
    * directly, or the assignment is edited manually.
    */
-  boolean needsRemovedIsrMembers(ControllerPartition partition, PartitionStateZnode state) {
+  boolean needsRemovedIsrMembers(ControllerPartitionState partition, PartitionStateZnode state) {
     List<Integer> replicas = partition.assignment.replicas();
     return !replicas.containsAll(state.isr())
         && state.isr().stream()
@@ -228,8 +228,8 @@ final class ReassignmentManager {
    * caught up.
    */
   void restoreIsrMembers(
-      ControllerTopic topic,
-      ControllerPartition partition,
+      ControllerTopicState topic,
+      ControllerPartitionState partition,
       PartitionStateZnode state,
       ControllerOutput output) {
     Set<Integer> all = new LinkedHashSet<>(partition.assignment.replicas());
@@ -247,7 +247,7 @@ final class ReassignmentManager {
 
   /** Deletes the replicas of a cancelled reassignment once the stored ISR contains none of them. */
   void deleteAbandonedReplicas(
-      ControllerPartition partition, PartitionStateZnode state, ControllerOutput output) {
+      ControllerPartitionState partition, PartitionStateZnode state, ControllerOutput output) {
     if (!partition.needsEpochBump
         && partition.abandonedReplicas.stream().noneMatch(state.isr()::contains)) {
       deleteReplicas(partition, partition.abandonedReplicas, output);
@@ -259,7 +259,8 @@ final class ReassignmentManager {
    * Completes a reassignment whose stored state excludes the old replicas: deletes them and updates
    * the topic's znode.
    */
-  void complete(ControllerTopic topic, ControllerPartition partition, ControllerOutput output) {
+  void complete(
+      ControllerTopicState topic, ControllerPartitionState partition, ControllerOutput output) {
     List<Integer> removed = partition.assignment.removing();
     partition.assignment = Assignment.of(partition.targetReplicas());
     deleteReplicas(partition, removed, output);
@@ -270,12 +271,12 @@ final class ReassignmentManager {
   /** Drops the reassignments of a removed topic from the znode. */
   void onTopicRemoved(String topic, ControllerOutput output) {
     if (znodeReassignments.keySet().removeIf(partition -> partition.topic().equals(topic))) {
-      output.write(new ControllerWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+      output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
     }
   }
 
   private static void deleteReplicas(
-      ControllerPartition partition, Collection<Integer> replicas, ControllerOutput output) {
+      ControllerPartitionState partition, Collection<Integer> replicas, ControllerOutput output) {
     int epoch = partition.state == null ? -1 : partition.state.leaderEpoch();
     for (int replica : replicas) {
       output.addStopReplica(new StopReplica(replica, partition.topicPartition, epoch, false));
@@ -286,8 +287,8 @@ final class ReassignmentManager {
   /** Returns all ongoing reassignments. */
   Map<TopicPartition, Assignment> ongoing() {
     Map<TopicPartition, Assignment> reassignments = new LinkedHashMap<>();
-    for (ControllerTopic topic : context.topics.values()) {
-      for (ControllerPartition partition : topic.partitions.values()) {
+    for (ControllerTopicState topic : context.topics.values()) {
+      for (ControllerPartitionState partition : topic.partitions.values()) {
         if (partition.assignment.isBeingReassigned()) {
           reassignments.put(partition.topicPartition, partition.assignment);
         }
@@ -297,8 +298,8 @@ final class ReassignmentManager {
   }
 
   /** Returns the pending assignment if there is one, otherwise the stored one. */
-  private Assignment latestAssignment(ControllerPartition partition) {
-    ControllerTopic topic = context.topics.get(partition.topicPartition.topic());
+  private Assignment latestAssignment(ControllerPartitionState partition) {
+    ControllerTopicState topic = context.topics.get(partition.topicPartition.topic());
     return topic == null
         ? partition.assignment
         : topic.pendingAssignments.getOrDefault(
@@ -307,7 +308,7 @@ final class ReassignmentManager {
 
   /** Returns the partition's replica count before any ongoing reassignment. */
   int replicaCount(TopicPartition topicPartition) {
-    ControllerPartition partition = context.find(topicPartition);
+    ControllerPartitionState partition = context.find(topicPartition);
     return partition == null ? 0 : originalReplicas(latestAssignment(partition)).size();
   }
 

@@ -31,7 +31,7 @@ final class TopicDeletionManager {
   void onDeleteRequests(Collection<String> names, ControllerOutput output) {
     for (String name : names) {
       if (!context.config.deleteTopicEnabled() || !context.topics.containsKey(name)) {
-        output.write(new ControllerWrite.RemoveDeleteRequest(name));
+        output.write(new ControllerZnodeWrite.RemoveDeleteRequest(name));
       } else if (context.topicsToDelete.add(name)) {
         tryDelete(name, output);
       }
@@ -47,7 +47,7 @@ final class TopicDeletionManager {
    * Starts deleting a topic unless it has a write in flight, which could recreate a deleted znode.
    */
   void tryDelete(String name, ControllerOutput output) {
-    ControllerTopic topic = context.topics.get(name);
+    ControllerTopicState topic = context.topics.get(name);
     if (topic == null
         || !context.topicsToDelete.contains(name)
         || topic.deleting
@@ -73,9 +73,10 @@ final class TopicDeletionManager {
    *
    * @return the instructions for all replicas, including offline ones
    */
-  Set<StopReplica> stopReplicas(ControllerTopic topic, boolean delete, ControllerOutput output) {
+  Set<StopReplica> stopReplicas(
+      ControllerTopicState topic, boolean delete, ControllerOutput output) {
     Set<StopReplica> stops = new HashSet<>();
-    for (ControllerPartition partition : topic.partitions.values()) {
+    for (ControllerPartitionState partition : topic.partitions.values()) {
       for (int replica : partition.allReplicas()) {
         StopReplica stop =
             new StopReplica(
@@ -103,7 +104,7 @@ final class TopicDeletionManager {
     }
     pendingReplicaDeletions.forEach(
         (name, stops) -> {
-          ControllerTopic topic = context.topics.get(name);
+          ControllerTopicState topic = context.topics.get(name);
           if (topic != null) {
             output.removeTopic(topic.image(context));
           }
@@ -149,11 +150,12 @@ final class TopicDeletionManager {
   }
 
   private void maybeDeleteZnodes(String name, ControllerOutput output) {
-    ControllerTopic topic = context.topics.get(name);
+    ControllerTopicState topic = context.topics.get(name);
     Set<StopReplica> stops = pendingReplicaDeletions.get(name);
     if (topic != null && stops != null && stops.isEmpty()) {
       pendingReplicaDeletions.remove(name);
-      output.write(new ControllerWrite.DeleteTopic(name, Set.copyOf(topic.partitions.keySet())));
+      output.write(
+          new ControllerZnodeWrite.DeleteTopic(name, Set.copyOf(topic.partitions.keySet())));
     }
   }
 

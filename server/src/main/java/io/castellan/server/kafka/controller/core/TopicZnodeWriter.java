@@ -18,7 +18,7 @@ final class TopicZnodeWriter {
   }
 
   /** Assigns an ID to a topic that an older tool or broker created without one (KIP-516). */
-  void assignTopicId(ControllerTopic topic, ControllerOutput output) {
+  void assignTopicId(ControllerTopicState topic, ControllerOutput output) {
     if (!topic.writeInFlight) {
       topic.pendingId = context.config.newTopicId().get();
       write(topic, output);
@@ -26,11 +26,11 @@ final class TopicZnodeWriter {
   }
 
   /** Writes the topic's znode unless a write is already in flight. */
-  void write(ControllerTopic topic, ControllerOutput output) {
+  void write(ControllerTopicState topic, ControllerOutput output) {
     if (!topic.writeInFlight) {
       topic.writeInFlight = true;
       topic.assignmentsInFlight = new TreeMap<>(topic.pendingAssignments);
-      output.write(new ControllerWrite.SetTopic(topic.name, topic.znode(), topic.version));
+      output.write(new ControllerZnodeWrite.SetTopic(topic.name, topic.znode(), topic.version));
     }
   }
 
@@ -41,7 +41,7 @@ final class TopicZnodeWriter {
    * @param version the znode's new data version, or -1 after a version conflict
    * @return the assignments that were stored
    */
-  Map<Integer, TopicZnode.Assignment> onWritten(ControllerTopic topic, int version) {
+  Map<Integer, TopicZnode.Assignment> onWritten(ControllerTopicState topic, int version) {
     Map<Integer, TopicZnode.Assignment> written = topic.assignmentsInFlight;
     topic.writeInFlight = false;
     topic.assignmentsInFlight = Map.of();
@@ -65,11 +65,11 @@ final class TopicZnodeWriter {
    *
    * @return the partitions whose changes were dropped
    */
-  List<ControllerPartition> onTooLarge(ControllerTopic topic) {
-    List<ControllerPartition> rejected = new ArrayList<>();
+  List<ControllerPartitionState> onTooLarge(ControllerTopicState topic) {
+    List<ControllerPartitionState> rejected = new ArrayList<>();
     topic.assignmentsInFlight.forEach(
         (partitionIndex, change) -> {
-          ControllerPartition partition = topic.partitions.get(partitionIndex);
+          ControllerPartitionState partition = topic.partitions.get(partitionIndex);
           if (partition != null
               && !change.equals(partition.assignment)
               && topic.pendingAssignments.remove(partitionIndex, change)) {
@@ -80,7 +80,7 @@ final class TopicZnodeWriter {
   }
 
   /** Writes the pending assignments, if there are any. */
-  void writePending(ControllerTopic topic, ControllerOutput output) {
+  void writePending(ControllerTopicState topic, ControllerOutput output) {
     if (!topic.pendingAssignments.isEmpty()) {
       write(topic, output);
     }

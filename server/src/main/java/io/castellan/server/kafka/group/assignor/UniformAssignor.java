@@ -27,7 +27,7 @@ public final class UniformAssignor implements ServerSideAssignor {
   @Override
   public Map<String, Set<TopicIdPartition>> assign(
       List<AssignorMemberSpec> subscribers, SubscribedTopicMetadata topics) {
-    MemberLoadTracker loads = new MemberLoadTracker(subscribers);
+    MemberPartitionCountTracker loads = new MemberPartitionCountTracker(subscribers);
     List<TopicIdPartition> unassigned = keepValidAssignments(loads, topics);
     int minQuota = loads.isHomogeneous() ? partitionCount(topics) / Math.max(loads.count(), 1) : 0;
     unassigned.forEach(partition -> assignPartition(partition, loads, topics, minQuota));
@@ -48,9 +48,9 @@ public final class UniformAssignor implements ServerSideAssignor {
    * with the fewest subscribers first.
    */
   private static List<TopicIdPartition> keepValidAssignments(
-      MemberLoadTracker loads, SubscribedTopicMetadata topics) {
+      MemberPartitionCountTracker loads, SubscribedTopicMetadata topics) {
     Set<TopicIdPartition> taken = new HashSet<>();
-    for (MemberLoadTracker.MemberLoad memberLoad : loads.memberLoads()) {
+    for (MemberPartitionCountTracker.MemberLoad memberLoad : loads.memberLoads()) {
       for (TopicIdPartition partition : memberLoad.member().currentAssignment()) {
         boolean isValid =
             memberLoad.member().topics().contains(partition.topicId())
@@ -78,14 +78,14 @@ public final class UniformAssignor implements ServerSideAssignor {
 
   private static void assignPartition(
       TopicIdPartition partition,
-      MemberLoadTracker loads,
+      MemberPartitionCountTracker loads,
       SubscribedTopicMetadata topics,
       int minQuota) {
-    MemberLoadTracker.MemberLoad leastLoaded = loads.leastLoaded(partition.topicId());
+    MemberPartitionCountTracker.MemberLoad leastLoaded = loads.leastLoaded(partition.topicId());
     if (leastLoaded == null) {
       return; // the topic has no subscribers any more
     }
-    MemberLoadTracker.MemberLoad rackLocal =
+    MemberPartitionCountTracker.MemberLoad rackLocal =
         loads.leastLoaded(
             partition.topicId(), topics.racks(partition.topicId(), partition.partition()));
     boolean keepsBalance =
@@ -101,15 +101,15 @@ public final class UniformAssignor implements ServerSideAssignor {
    * @return whether any partition moved
    */
   private static boolean balance(
-      MemberLoadTracker loads, SubscribedTopicMetadata topics, int minLoad) {
+      MemberPartitionCountTracker loads, SubscribedTopicMetadata topics, int minLoad) {
     boolean moved = false;
     int lowest = loads.lowestLoad();
-    for (MemberLoadTracker.MemberLoad memberLoad : loads.mostLoadedFirst()) {
+    for (MemberPartitionCountTracker.MemberLoad memberLoad : loads.mostLoadedFirst()) {
       if (memberLoad.load() <= lowest + 1) {
         break;
       }
       for (TopicIdPartition partition : remoteRacksFirst(memberLoad, topics)) {
-        MemberLoadTracker.MemberLoad lessLoaded = loads.leastLoaded(partition.topicId());
+        MemberPartitionCountTracker.MemberLoad lessLoaded = loads.leastLoaded(partition.topicId());
         if (lessLoaded != null
             && memberLoad.load() > minLoad
             && lessLoaded.load() + 1 < memberLoad.load()) {
@@ -123,7 +123,7 @@ public final class UniformAssignor implements ServerSideAssignor {
   }
 
   private static List<TopicIdPartition> remoteRacksFirst(
-      MemberLoadTracker.MemberLoad memberLoad, SubscribedTopicMetadata topics) {
+      MemberPartitionCountTracker.MemberLoad memberLoad, SubscribedTopicMetadata topics) {
     String rack = memberLoad.member().rack();
     return memberLoad.assigned().stream()
         .sorted(

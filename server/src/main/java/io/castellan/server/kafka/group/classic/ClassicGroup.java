@@ -3,11 +3,11 @@ package io.castellan.server.kafka.group.classic;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.group.common.CommitPartitionValidator;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.GroupKind;
+import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * A group that uses the classic protocol (JoinGroup, SyncGroup, Heartbeat, LeaveGroup). Owned by
  * its shard's lane.
  *
- * <p>A rebalance has two phases: {@link ClassicRebalance} collects the members, and {@link
- * ClassicSyncProcessor} distributes the leader's assignment.
+ * <p>A rebalance has two phases: {@link ClassicRebalanceJoinPhase} collects the members, and {@link
+ * ClassicSyncGroupProcessor} distributes the leader's assignment.
  *
  * <p>Invariants: joins wait only in {@code PREPARING_REBALANCE}, syncs only in {@code
  * COMPLETING_REBALANCE}; the leader is a member; the generation never decreases; {@link #wakeAtMs}
@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClassicGroup implements Group {
   private final ClassicGroupMetadata group;
-  private final ClassicRebalance rebalance;
-  private final ClassicJoinProcessor joinProcessor;
-  private final ClassicSyncProcessor syncProcessor;
+  private final ClassicRebalanceJoinPhase rebalance;
+  private final ClassicJoinGroupProcessor joinProcessor;
+  private final ClassicSyncGroupProcessor syncProcessor;
 
   /**
    * Creates an empty group.
@@ -41,14 +41,15 @@ public final class ClassicGroup implements Group {
   public ClassicGroup(
       String id, GroupCoordinatorOptions settings, Supplier<String> memberIdSuffixes, long nowMs) {
     this.group = new ClassicGroupMetadata(id, settings.initialRebalanceDelayMs(), nowMs);
-    this.rebalance = new ClassicRebalance(group);
-    this.joinProcessor = new ClassicJoinProcessor(group, rebalance, settings, memberIdSuffixes);
-    this.syncProcessor = new ClassicSyncProcessor(group, rebalance);
+    this.rebalance = new ClassicRebalanceJoinPhase(group);
+    this.joinProcessor =
+        new ClassicJoinGroupProcessor(group, rebalance, settings, memberIdSuffixes);
+    this.syncProcessor = new ClassicSyncGroupProcessor(group, rebalance);
   }
 
   /** Restores a group from its stored metadata. Each member starts a full session timeout. */
   public static ClassicGroup restore(
-      ClassicGroupSnapshot stored,
+      PersistedClassicGroup stored,
       GroupCoordinatorOptions settings,
       Supplier<String> memberIdSuffixes,
       long nowMs) {
@@ -58,7 +59,7 @@ public final class ClassicGroup implements Group {
     group.protocolType = stored.protocolType();
     group.protocolName = stored.protocolName();
     group.leaderId = stored.leaderId();
-    for (ClassicGroupSnapshot.StoredMember storedMember : stored.members()) {
+    for (PersistedClassicGroup.StoredMember storedMember : stored.members()) {
       ClassicGroupMember member =
           new ClassicGroupMember(storedMember, stored.protocolName(), nowMs);
       group.members.add(member);
@@ -86,8 +87,8 @@ public final class ClassicGroup implements Group {
    * rebalance is needed.
    */
   public void join(
-      ClassicJoinRequest request,
-      Consumer<ClassicJoinResult> callback,
+      ClassicJoinGroupRequest request,
+      Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
       CoordinatorEffects out) {
     joinProcessor.join(request, callback, nowMs, out);
@@ -102,7 +103,7 @@ public final class ClassicGroup implements Group {
    * Returns how much a join would increase {@link #metadataBytes}. An existing member replaces its
    * own metadata.
    */
-  public long metadataGrowth(ClassicJoinRequest request) {
+  public long metadataGrowth(ClassicJoinGroupRequest request) {
     String instanceId = request.instanceId();
     ClassicGroupMember known =
         instanceId == null
@@ -113,8 +114,8 @@ public final class ClassicGroup implements Group {
 
   /** Handles a SyncGroup request. Responds once the leader's assignment is stored. */
   public void sync(
-      ClassicSyncRequest request,
-      Consumer<ClassicSyncResult> callback,
+      ClassicSyncGroupRequest request,
+      Consumer<ClassicSyncGroupResult> callback,
       long nowMs,
       CoordinatorEffects out) {
     syncProcessor.sync(request, callback, nowMs, out);
@@ -167,14 +168,15 @@ public final class ClassicGroup implements Group {
   }
 
   @Override
-  public CommitPartitionValidator validateOffsetCommit(CommitterIdentity committer, long nowMs) {
-    return CommitPartitionValidator.all(
+  public OffsetCommitPartitionValidator validateOffsetCommit(
+      OffsetCommitterIdentity committer, long nowMs) {
+    return OffsetCommitPartitionValidator.all(
         committer.inTransaction()
             ? validateTransactionalCommit(committer)
             : validateNonTransactionalCommit(committer, nowMs));
   }
 
-  private ErrorCode validateNonTransactionalCommit(CommitterIdentity committer, long nowMs) {
+  private ErrorCode validateNonTransactionalCommit(OffsetCommitterIdentity committer, long nowMs) {
     if (group.state == ClassicGroupState.DEAD) {
       return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     }
@@ -196,7 +198,7 @@ public final class ClassicGroup implements Group {
   }
 
   /** Validates the member and generation of a transactional offset commit (KIP-447). */
-  private ErrorCode validateTransactionalCommit(CommitterIdentity committer) {
+  private ErrorCode validateTransactionalCommit(OffsetCommitterIdentity committer) {
     if (committer.generation() < 0 && group.state == ClassicGroupState.EMPTY) {
       return ErrorCode.NONE;
     }
@@ -220,8 +222,8 @@ public final class ClassicGroup implements Group {
   }
 
   /** Returns the log record for a group snapshot. */
-  public static CoordinatorRecord record(ClassicGroupSnapshot stored) {
-    return ClassicGroupRecords.group(stored);
+  public static CoordinatorRecord record(PersistedClassicGroup stored) {
+    return ClassicGroupRecordSerde.group(stored);
   }
 
   /**
@@ -259,13 +261,13 @@ public final class ClassicGroup implements Group {
   /** Returns tombstones for all records that may exist under this group id. */
   public List<CoordinatorRecord> allTombstones() {
     List<CoordinatorRecord> all = new ArrayList<>(group.pendingTombstones);
-    all.add(ClassicGroupRecords.deletedGroup(group.id));
+    all.add(ClassicGroupRecordSerde.deletedGroup(group.id));
     return all;
   }
 
   /** Returns the tombstone for a classic group record. */
   public static CoordinatorRecord tombstone(String groupId) {
-    return ClassicGroupRecords.deletedGroup(groupId);
+    return ClassicGroupRecordSerde.deletedGroup(groupId);
   }
 
   // ---- timers ----
@@ -343,7 +345,7 @@ public final class ClassicGroup implements Group {
   }
 
   /** Returns the group and its members, as DescribeGroups reports a stable group. */
-  public ClassicGroupSnapshot describe() {
+  public PersistedClassicGroup describe() {
     return group.snapshot(Map.of());
   }
 
@@ -367,7 +369,7 @@ public final class ClassicGroup implements Group {
 
   @Override
   public @Nullable Set<String> subscribedTopics() {
-    return ClassicSubscriptions.topicsOf(describe());
+    return ClassicGroupSubscriptionParser.topicsOf(describe());
   }
 
   @Override

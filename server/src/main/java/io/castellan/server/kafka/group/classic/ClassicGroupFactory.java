@@ -18,12 +18,12 @@ public record ClassicGroupFactory(
   }
 
   /** Generates a member id; returns null if it would be too long to store. */
-  public @Nullable String newMemberId(ClassicJoinRequest request) {
+  public @Nullable String newMemberId(ClassicJoinGroupRequest request) {
     return request.newMemberId(memberIdSuffixes.get());
   }
 
   /** Restores a group from its stored metadata. Each member starts a full session timeout. */
-  public ClassicGroup restore(ClassicGroupSnapshot stored, long nowMs) {
+  public ClassicGroup restore(PersistedClassicGroup stored, long nowMs) {
     return ClassicGroup.restore(stored, settings, memberIdSuffixes, nowMs);
   }
 }

@@ -30,10 +30,10 @@ final class ClassicGroupMember {
    * The JoinGroup callback, set while the join waits for other members. Changed only by {@link
    * ClassicGroupMembers}, which counts waiting joins.
    */
-  @Nullable Consumer<ClassicJoinResult> awaitingJoin;
+  @Nullable Consumer<ClassicJoinGroupResult> awaitingJoin;
 
   /** The SyncGroup callback, set while the sync waits for the leader's assignment. */
-  @Nullable Consumer<ClassicSyncResult> awaitingSync;
+  @Nullable Consumer<ClassicSyncGroupResult> awaitingSync;
 
   /** True from the JoinGroup response until the member sends SyncGroup. */
   boolean pendingSync;
@@ -44,7 +44,7 @@ final class ClassicGroupMember {
   /** The time at which the member's session expires unless it is renewed. */
   long deadlineMs;
 
-  ClassicGroupMember(ClassicJoinRequest request, String id, long nowMs) {
+  ClassicGroupMember(ClassicJoinGroupRequest request, String id, long nowMs) {
     this.id = id;
     this.instanceId = request.instanceId();
     this.clientId = request.clientId();
@@ -57,7 +57,7 @@ final class ClassicGroupMember {
   }
 
   ClassicGroupMember(
-      ClassicGroupSnapshot.StoredMember stored, @Nullable String protocolName, long nowMs) {
+      PersistedClassicGroup.StoredMember stored, @Nullable String protocolName, long nowMs) {
     this.id = stored.memberId();
     this.instanceId = stored.instanceId();
     this.clientId = stored.clientId();

@@ -102,7 +102,7 @@ final class ClassicGroupMembers {
    *
    * @param join the JoinGroup callback; null to clear it
    */
-  void setAwaitingJoin(ClassicGroupMember member, @Nullable Consumer<ClassicJoinResult> join) {
+  void setAwaitingJoin(ClassicGroupMember member, @Nullable Consumer<ClassicJoinGroupResult> join) {
     joinedCount += (join == null ? 0 : 1) - (member.awaitingJoin == null ? 0 : 1);
     member.awaitingJoin = join;
   }
@@ -110,11 +110,11 @@ final class ClassicGroupMembers {
   /** Fails the member's waiting JoinGroup and SyncGroup requests with the error. */
   void failPendingRequests(ClassicGroupMember member, ErrorCode error, CoordinatorEffects out) {
     if (member.awaitingJoin != null) {
-      out.respond(member.awaitingJoin, ClassicJoinResult.forError(error, member.id));
+      out.respond(member.awaitingJoin, ClassicJoinGroupResult.forError(error, member.id));
       setAwaitingJoin(member, null);
     }
     if (member.awaitingSync != null) {
-      out.respond(member.awaitingSync, ClassicSyncResult.forError(error));
+      out.respond(member.awaitingSync, ClassicSyncGroupResult.forError(error));
       member.awaitingSync = null;
     }
   }
@@ -197,11 +197,11 @@ final class ClassicGroupMembers {
   }
 
   /** Returns the member list for the leader's JoinGroup response. */
-  List<ClassicJoinResult.JoinedMember> toJoinedMembers(@Nullable String protocolName) {
+  List<ClassicJoinGroupResult.JoinedMember> toJoinedMembers(@Nullable String protocolName) {
     return byId.values().stream()
         .map(
             member ->
-                new ClassicJoinResult.JoinedMember(
+                new ClassicJoinGroupResult.JoinedMember(
                     member.id, member.instanceId, member.metadata(protocolName)))
         .toList();
   }
@@ -212,12 +212,12 @@ final class ClassicGroupMembers {
    * @param assignments the new assignments by member id; other members keep their current
    *     assignment
    */
-  List<ClassicGroupSnapshot.StoredMember> toStoredMembers(
+  List<PersistedClassicGroup.StoredMember> toStoredMembers(
       @Nullable String protocolName, Map<String, Bytes> assignments) {
     return byId.values().stream()
         .map(
             member ->
-                new ClassicGroupSnapshot.StoredMember(
+                new PersistedClassicGroup.StoredMember(
                     member.id,
                     member.instanceId,
                     member.clientId,

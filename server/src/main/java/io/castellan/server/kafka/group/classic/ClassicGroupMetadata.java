@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.group.common.GroupWriteQueue;
+import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +64,7 @@ final class ClassicGroupMetadata {
     for (ClassicGroupMember member : members.all()) {
       member.assignment = Bytes.EMPTY;
       if (member.awaitingSync != null) {
-        out.respond(member.awaitingSync, ClassicSyncResult.forError(error));
+        out.respond(member.awaitingSync, ClassicSyncGroupResult.forError(error));
         member.awaitingSync = null;
         member.renewSession(nowMs);
         scheduleTimer(member.deadlineMs);
@@ -73,10 +73,10 @@ final class ClassicGroupMetadata {
   }
 
   /** Returns the successful JoinGroup result for a member. */
-  ClassicJoinResult joinResult(ClassicGroupMember member) {
-    List<ClassicJoinResult.JoinedMember> allMembers =
+  ClassicJoinGroupResult joinResult(ClassicGroupMember member) {
+    List<ClassicJoinGroupResult.JoinedMember> allMembers =
         member.id.equals(leaderId) ? members.toJoinedMembers(protocolName) : List.of();
-    return new ClassicJoinResult(
+    return new ClassicJoinGroupResult(
         ErrorCode.NONE,
         generation,
         protocolType,
@@ -99,8 +99,8 @@ final class ClassicGroupMetadata {
       CoordinatorEffects.CommitCallback whenCommitted,
       CoordinatorEffects out) {
     List<CoordinatorRecord> records = new ArrayList<>(pendingTombstones);
-    records.add(ClassicGroupRecords.group(snapshot(assignments)));
-    write(GroupWriteQueue.splitIntoBatches(records), 0, generation, whenCommitted, out);
+    records.add(ClassicGroupRecordSerde.group(snapshot(assignments)));
+    write(GroupStateWriteQueue.splitIntoBatches(records), 0, generation, whenCommitted, out);
   }
 
   private void write(
@@ -132,8 +132,8 @@ final class ClassicGroupMetadata {
    *
    * @param assignments the new assignments by member id
    */
-  ClassicGroupSnapshot snapshot(Map<String, Bytes> assignments) {
-    return new ClassicGroupSnapshot(
+  PersistedClassicGroup snapshot(Map<String, Bytes> assignments) {
+    return new PersistedClassicGroup(
         id,
         protocolType,
         generation,

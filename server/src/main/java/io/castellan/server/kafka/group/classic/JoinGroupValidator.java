@@ -8,7 +8,9 @@ final class JoinGroupValidator {
   private JoinGroupValidator() {}
 
   static ErrorCode validate(
-      ClassicJoinRequest request, GroupCoordinatorOptions settings, ClassicGroupMetadata group) {
+      ClassicJoinGroupRequest request,
+      GroupCoordinatorOptions settings,
+      ClassicGroupMetadata group) {
     ClassicGroupMembers members = group.members;
     if (request.sessionTimeoutMs() < settings.minSessionTimeoutMs()
         || request.sessionTimeoutMs() > settings.maxSessionTimeoutMs()) {
@@ -33,7 +35,7 @@ final class JoinGroupValidator {
    * members to rejoin.
    */
   private static boolean acceptsMember(
-      ClassicJoinRequest request, int maxMembers, ClassicGroupMetadata group) {
+      ClassicJoinGroupRequest request, int maxMembers, ClassicGroupMetadata group) {
     ClassicGroupMember existing = group.members.get(request.memberId());
     if (existing == null && request.instanceId() != null) {
       existing = group.members.getByInstanceId(request.instanceId());

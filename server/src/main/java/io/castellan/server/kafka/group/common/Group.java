@@ -51,7 +51,8 @@ public interface Group {
    * Validates an offset commit. In a classic group, a valid non-transactional commit also renews
    * the member's session.
    */
-  CommitPartitionValidator validateOffsetCommit(CommitterIdentity committer, long nowMs);
+  OffsetCommitPartitionValidator validateOffsetCommit(
+      OffsetCommitterIdentity committer, long nowMs);
 
   /** Validates the member id and epoch of an offset fetch. */
   ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch);

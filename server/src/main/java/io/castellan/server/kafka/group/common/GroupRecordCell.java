@@ -24,7 +24,7 @@ public final class GroupRecordCell<V> {
    * @param serializer converts a value to its log record, or null to a tombstone
    */
   public GroupRecordCell(
-      GroupWriteQueue writeQueue,
+      GroupStateWriteQueue writeQueue,
       V defaultValue,
       Function<@Nullable V, CoordinatorRecord> serializer) {
     this.defaultValue = defaultValue;

@@ -29,19 +29,21 @@ public final class GroupRecordTable<K, V> {
     void onChange(K key, @Nullable V before, @Nullable V after);
   }
 
-  private final GroupWriteQueue writeQueue;
+  private final GroupStateWriteQueue writeQueue;
   private final RowSerializer<K, V> serializer;
   private final ChangeListener<K, V> listener;
   private final Map<K, V> rows = new HashMap<>();
 
   /** Creates an empty table without a listener. */
-  public GroupRecordTable(GroupWriteQueue writeQueue, RowSerializer<K, V> serializer) {
+  public GroupRecordTable(GroupStateWriteQueue writeQueue, RowSerializer<K, V> serializer) {
     this(writeQueue, serializer, (key, before, after) -> {});
   }
 
   /** Creates an empty table. */
   public GroupRecordTable(
-      GroupWriteQueue writeQueue, RowSerializer<K, V> serializer, ChangeListener<K, V> listener) {
+      GroupStateWriteQueue writeQueue,
+      RowSerializer<K, V> serializer,
+      ChangeListener<K, V> listener) {
     this.writeQueue = writeQueue;
     this.serializer = serializer;
     this.listener = listener;

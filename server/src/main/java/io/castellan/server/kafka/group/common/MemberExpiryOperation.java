@@ -9,7 +9,7 @@ import java.util.function.ObjLongConsumer;
  * Removes members whose session timeout or rebalance timeout has expired. With no members to
  * remove, it only triggers an update of the target assignment.
  */
-public final class MemberExpiryOperation implements GroupOperation {
+public final class MemberExpiryOperation implements GroupCoordinatorOperation {
   private final MemberTimeouts timeouts;
   private final List<String> memberIds;
   private final ObjLongConsumer<String> removeMember;

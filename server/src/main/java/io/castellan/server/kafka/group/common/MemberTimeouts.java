@@ -24,8 +24,8 @@ public final class MemberTimeouts {
   }
 
   private final GroupRecordTable<String, ?> members;
-  private final MemberDeadlines sessions = new MemberDeadlines();
-  private final MemberDeadlines rebalances = new MemberDeadlines();
+  private final GroupMemberDeadlines sessions = new GroupMemberDeadlines();
+  private final GroupMemberDeadlines rebalances = new GroupMemberDeadlines();
 
   /** Whether a write was rolled back since the sessions were last checked. */
   private boolean rolledBack;

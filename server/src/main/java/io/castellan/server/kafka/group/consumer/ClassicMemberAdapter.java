@@ -3,10 +3,10 @@ package io.castellan.server.kafka.group.consumer;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ConsumerProtocol;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
-import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
-import io.castellan.server.kafka.group.classic.ClassicJoinResult;
-import io.castellan.server.kafka.group.classic.ClassicSyncRequest;
-import io.castellan.server.kafka.group.classic.ClassicSyncResult;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
+import io.castellan.server.kafka.group.classic.ClassicSyncGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicSyncGroupResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.Set;
@@ -23,7 +23,7 @@ public final class ClassicMemberAdapter {
   private static final int MAX_METADATA_BYTES = 512 * 1024;
 
   private final ConsumerGroup group;
-  private final ConsumerGroupTables tables;
+  private final ConsumerGroupPersistentState tables;
 
   ClassicMemberAdapter(ConsumerGroup group) {
     this.group = group;
@@ -36,15 +36,15 @@ public final class ClassicMemberAdapter {
    * @param newId the id to use if the request has none; null if no id could be generated
    */
   public void join(
-      ClassicJoinRequest request,
+      ClassicJoinGroupRequest request,
       @Nullable String newId,
-      Consumer<ClassicJoinResult> callback,
+      Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
       CoordinatorEffects out) {
     boolean isNew = request.memberId().isEmpty();
     String memberId = isNew ? newId : request.memberId();
     if (memberId == null) {
-      out.respond(callback, ClassicJoinResult.forError(ErrorCode.INVALID_REQUEST, ""));
+      out.respond(callback, ClassicJoinGroupResult.forError(ErrorCode.INVALID_REQUEST, ""));
       return;
     }
     ConsumerProtocol.Subscription subscription =
@@ -55,21 +55,26 @@ public final class ClassicMemberAdapter {
         > MAX_METADATA_BYTES) {
       // The member's record would be too large to append, which would fail the whole batch.
       out.respond(
-          callback, ClassicJoinResult.forError(ErrorCode.UNKNOWN_SERVER_ERROR, request.memberId()));
+          callback,
+          ClassicJoinGroupResult.forError(ErrorCode.UNKNOWN_SERVER_ERROR, request.memberId()));
     } else if (subscription == null) {
       out.respond(
           callback,
-          ClassicJoinResult.forError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, request.memberId()));
+          ClassicJoinGroupResult.forError(
+              ErrorCode.INCONSISTENT_GROUP_PROTOCOL, request.memberId()));
     } else if (isNew && request.memberIdRequired() && request.instanceId() == null) {
-      out.respond(callback, ClassicJoinResult.forError(ErrorCode.MEMBER_ID_REQUIRED, memberId));
+      out.respond(
+          callback, ClassicJoinGroupResult.forError(ErrorCode.MEMBER_ID_REQUIRED, memberId));
     } else {
       group.submit(
-          new ClassicJoinOperation(group, request, memberId, subscription, callback), nowMs, out);
+          new ClassicMemberJoinOperation(group, request, memberId, subscription, callback),
+          nowMs,
+          out);
     }
   }
 
   /** Returns whether the request has a protocol that all other classic members support. */
-  boolean supportsProtocols(ClassicJoinRequest request) {
+  boolean supportsProtocols(ClassicJoinGroupRequest request) {
     ConsumerGroupMember.ClassicMetadata existing = classic(request.memberId());
     Set<String> existingProtocols = existing == null ? Set.of() : existing.protocolNames();
     int others = tables.index.classicCount() - (existing == null ? 0 : 1);
@@ -86,25 +91,25 @@ public final class ClassicMemberAdapter {
    * Handles a SyncGroup request, returning the assignment that was reconciled when the member
    * joined.
    */
-  public ClassicSyncResult sync(ClassicSyncRequest request, long nowMs) {
+  public ClassicSyncGroupResult sync(ClassicSyncGroupRequest request, long nowMs) {
     ErrorCode validationError =
         validateMember(request.memberId(), request.instanceId(), request.generation());
     ConsumerGroupMember.ClassicMetadata classic = classic(request.memberId());
     if (validationError != ErrorCode.NONE || classic == null) {
-      return ClassicSyncResult.forError(validationError);
+      return ClassicSyncGroupResult.forError(validationError);
     }
     JoinGroupProtocol protocol = classic.protocols().get(0);
     if (!request.matchesProtocol(group.protocolType(), protocol.name())) {
-      return ClassicSyncResult.forError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+      return ClassicSyncGroupResult.forError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     }
     ConsumerMemberAssignment current = tables.current(request.memberId());
     if (isBehind(current) && current.state() != ConsumerMemberState.UNREVOKED_PARTITIONS) {
       scheduleJoinTimeout(request.memberId(), nowMs);
-      return ClassicSyncResult.forError(ErrorCode.REBALANCE_IN_PROGRESS);
+      return ClassicSyncGroupResult.forError(ErrorCode.REBALANCE_IN_PROGRESS);
     }
     group.timeouts.renewSession(request.memberId(), nowMs + classic.sessionTimeoutMs());
     group.timeouts.cancelRebalanceTimeout(request.memberId());
-    return new ClassicSyncResult(
+    return new ClassicSyncGroupResult(
         ErrorCode.NONE,
         group.protocolType(),
         protocol.name(),
@@ -142,7 +147,8 @@ public final class ClassicMemberAdapter {
       Consumer<ErrorCode> callback,
       long nowMs,
       CoordinatorEffects out) {
-    group.submit(new ClassicLeaveOperation(group, memberId, instanceId, callback), nowMs, out);
+    group.submit(
+        new ClassicMemberLeaveOperation(group, memberId, instanceId, callback), nowMs, out);
   }
 
   private boolean isBehind(ConsumerMemberAssignment current) {

@@ -3,16 +3,16 @@ package io.castellan.server.kafka.group.consumer;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.group.common.CommitPartitionValidator;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
 import io.castellan.server.kafka.group.common.Group;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.GroupKind;
-import io.castellan.server.kafka.group.common.GroupOperation;
-import io.castellan.server.kafka.group.common.GroupWriteQueue;
+import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
 import io.castellan.server.kafka.group.common.MemberExpiryOperation;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.MemberTimeouts;
 import io.castellan.server.kafka.group.common.ModernGroup;
+import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.netty.buffer.ByteBuf;
@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * to the log; member epoch &lt;= assignment epoch &lt;= group epoch.
  */
 public final class ConsumerGroup implements ModernGroup {
-  final ConsumerGroupTables tables;
-  final ConsumerHeartbeatValidator validator;
-  final ConsumerTargetAssigner targetAssigner;
+  final ConsumerGroupPersistentState tables;
+  final ConsumerGroupMemberValidator validator;
+  final ConsumerTargetAssignmentUpdater targetAssigner;
   final RegexSubscriptions regexes;
   final MemberTimeouts timeouts;
 
@@ -39,29 +39,29 @@ public final class ConsumerGroup implements ModernGroup {
 
   private final String id;
   private final ConsumerGroupContext context;
-  private final GroupWriteQueue writeQueue;
+  private final GroupStateWriteQueue writeQueue;
   private final GroupProtocolMigration migration;
-  private final ConsumerOffsetValidator offsetValidator;
+  private final ConsumerOffsetEpochValidator offsetValidator;
 
   /** Creates an empty group. */
   public ConsumerGroup(String id, ConsumerGroupContext context, ShardHandle shardHandle) {
     this.id = id;
     this.context = context;
     this.writeQueue =
-        new GroupWriteQueue(
+        new GroupStateWriteQueue(
             this::assign,
             (nowMs, out) -> {
               onWritten(nowMs, out);
               shardHandle.rescheduleTimer();
             });
-    this.tables = new ConsumerGroupTables(id, writeQueue);
-    this.validator = new ConsumerHeartbeatValidator(tables, context.options());
-    this.targetAssigner = new ConsumerTargetAssigner(id, tables, context);
+    this.tables = new ConsumerGroupPersistentState(id, writeQueue);
+    this.validator = new ConsumerGroupMemberValidator(tables, context.options());
+    this.targetAssigner = new ConsumerTargetAssignmentUpdater(id, tables, context);
     this.regexes = new RegexSubscriptions(id, tables, targetAssigner, context);
     this.timeouts = new MemberTimeouts(tables.members);
     this.classicMembers = new ClassicMemberAdapter(this);
     this.migration = new GroupProtocolMigration(this, context, writeQueue, shardHandle);
-    this.offsetValidator = new ConsumerOffsetValidator(tables, context.cluster());
+    this.offsetValidator = new ConsumerOffsetEpochValidator(tables, context.cluster());
   }
 
   private void onWritten(long nowMs, CoordinatorEffects out) {
@@ -110,7 +110,7 @@ public final class ConsumerGroup implements ModernGroup {
       long nowMs,
       CoordinatorEffects out) {
     writeQueue.submit(
-        new GroupOperation() {
+        new GroupCoordinatorOperation() {
           @Override
           public void respond(long laterMs, CoordinatorEffects responses) {
             String assignor = tables.index.preferredAssignor();
@@ -138,7 +138,7 @@ public final class ConsumerGroup implements ModernGroup {
 
   // ---- used by operations ----
 
-  void submit(GroupOperation operation, long nowMs, CoordinatorEffects out) {
+  void submit(GroupCoordinatorOperation operation, long nowMs, CoordinatorEffects out) {
     writeQueue.submit(operation, nowMs, out);
   }
 
@@ -196,7 +196,7 @@ public final class ConsumerGroup implements ModernGroup {
 
   /**
    * Returns whether the log matches the in-memory state; see {@link
-   * GroupWriteQueue#isConsistentWithLog}.
+   * GroupStateWriteQueue#isConsistentWithLog}.
    */
   boolean isConsistentWithLog() {
     return writeQueue.isConsistentWithLog();
@@ -268,7 +268,8 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   @Override
-  public CommitPartitionValidator validateOffsetCommit(CommitterIdentity committer, long nowMs) {
+  public OffsetCommitPartitionValidator validateOffsetCommit(
+      OffsetCommitterIdentity committer, long nowMs) {
     return offsetValidator.validateOffsetCommit(committer);
   }
 

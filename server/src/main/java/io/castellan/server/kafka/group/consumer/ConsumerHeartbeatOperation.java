@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
-import io.castellan.server.kafka.group.common.GroupOperation;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import java.util.List;
 import java.util.Objects;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Handles a join or regular heartbeat of a consumer group member: updates its subscription,
  * reconciles it and returns its assignment.
  */
-final class ConsumerHeartbeatOperation implements GroupOperation {
+final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
   /**
    * The lower bound of the shortened heartbeat interval for a member that is waiting for
    * partitions.
@@ -23,7 +23,7 @@ final class ConsumerHeartbeatOperation implements GroupOperation {
   private static final int MIN_FAST_INTERVAL_MS = 200;
 
   private final ConsumerGroup group;
-  private final ConsumerGroupTables tables;
+  private final ConsumerGroupPersistentState tables;
   private final ConsumerHeartbeatRequest request;
   private final Consumer<ConsumerHeartbeatResult> callback;
   private @Nullable ConsumerHeartbeatResult rejection;
@@ -105,7 +105,7 @@ final class ConsumerHeartbeatOperation implements GroupOperation {
           callback,
           rejection != null
               ? rejection
-              : ConsumerHeartbeatValidator.unknownMember(request.memberId()));
+              : ConsumerGroupMemberValidator.unknownMember(request.memberId()));
       return;
     }
     ConsumerMemberAssignment before = tables.current(request.memberId());

@@ -2,12 +2,12 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
-import io.castellan.server.kafka.group.common.GroupOperation;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Handles a heartbeat that leaves a consumer group. A static member may leave temporarily. */
-final class ConsumerLeaveOperation implements GroupOperation {
+final class ConsumerLeaveOperation implements GroupCoordinatorOperation {
   private final ConsumerGroup group;
   private final ConsumerHeartbeatRequest request;
   private final Consumer<ConsumerHeartbeatResult> callback;
@@ -29,9 +29,9 @@ final class ConsumerLeaveOperation implements GroupOperation {
     String currentMemberId =
         instanceId == null ? memberId : group.tables.index.staticMemberId(instanceId);
     if (currentMemberId == null || group.tables.members.get(currentMemberId) == null) {
-      rejection = ConsumerHeartbeatValidator.unknownMember(memberId);
+      rejection = ConsumerGroupMemberValidator.unknownMember(memberId);
     } else if (instanceId != null && !currentMemberId.equals(memberId)) {
-      rejection = ConsumerHeartbeatValidator.fencedInstance(memberId, instanceId);
+      rejection = ConsumerGroupMemberValidator.fencedInstance(memberId, instanceId);
     } else if (request.epoch() == ConsumerMemberAssignment.LEAVE_STATIC_MEMBER_EPOCH) {
       // The session keeps running, and the assignment is reserved until it expires.
       ConsumerMemberAssignment current = group.tables.current(memberId);

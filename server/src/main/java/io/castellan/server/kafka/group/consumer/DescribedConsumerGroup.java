@@ -40,7 +40,8 @@ public record DescribedConsumerGroup(
       boolean classic) {}
 
   /** Builds the description from the group's tables, with members sorted by id. */
-  static DescribedConsumerGroup of(ConsumerGroupTables tables, String state, String assignor) {
+  static DescribedConsumerGroup of(
+      ConsumerGroupPersistentState tables, String state, String assignor) {
     List<Member> members =
         tables.members.rows().keySet().stream()
             .sorted()
@@ -51,7 +52,7 @@ public record DescribedConsumerGroup(
         state, tables.epoch.get().epoch(), tables.targetEpoch.get().epoch(), assignor, members);
   }
 
-  private static @Nullable Member member(ConsumerGroupTables tables, String memberId) {
+  private static @Nullable Member member(ConsumerGroupPersistentState tables, String memberId) {
     ConsumerGroupMember metadata = tables.members.get(memberId);
     if (metadata == null) {
       return null;

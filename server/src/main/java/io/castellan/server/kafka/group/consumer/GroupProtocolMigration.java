@@ -5,10 +5,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
-import io.castellan.server.kafka.group.classic.ClassicGroupSnapshot;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
+import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.Group;
-import io.castellan.server.kafka.group.common.GroupWriteQueue;
+import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupProtocolMigration {
   private final ConsumerGroup group;
-  private final ConsumerGroupTables tables;
+  private final ConsumerGroupPersistentState tables;
   private final ConsumerGroupContext context;
-  private final GroupWriteQueue writeQueue;
+  private final GroupStateWriteQueue writeQueue;
   private final ModernGroup.ShardHandle shardHandle;
 
   GroupProtocolMigration(
       ConsumerGroup group,
       ConsumerGroupContext context,
-      GroupWriteQueue writeQueue,
+      GroupStateWriteQueue writeQueue,
       ModernGroup.ShardHandle shardHandle) {
     this.group = group;
     this.tables = group.tables;
@@ -46,11 +46,11 @@ final class GroupProtocolMigration {
         || !classic.protocolType().equals(group.protocolType())) {
       return false;
     }
-    ClassicGroupSnapshot stored = classic.describe();
-    GroupUpgradeOperation upgrade =
+    PersistedClassicGroup stored = classic.describe();
+    ClassicGroupUpgradeOperation upgrade =
         stored.members().size() > context.options().maxMembers()
             ? null
-            : GroupUpgradeOperation.of(
+            : ClassicGroupUpgradeOperation.of(
                 stored,
                 tables,
                 group.image(),
@@ -69,7 +69,7 @@ final class GroupProtocolMigration {
    * Restores the classic group after the upgrade write failed, and fails waiting requests so that
    * clients retry. The upgrade records may have reached the log anyway, so they are tombstoned.
    */
-  private void revertUpgrade(ClassicGroupSnapshot stored, long nowMs, CoordinatorEffects out) {
+  private void revertUpgrade(PersistedClassicGroup stored, long nowMs, CoordinatorEffects out) {
     if (writeQueue.isClosed()) {
       return; // the group has moved to another coordinator
     }
@@ -88,7 +88,7 @@ final class GroupProtocolMigration {
         || !context.options().migration().allowsDowngrade()) {
       return;
     }
-    ClassicGroupSnapshot classic = snapshot();
+    PersistedClassicGroup classic = snapshot();
     if (classic == null) {
       return;
     }
@@ -111,20 +111,20 @@ final class GroupProtocolMigration {
   /**
    * Converts the group to a classic group snapshot; returns null if its members share no protocol.
    */
-  private @Nullable ClassicGroupSnapshot snapshot() {
+  private @Nullable PersistedClassicGroup snapshot() {
     Map<String, ConsumerGroupMember> members = new TreeMap<>(tables.members.rows());
     String protocolName = commonProtocol(members);
     if (protocolName == null) {
       return null;
     }
-    List<ClassicGroupSnapshot.StoredMember> stored = new ArrayList<>();
+    List<PersistedClassicGroup.StoredMember> stored = new ArrayList<>();
     members.forEach(
         (memberId, member) -> {
           ConsumerGroupMember.ClassicMetadata classic = member.classic();
           Bytes subscription = classic == null ? null : metadata(classic, protocolName);
           if (classic != null && subscription != null) {
             stored.add(
-                new ClassicGroupSnapshot.StoredMember(
+                new PersistedClassicGroup.StoredMember(
                     memberId,
                     member.instanceId(),
                     member.clientId(),
@@ -138,7 +138,7 @@ final class GroupProtocolMigration {
                         group.image())));
           }
         });
-    return new ClassicGroupSnapshot(
+    return new PersistedClassicGroup(
         group.id(),
         group.protocolType(),
         tables.epoch.get().epoch(),

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
-import io.castellan.server.kafka.group.common.GroupOperation;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.Collection;
 import java.util.HashMap;
@@ -36,8 +36,8 @@ final class RegexSubscriptions {
    */
   private static final int INITIAL_BACKOFF_MS = 60_000;
 
-  private final ConsumerGroupTables tables;
-  private final ConsumerTargetAssigner targetAssigner;
+  private final ConsumerGroupPersistentState tables;
+  private final ConsumerTargetAssignmentUpdater targetAssigner;
   private final ConsumerGroupContext context;
   private final String groupId;
   private boolean resolving;
@@ -58,8 +58,8 @@ final class RegexSubscriptions {
 
   RegexSubscriptions(
       String groupId,
-      ConsumerGroupTables tables,
-      ConsumerTargetAssigner targetAssigner,
+      ConsumerGroupPersistentState tables,
+      ConsumerTargetAssignmentUpdater targetAssigner,
       ConsumerGroupContext context) {
     this.groupId = groupId;
     this.tables = tables;
@@ -172,8 +172,8 @@ final class RegexSubscriptions {
   }
 
   /** Returns the operation that applies a result from {@link TopicRegexResolver}. */
-  GroupOperation resultOperation(Map<String, List<String>> topicsByRegex) {
-    return new GroupOperation() {
+  GroupCoordinatorOperation resultOperation(Map<String, List<String>> topicsByRegex) {
+    return new GroupCoordinatorOperation() {
       @Override
       public void apply(long nowMs) {
         resolving = false;

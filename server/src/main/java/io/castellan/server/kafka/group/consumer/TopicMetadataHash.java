@@ -21,7 +21,7 @@ final class TopicMetadataHash {
    * @param names the topic names, in a deterministic order
    */
   static long of(Set<String> names, ClusterImage image) {
-    boolean racks = TopicRacks.areKnown(image);
+    boolean racks = PartitionRackLookup.areKnown(image);
     long hash = 0;
     for (String name : names) {
       TopicImage topic = image.topic(name);

@@ -31,7 +31,7 @@ public record DescribedShareGroup(String state, int epoch, int targetEpoch, List
       Set<TopicIdPartition> assignment) {}
 
   /** Builds the description from the group's tables, with members sorted by id. */
-  static DescribedShareGroup of(ShareGroupTables tables, String state) {
+  static DescribedShareGroup of(ShareGroupPersistentState tables, String state) {
     List<Member> members =
         tables.members.rows().entrySet().stream()
             .sorted(java.util.Map.Entry.comparingByKey())

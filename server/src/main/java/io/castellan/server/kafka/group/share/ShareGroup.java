@@ -4,13 +4,13 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.group.common.CommitPartitionValidator;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
 import io.castellan.server.kafka.group.common.GroupKind;
-import io.castellan.server.kafka.group.common.GroupWriteQueue;
+import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.MemberTimeouts;
 import io.castellan.server.kafka.group.common.ModernGroup;
+import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
@@ -23,31 +23,31 @@ import org.jspecify.annotations.Nullable;
 
 /** A share group (KIP-932). Owned by its shard's lane. */
 public final class ShareGroup implements ModernGroup {
-  final ShareGroupTables tables;
-  final ShareTargetAssigner targetAssigner;
+  final ShareGroupPersistentState tables;
+  final ShareTargetAssignmentUpdater targetAssigner;
   final ShareGroupContext context;
   final MemberTimeouts timeouts;
 
-  final ShareStateSynchronizer stateSync;
+  final ShareStateInitDeleteSender stateSync;
 
   private final String id;
-  private final GroupWriteQueue writeQueue;
+  private final GroupStateWriteQueue writeQueue;
 
   /** Creates an empty group. */
   public ShareGroup(String id, ShareGroupContext context, ShardHandle shardHandle) {
     this.id = id;
     this.context = context;
-    this.stateSync = new ShareStateSynchronizer(this, context.stateClient());
+    this.stateSync = new ShareStateInitDeleteSender(this, context.stateClient());
     this.writeQueue =
-        new GroupWriteQueue(
+        new GroupStateWriteQueue(
             this::assign,
             (nowMs, out) -> {
               checkPendingDeletions(nowMs, out);
               shardHandle.rescheduleTimer();
             });
-    this.tables = new ShareGroupTables(id, writeQueue);
+    this.tables = new ShareGroupPersistentState(id, writeQueue);
     this.timeouts = new MemberTimeouts(tables.members);
-    this.targetAssigner = new ShareTargetAssigner(tables, context.cluster());
+    this.targetAssigner = new ShareTargetAssignmentUpdater(tables, context.cluster());
   }
 
   private void checkPendingDeletions(long nowMs, CoordinatorEffects out) {
@@ -68,14 +68,14 @@ public final class ShareGroup implements ModernGroup {
       CoordinatorEffects out) {
     if (request.epoch() < 0) {
       writeQueue.submit(
-          new ShareLeaveOperation(this, List.of(request.memberId()), callback), nowMs, out);
+          new ShareGroupLeaveOperation(this, List.of(request.memberId()), callback), nowMs, out);
       return;
     }
     if (tables.members.get(request.memberId()) != null) {
       // Renew the session now, so that a slow log write cannot expire the member.
       timeouts.renewSession(request.memberId(), nowMs + heartbeatConfig().sessionTimeoutMs());
     }
-    writeQueue.submit(new ShareHeartbeatOperation(this, request, callback), nowMs, out);
+    writeQueue.submit(new ShareGroupHeartbeatOperation(this, request, callback), nowMs, out);
   }
 
   static ShareHeartbeatResult unknownMember(String memberId) {
@@ -167,7 +167,7 @@ public final class ShareGroup implements ModernGroup {
       long nowMs,
       CoordinatorEffects out) {
     writeQueue.submit(
-        new ShareStateMetadataOperation(
+        new SharePartitionMetadataUpdateOperation(
             this,
             () -> {
               if (requireEmpty && !isEmpty()) {
@@ -305,8 +305,9 @@ public final class ShareGroup implements ModernGroup {
   }
 
   @Override
-  public CommitPartitionValidator validateOffsetCommit(CommitterIdentity committer, long nowMs) {
-    return CommitPartitionValidator.all(ErrorCode.GROUP_ID_NOT_FOUND);
+  public OffsetCommitPartitionValidator validateOffsetCommit(
+      OffsetCommitterIdentity committer, long nowMs) {
+    return OffsetCommitPartitionValidator.all(ErrorCode.GROUP_ID_NOT_FOUND);
   }
 
   @Override
@@ -366,7 +367,7 @@ public final class ShareGroup implements ModernGroup {
   public void onTime(long nowMs, CoordinatorEffects out) {
     List<String> expired = timeouts.pollExpired(nowMs);
     if (!expired.isEmpty() || nextStateSyncMs() <= nowMs) {
-      writeQueue.submit(new ShareLeaveOperation(this, expired, null), nowMs, out);
+      writeQueue.submit(new ShareGroupLeaveOperation(this, expired, null), nowMs, out);
     }
   }
 

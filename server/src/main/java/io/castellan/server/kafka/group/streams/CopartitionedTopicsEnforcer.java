@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * topics with a fixed count. The other repartition topics adopt it.
  */
 final class CopartitionedTopicsEnforcer {
-  private final TopologyPartitionCounts counts;
+  private final StreamsPartitionCountCalculator counts;
 
-  CopartitionedTopicsEnforcer(TopologyPartitionCounts counts) {
+  CopartitionedTopicsEnforcer(StreamsPartitionCountCalculator counts) {
     this.counts = counts;
   }
 
@@ -38,7 +38,7 @@ final class CopartitionedTopicsEnforcer {
       SortedMap<String, Integer> flexible = new TreeMap<>();
       for (short index : group.repartitionSourceTopics()) {
         TopicInfo topic = at(subtopology.repartitionSourceTopics(), index);
-        (TopologyPartitionCounts.isFixed(topic) ? fixed : flexible)
+        (StreamsPartitionCountCalculator.isFixed(topic) ? fixed : flexible)
             .put(topic.name(), counts.of(topic.name()));
       }
       String error = alignPartitionCounts(sources, fixed, flexible);
@@ -51,7 +51,7 @@ final class CopartitionedTopicsEnforcer {
 
   private static <T> T at(List<T> topics, short index) throws StreamsGroupException {
     if (index < 0 || index >= topics.size()) {
-      throw TopologyPartitionCounts.invalidTopology(
+      throw StreamsPartitionCountCalculator.invalidTopology(
           "Copartition group refers to topic index "
               + index
               + ", but the number of topics is "

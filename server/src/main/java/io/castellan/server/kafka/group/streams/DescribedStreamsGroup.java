@@ -35,12 +35,12 @@ public record DescribedStreamsGroup(
       String id,
       int epoch,
       MemberMetadata metadata,
-      Map<TaskId, TaskRole> assignment,
-      Map<TaskId, TaskRole> target,
+      Map<TaskId, StreamsTaskRole> assignment,
+      Map<TaskId, StreamsTaskRole> target,
       Map<TaskId, Long> offsets,
       Map<TaskId, Long> endOffsets) {}
 
-  static DescribedStreamsGroup of(StreamsGroupCore group) {
+  static DescribedStreamsGroup of(StreamsGroupAssignmentManager group) {
     List<Member> members = new ArrayList<>();
     new TreeMap<>(group.tables.members.rows())
         .forEach((id, metadata) -> members.add(member(group, id, metadata)));
@@ -54,9 +54,10 @@ public record DescribedStreamsGroup(
         members);
   }
 
-  private static Member member(StreamsGroupCore group, String id, MemberMetadata metadata) {
+  private static Member member(
+      StreamsGroupAssignmentManager group, String id, MemberMetadata metadata) {
     StreamsMemberAssignment current = group.tables.currentAssignmentOf(id);
-    SortedMap<TaskId, TaskRole> assignment = new TreeMap<>();
+    SortedMap<TaskId, StreamsTaskRole> assignment = new TreeMap<>();
     current.assigned().forEach((task, assigned) -> assignment.put(task, assigned.role()));
     return new Member(
         id,
@@ -69,7 +70,7 @@ public record DescribedStreamsGroup(
   }
 
   private static Map<String, Integer> internalPartitionCounts(
-      StreamsGroupCore group, Topology topology) {
+      StreamsGroupAssignmentManager group, Topology topology) {
     Map<String, Integer> counts = new TreeMap<>();
     try {
       ConfiguredTopology configuredTopology = group.topologyCache.get(topology);

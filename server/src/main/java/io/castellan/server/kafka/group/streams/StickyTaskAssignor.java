@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.group.streams;
 
-import io.castellan.server.kafka.group.streams.TaskLoadTracker.Member;
+import io.castellan.server.kafka.group.streams.StreamsTaskLoadTracker.Member;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -43,7 +43,7 @@ final class StickyTaskAssignor {
   record MemberSpec(
       String memberId,
       String processId,
-      Map<TaskId, TaskRole> previousTarget,
+      Map<TaskId, StreamsTaskRole> previousTarget,
       Map<TaskId, Long> offsets,
       List<String> tags) {}
 
@@ -56,24 +56,24 @@ final class StickyTaskAssignor {
   /** A standby task and the member it is assigned to. */
   private record StandbyPlacement(TaskId task, Member member) {}
 
-  private final TaskLoadTracker loads;
+  private final StreamsTaskLoadTracker loads;
   private final Map<TaskId, Member> owners = new HashMap<>();
   private final Map<TaskId, List<LocalState>> localStates = new HashMap<>();
   private final List<StandbyPlacement> standbys = new ArrayList<>();
 
   private StickyTaskAssignor(List<MemberSpec> specs) {
-    loads = new TaskLoadTracker(specs);
+    loads = new StreamsTaskLoadTracker(specs);
     for (MemberSpec spec : specs) {
       Member member = loads.member(spec.memberId());
       Map<TaskId, Long> progress = new HashMap<>(spec.offsets());
       spec.previousTarget()
           .forEach(
               (task, role) -> {
-                if (role == TaskRole.ACTIVE) {
+                if (role == StreamsTaskRole.ACTIVE) {
                   owners.put(task, member);
                 }
                 progress.put(
-                    task, role == TaskRole.STANDBY ? LocalState.STANDBY : LocalState.ACTIVE);
+                    task, role == StreamsTaskRole.STANDBY ? LocalState.STANDBY : LocalState.ACTIVE);
               });
       progress.forEach(
           (task, offset) ->
@@ -97,7 +97,7 @@ final class StickyTaskAssignor {
    *     are not enough other processes
    * @return the tasks by member id
    */
-  static Map<String, SortedMap<TaskId, TaskRole>> assign(
+  static Map<String, SortedMap<TaskId, StreamsTaskRole>> assign(
       List<MemberSpec> members,
       List<ConfiguredTopology.ConfiguredSubtopology> subtopologies,
       int standbyReplicas) {
@@ -119,7 +119,7 @@ final class StickyTaskAssignor {
         assignor.balanceStandbys();
       } while (assignor.spreadStandbysAcrossTags());
     }
-    Map<String, SortedMap<TaskId, TaskRole>> assigned = new HashMap<>();
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> assigned = new HashMap<>();
     assignor.loads.members().forEach(member -> assigned.put(member.id, member.tasks));
     return assigned;
   }
@@ -144,7 +144,7 @@ final class StickyTaskAssignor {
       if (member.load() == minQuota) {
         remainder--;
       }
-      loads.assign(task, TaskRole.ACTIVE, member);
+      loads.assign(task, StreamsTaskRole.ACTIVE, member);
       return true;
     }
   }
@@ -230,7 +230,7 @@ final class StickyTaskAssignor {
 
   private void addStandby(TaskId task, @Nullable Member member) {
     if (member != null) {
-      loads.assign(task, TaskRole.STANDBY, member);
+      loads.assign(task, StreamsTaskRole.STANDBY, member);
       standbys.add(new StandbyPlacement(task, member));
     }
   }
@@ -255,7 +255,7 @@ final class StickyTaskAssignor {
   private void move(int number, Member to) {
     StandbyPlacement standby = standbys.get(number);
     loads.unassign(standby.task, standby.member);
-    loads.assign(standby.task, TaskRole.STANDBY, to);
+    loads.assign(standby.task, StreamsTaskRole.STANDBY, to);
     standbys.set(number, new StandbyPlacement(standby.task, to));
   }
 

@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 final class StreamsAssignmentReconciler {
   private final String memberId;
   private final String processId;
-  private final Map<TaskId, TaskRole> target;
+  private final Map<TaskId, StreamsTaskRole> target;
   private final int targetEpoch;
-  private final TaskOwners owners;
+  private final StreamsTaskOwnerIndex owners;
 
-  private final SortedMap<TaskId, AssignedTaskRole> kept = new TreeMap<>();
-  private final SortedMap<TaskId, AssignedTaskRole> granted = new TreeMap<>();
-  private final SortedMap<TaskId, AssignedTaskRole> revoked = new TreeMap<>();
+  private final SortedMap<TaskId, StreamsTaskRoleAndEpoch> kept = new TreeMap<>();
+  private final SortedMap<TaskId, StreamsTaskRoleAndEpoch> granted = new TreeMap<>();
+  private final SortedMap<TaskId, StreamsTaskRoleAndEpoch> revoked = new TreeMap<>();
   private boolean hasUnreleasedTasks;
 
   /**
@@ -40,9 +40,9 @@ final class StreamsAssignmentReconciler {
   StreamsAssignmentReconciler(
       String memberId,
       String processId,
-      Map<TaskId, TaskRole> target,
+      Map<TaskId, StreamsTaskRole> target,
       int targetEpoch,
-      TaskOwners owners) {
+      StreamsTaskOwnerIndex owners) {
     this.memberId = memberId;
     this.processId = processId;
     this.target = target;
@@ -59,7 +59,7 @@ final class StreamsAssignmentReconciler {
    * @return the next assignment, or the current instance if the member cannot advance
    */
   StreamsMemberAssignment reconcile(
-      StreamsMemberAssignment current, @Nullable Map<TaskId, TaskRole> owned)
+      StreamsMemberAssignment current, @Nullable Map<TaskId, StreamsTaskRole> owned)
       throws StreamsGroupException {
     return switch (current.state()) {
       case STABLE ->
@@ -83,7 +83,7 @@ final class StreamsAssignmentReconciler {
   }
 
   private StreamsMemberAssignment computeNextAssignment(
-      StreamsMemberAssignment current, int epoch, @Nullable Map<TaskId, TaskRole> owned) {
+      StreamsMemberAssignment current, int epoch, @Nullable Map<TaskId, StreamsTaskRole> owned) {
     Set<TaskId> tasks = new TreeSet<>(current.assigned().keySet());
     tasks.addAll(target.keySet());
     for (TaskId task : tasks) {
@@ -93,7 +93,7 @@ final class StreamsAssignmentReconciler {
       // New tasks wait until the revocation completes; a standby to be promoted stays a standby.
       granted.forEach(
           (task, assignment) -> {
-            AssignedTaskRole before = current.assigned().get(task);
+            StreamsTaskRoleAndEpoch before = current.assigned().get(task);
             if (before != null && !revoked.containsKey(task)) {
               kept.put(task, before);
             }
@@ -109,18 +109,21 @@ final class StreamsAssignmentReconciler {
   }
 
   private void reconcileTask(
-      TaskId task, @Nullable AssignedTaskRole assigned, @Nullable TaskRole targetRole) {
+      TaskId task,
+      @Nullable StreamsTaskRoleAndEpoch assigned,
+      @Nullable StreamsTaskRole targetRole) {
     if (targetRole == null) {
       if (assigned != null) {
         revoked.put(task, assigned);
       }
     } else if (assigned != null && assigned.role() == targetRole) {
       kept.put(task, assigned);
-    } else if (assigned != null && assigned.role() == TaskRole.ACTIVE) {
+    } else if (assigned != null && assigned.role() == StreamsTaskRole.ACTIVE) {
       revoked.put(task, assigned);
-      if (targetRole == TaskRole.STANDBY && isFree(task, targetRole)) {
+      if (targetRole == StreamsTaskRole.STANDBY && isFree(task, targetRole)) {
         kept.put(
-            task, AssignedTaskRole.nonActive(targetRole)); // its state is already on this member
+            task,
+            StreamsTaskRoleAndEpoch.nonActive(targetRole)); // its state is already on this member
       } else {
         hasUnreleasedTasks = true;
       }
@@ -129,23 +132,25 @@ final class StreamsAssignmentReconciler {
       if (assigned != null) {
         kept.put(task, assigned);
       }
-    } else if (targetRole == TaskRole.ACTIVE) {
-      granted.put(task, new AssignedTaskRole(targetRole, targetEpoch));
+    } else if (targetRole == StreamsTaskRole.ACTIVE) {
+      granted.put(task, new StreamsTaskRoleAndEpoch(targetRole, targetEpoch));
     } else if (assigned != null) {
       kept.put(
           task,
-          AssignedTaskRole.nonActive(targetRole)); // standby and warm-up roles are interchangeable
+          StreamsTaskRoleAndEpoch.nonActive(
+              targetRole)); // standby and warm-up roles are interchangeable
     } else {
-      granted.put(task, AssignedTaskRole.nonActive(targetRole));
+      granted.put(task, StreamsTaskRoleAndEpoch.nonActive(targetRole));
     }
   }
 
-  private boolean isFree(TaskId task, TaskRole targetRole) {
-    for (TaskOwners.Owner owner : owners.of(task)) {
+  private boolean isFree(TaskId task, StreamsTaskRole targetRole) {
+    for (StreamsTaskOwnerIndex.Owner owner : owners.of(task)) {
       boolean isOtherMember = !owner.memberId().equals(memberId);
       if (isOtherMember
           && (owners.isOnProcess(owner, processId)
-              || (targetRole == TaskRole.ACTIVE && owner.role() == TaskRole.ACTIVE))) {
+              || (targetRole == StreamsTaskRole.ACTIVE
+                  && owner.role() == StreamsTaskRole.ACTIVE))) {
         return false;
       }
     }
@@ -154,7 +159,8 @@ final class StreamsAssignmentReconciler {
 
   /** Returns whether the member may still own any of the tasks in the role that it must revoke. */
   private static boolean ownsAny(
-      @Nullable Map<TaskId, TaskRole> owned, SortedMap<TaskId, AssignedTaskRole> tasks) {
+      @Nullable Map<TaskId, StreamsTaskRole> owned,
+      SortedMap<TaskId, StreamsTaskRoleAndEpoch> tasks) {
     if (tasks.isEmpty()) {
       return false;
     }

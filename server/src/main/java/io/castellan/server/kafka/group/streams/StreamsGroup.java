@@ -5,12 +5,12 @@ import io.castellan.kafka.protocol.message.StreamsGroupRecord.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.group.common.CommitPartitionValidator;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
 import io.castellan.server.kafka.group.common.GroupKind;
-import io.castellan.server.kafka.group.common.GroupWriteQueue;
+import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
 import io.castellan.server.kafka.group.common.MemberExpiryOperation;
 import io.castellan.server.kafka.group.common.ModernGroup;
+import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.netty.buffer.ByteBuf;
 import java.util.HashSet;
@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 public final class StreamsGroup implements ModernGroup {
   private static final String PROTOCOL_TYPE = "streams";
 
-  private final GroupWriteQueue writeQueue;
-  private final StreamsGroupCore core;
+  private final GroupStateWriteQueue writeQueue;
+  private final StreamsGroupAssignmentManager core;
 
   /**
    * Creates an empty group.
@@ -44,13 +44,13 @@ public final class StreamsGroup implements ModernGroup {
       Function<String, StreamsGroupOptions> options,
       Supplier<ClusterImage> cluster) {
     this.writeQueue =
-        new GroupWriteQueue(
+        new GroupStateWriteQueue(
             this::assign,
             (nowMs, out) -> {
               onWritten(nowMs);
               shardHandle.rescheduleTimer();
             });
-    this.core = new StreamsGroupCore(id, writeQueue, options, cluster);
+    this.core = new StreamsGroupAssignmentManager(id, writeQueue, options, cluster);
   }
 
   private void onWritten(long nowMs) {
@@ -81,7 +81,7 @@ public final class StreamsGroup implements ModernGroup {
   }
 
   /** Returns the group's persistent state. */
-  StreamsGroupTables tables() {
+  StreamsGroupPersistentState tables() {
     return core.tables;
   }
 
@@ -145,8 +145,9 @@ public final class StreamsGroup implements ModernGroup {
   }
 
   @Override
-  public CommitPartitionValidator validateOffsetCommit(CommitterIdentity committer, long nowMs) {
-    return new StreamsOffsetValidator(core).validate(committer);
+  public OffsetCommitPartitionValidator validateOffsetCommit(
+      OffsetCommitterIdentity committer, long nowMs) {
+    return new StreamsOffsetCommitValidator(core).validate(committer);
   }
 
   @Override

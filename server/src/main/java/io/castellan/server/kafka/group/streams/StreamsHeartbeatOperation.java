@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TaskOff
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
-import io.castellan.server.kafka.group.common.GroupOperation;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,16 +19,16 @@ import org.jspecify.annotations.Nullable;
  * may bump the group epoch. After the assignment step it reconciles the member with its target
  * assignment.
  */
-final class StreamsHeartbeatOperation implements GroupOperation {
-  private final StreamsGroupCore group;
+final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
+  private final StreamsGroupAssignmentManager group;
   private final StreamsHeartbeatRequest request;
   private final Consumer<StreamsHeartbeatResult> callback;
-  private final @Nullable Map<TaskId, TaskRole> owned;
+  private final @Nullable Map<TaskId, StreamsTaskRole> owned;
   private @Nullable StreamsGroupException rejection;
   private boolean endpointChanged;
 
   StreamsHeartbeatOperation(
-      StreamsGroupCore group,
+      StreamsGroupAssignmentManager group,
       StreamsHeartbeatRequest request,
       Consumer<StreamsHeartbeatResult> callback) {
     this.group = group;
@@ -84,7 +84,7 @@ final class StreamsHeartbeatOperation implements GroupOperation {
                 + " topology.");
       }
       if (existing == null) {
-        throw TopologyPartitionCounts.invalidTopology(
+        throw StreamsPartitionCountCalculator.invalidTopology(
             "The group has no topology and the request does not provide one.");
       }
       return existing;

@@ -32,18 +32,19 @@ public record StreamsHeartbeatRequest(
   }
 
   /** Returns the tasks that the member reports owning; null if they are not reported. */
-  @Nullable Map<TaskId, TaskRole> ownedTasks() {
+  @Nullable Map<TaskId, StreamsTaskRole> ownedTasks() {
     if (body.activeTasks() == null || body.standbyTasks() == null || body.warmupTasks() == null) {
       return null;
     }
-    Map<TaskId, TaskRole> owned = new TreeMap<>();
-    read(body.warmupTasks(), TaskRole.WARMUP, owned);
-    read(body.standbyTasks(), TaskRole.STANDBY, owned);
-    read(body.activeTasks(), TaskRole.ACTIVE, owned);
+    Map<TaskId, StreamsTaskRole> owned = new TreeMap<>();
+    read(body.warmupTasks(), StreamsTaskRole.WARMUP, owned);
+    read(body.standbyTasks(), StreamsTaskRole.STANDBY, owned);
+    read(body.activeTasks(), StreamsTaskRole.ACTIVE, owned);
     return owned;
   }
 
-  private static void read(List<Request.TaskIds> ids, TaskRole role, Map<TaskId, TaskRole> owned) {
+  private static void read(
+      List<Request.TaskIds> ids, StreamsTaskRole role, Map<TaskId, StreamsTaskRole> owned) {
     for (Request.TaskIds subtopology : ids) {
       subtopology
           .partitions()

@@ -21,13 +21,13 @@ final class StreamsHeartbeatResponseBuilder {
    */
   private static final int MIN_VERSION_FOR_MISSING_TAGS = 1;
 
-  private final StreamsGroupCore group;
+  private final StreamsGroupAssignmentManager group;
   private final StreamsHeartbeatRequest request;
   private final MemberMetadata member;
   private final StreamsMemberAssignment assignment;
 
   StreamsHeartbeatResponseBuilder(
-      StreamsGroupCore group,
+      StreamsGroupAssignmentManager group,
       StreamsHeartbeatRequest request,
       MemberMetadata member,
       StreamsMemberAssignment assignment) {
@@ -65,24 +65,24 @@ final class StreamsHeartbeatResponseBuilder {
             statuses(topology, configuredTopology, options, nowMs).stream()
                 .map(status -> new Response.Status(status.code().code(), status.detail()))
                 .toList(),
-            sendTasks ? tasks(TaskRole.ACTIVE) : null,
-            sendTasks ? tasks(TaskRole.STANDBY) : null,
-            sendTasks ? tasks(TaskRole.WARMUP) : null,
+            sendTasks ? tasks(StreamsTaskRole.ACTIVE) : null,
+            sendTasks ? tasks(StreamsTaskRole.STANDBY) : null,
+            sendTasks ? tasks(StreamsTaskRole.WARMUP) : null,
             false, // topology descriptions are not stored
             endpointEpoch,
             endpointEpoch == request.body().endpointInformationEpoch()
                 ? null
-                : new EndpointToPartitionsBuilder(
+                : new StreamsEndpointToPartitionsBuilder(
                         group.tables, group.topologyCache, configuredTopology)
                     .build(request.memberId()));
     return new StreamsHeartbeatResult(response, configuredTopology.topicsToCreate());
   }
 
-  private List<Response.TaskIds> tasks(TaskRole role) {
-    Map<TaskId, TaskRole> roles = new TreeMap<>();
+  private List<Response.TaskIds> tasks(StreamsTaskRole role) {
+    Map<TaskId, StreamsTaskRole> roles = new TreeMap<>();
     assignment.assigned().forEach((task, assigned) -> roles.put(task, assigned.role()));
     List<Response.TaskIds> ids = new ArrayList<>();
-    StreamsGroupRecords.partitions(roles, role)
+    StreamsGroupRecordSerde.partitions(roles, role)
         .forEach(
             (subtopology, partitions) -> ids.add(new Response.TaskIds(subtopology, partitions)));
     return ids;

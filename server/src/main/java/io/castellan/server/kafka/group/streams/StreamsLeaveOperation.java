@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group.streams;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
-import io.castellan.server.kafka.group.common.GroupOperation;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  * Handles a heartbeat that leaves a streams group. A static member may leave temporarily and keep
  * its tasks.
  */
-final class StreamsLeaveOperation implements GroupOperation {
-  private final StreamsGroupCore group;
+final class StreamsLeaveOperation implements GroupCoordinatorOperation {
+  private final StreamsGroupAssignmentManager group;
   private final StreamsHeartbeatRequest request;
   private final Consumer<StreamsHeartbeatResult> callback;
   private @Nullable StreamsGroupException rejection;
 
   StreamsLeaveOperation(
-      StreamsGroupCore group,
+      StreamsGroupAssignmentManager group,
       StreamsHeartbeatRequest request,
       Consumer<StreamsHeartbeatResult> callback) {
     this.group = group;

@@ -17,8 +17,8 @@ public record StreamsMemberAssignment(
     int epoch,
     int previousEpoch,
     StreamsMemberState state,
-    SortedMap<TaskId, AssignedTaskRole> assigned,
-    SortedMap<TaskId, AssignedTaskRole> pendingRevocation)
+    SortedMap<TaskId, StreamsTaskRoleAndEpoch> assigned,
+    SortedMap<TaskId, StreamsTaskRoleAndEpoch> pendingRevocation)
     implements MemberTimeouts.Assignment {
 
   /** The assignment of a new member. */
@@ -31,7 +31,7 @@ public record StreamsMemberAssignment(
     pendingRevocation = Collections.unmodifiableSortedMap(new TreeMap<>(pendingRevocation));
   }
 
-  private static SortedMap<TaskId, AssignedTaskRole> none() {
+  private static SortedMap<TaskId, StreamsTaskRoleAndEpoch> none() {
     return Collections.emptySortedMap();
   }
 

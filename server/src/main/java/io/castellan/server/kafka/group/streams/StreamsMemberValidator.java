@@ -27,9 +27,9 @@ final class StreamsMemberValidator {
   record ValidatedMember(String memberId, @Nullable String replacedMemberId) {}
 
   private final String groupId;
-  private final StreamsGroupTables tables;
+  private final StreamsGroupPersistentState tables;
 
-  StreamsMemberValidator(String groupId, StreamsGroupTables tables) {
+  StreamsMemberValidator(String groupId, StreamsGroupPersistentState tables) {
     this.groupId = groupId;
     this.tables = tables;
   }
@@ -44,7 +44,7 @@ final class StreamsMemberValidator {
       String memberId,
       @Nullable String instanceId,
       int epoch,
-      @Nullable Map<TaskId, TaskRole> owned,
+      @Nullable Map<TaskId, StreamsTaskRole> owned,
       int maxSize)
       throws StreamsGroupException {
     String currentMemberId = instanceId == null ? memberId : tables.staticMemberId(instanceId);
@@ -113,7 +113,8 @@ final class StreamsMemberValidator {
    * Accepts the current member epoch, or the previous one from a member that missed the last
    * response.
    */
-  private void validateEpoch(String memberId, int epoch, @Nullable Map<TaskId, TaskRole> owned)
+  private void validateEpoch(
+      String memberId, int epoch, @Nullable Map<TaskId, StreamsTaskRole> owned)
       throws StreamsGroupException {
     StreamsMemberAssignment current = tables.currentAssignmentOf(memberId);
     if (epoch > current.epoch()) {
@@ -124,7 +125,7 @@ final class StreamsMemberValidator {
             && owned.entrySet().stream()
                 .allMatch(
                     task -> {
-                      AssignedTaskRole assigned = current.assigned().get(task.getKey());
+                      StreamsTaskRoleAndEpoch assigned = current.assigned().get(task.getKey());
                       return assigned != null && assigned.role() == task.getValue();
                     });
     if (epoch < current.epoch() && (epoch != current.previousEpoch() || !ownsOnlyAssignedTasks)) {

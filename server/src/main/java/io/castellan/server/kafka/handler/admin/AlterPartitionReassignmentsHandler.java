@@ -6,13 +6,13 @@ import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.R
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignableTopic;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Response.ReassignablePartitionResponse;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Response.ReassignableTopicResponse;
-import io.castellan.server.kafka.admin.AdminError;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.ActiveControllerApi;
 import io.castellan.server.kafka.controller.core.ReassignmentError;
-import io.castellan.server.kafka.handler.PartitionDeduplicator;
+import io.castellan.server.kafka.handler.RequestPartitionDeduplicator;
 import io.castellan.server.kafka.membership.ControllerClient;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Versions 0 and 1. Version 1 adds {@code AllowReplicationFactorChange}.
  */
 public final class AlterPartitionReassignmentsHandler
-    implements ApiHandler<
+    implements KafkaApiHandler<
         AlterPartitionReassignments.Request, AlterPartitionReassignments.Response> {
   private final ControllerClient controllerClient;
 
@@ -46,7 +46,7 @@ public final class AlterPartitionReassignmentsHandler
       return;
     }
     List<ReassignableTopic> merged =
-        PartitionDeduplicator.lastWins(
+        RequestPartitionDeduplicator.lastWins(
             request.topics(),
             ReassignableTopic::name,
             ReassignableTopic::partitions,
@@ -133,7 +133,7 @@ public final class AlterPartitionReassignmentsHandler
         (rejection == null ? ErrorCode.NONE : rejection.error()).code(),
         rejection == null
             ? null
-            : new AdminError(rejection.error(), rejection.message()).message());
+            : new KafkaAdminApiError(rejection.error(), rejection.message()).message());
   }
 
   private static @Nullable ReassignmentError validate(

@@ -7,11 +7,11 @@ import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Request.AlterRepl
 import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Response.AlterReplicaLogDirPartitionResult;
 import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Response.AlterReplicaLogDirTopicResult;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.network.KafkaApiHandler;
+import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.network.RequestLimits;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
@@ -28,9 +28,9 @@ import java.util.Map;
  * remembered until the next restart, in case the replica is assigned to this broker.
  */
 public final class AlterReplicaLogDirsHandler
-    implements ApiHandler<AlterReplicaLogDirs.Request, AlterReplicaLogDirs.Response> {
+    implements KafkaApiHandler<AlterReplicaLogDirs.Request, AlterReplicaLogDirs.Response> {
   private final ReplicaAlterLogDirsManager mover;
-  private final ClusterLookup cluster;
+  private final ClusterMetadataLookup cluster;
 
   /**
    * Creates the handler.
@@ -38,7 +38,8 @@ public final class AlterReplicaLogDirsHandler
    * @param mover performs the moves
    * @param cluster looks up partitions that this broker does not host
    */
-  public AlterReplicaLogDirsHandler(ReplicaAlterLogDirsManager mover, ClusterLookup cluster) {
+  public AlterReplicaLogDirsHandler(
+      ReplicaAlterLogDirsManager mover, ClusterMetadataLookup cluster) {
     this.mover = mover;
     this.cluster = cluster;
   }
@@ -59,7 +60,7 @@ public final class AlterReplicaLogDirsHandler
       }
     }
     Map<String, List<AlterReplicaLogDirPartitionResult>> topics = new LinkedHashMap<>();
-    String limitViolation = RequestLimits.get().checkChanges(targets.size());
+    String limitViolation = KafkaRequestResourceLimits.get().checkChanges(targets.size());
     if (limitViolation != null) {
       responder.reject(limitViolation);
       return;

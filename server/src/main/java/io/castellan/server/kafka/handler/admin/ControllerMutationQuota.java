@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.handler.admin;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.quota.ClientQuotaType;
 
@@ -16,10 +16,10 @@ final class ControllerMutationQuota {
    *
    * @param firstWithQuotaError the first version whose clients understand a quota error; older
    *     clients are served and then throttled
-   * @throws AdminValidationException if the client is already over its quota
+   * @throws InvalidAdminRequestException if the client is already over its quota
    */
   static void charge(RequestContext context, int partitions, int firstWithQuotaError)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     if (!context.quotas().hasQuota(KEY)) {
       return;
     }
@@ -28,7 +28,7 @@ final class ControllerMutationQuota {
       return;
     }
     if (context.recordQuotaUsage(KEY, 0) > 0) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.THROTTLING_QUOTA_EXCEEDED, "The throttling quota has been exceeded.");
     }
     context

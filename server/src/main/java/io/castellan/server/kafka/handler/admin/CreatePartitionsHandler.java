@@ -4,16 +4,16 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreatePartitions;
 import io.castellan.kafka.protocol.message.CreatePartitions.Request.Assignment;
 import io.castellan.kafka.protocol.message.CreatePartitions.Response.TopicResult;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.AdminValidationException;
 import io.castellan.server.kafka.admin.CreatePartitionsValidator;
-import io.castellan.server.kafka.handler.AdminChangeLimiter;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Versions 0 to 3 behave the same.
  */
 public final class CreatePartitionsHandler
-    implements ApiHandler<CreatePartitions.Request, CreatePartitions.Response> {
+    implements KafkaApiHandler<CreatePartitions.Request, CreatePartitions.Response> {
   /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
   private static final int FIRST_WITH_QUOTA_ERROR = 3;
 
@@ -56,23 +56,24 @@ public final class CreatePartitionsHandler
       distinct.put(topic.name(), topic);
     }
     ClusterImage image = metadataCache.image();
-    ResultCollector<TopicResult> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<TopicResult> outcomes =
+        new OrderedAsyncResultCollector<>(
             distinct.size(), results -> responder.send(new CreatePartitions.Response(0, results)));
-    AdminChangeLimiter limiter = new AdminChangeLimiter();
+    AdminRequestZkWriteLimiter limiter = new AdminRequestZkWriteLimiter();
     int slot = 0;
     for (CreatePartitions.Request.Topic topic : distinct.values()) {
       int resultIndex = slot++;
-      Consumer<AdminError> done =
+      Consumer<KafkaAdminApiError> done =
           error ->
               outcomes.set(
                   resultIndex, new TopicResult(topic.name(), error.code().code(), error.message()));
       if (!metadataCache.isController()) {
-        done.accept(new AdminError(ErrorCode.NOT_CONTROLLER, null));
+        done.accept(new KafkaAdminApiError(ErrorCode.NOT_CONTROLLER, null));
       } else if (occurrences.getOrDefault(topic.name(), 1) > 1) {
-        done.accept(new AdminError(ErrorCode.INVALID_REQUEST, "Duplicate topic in request."));
+        done.accept(
+            new KafkaAdminApiError(ErrorCode.INVALID_REQUEST, "Duplicate topic in request."));
       } else if (!context.authorizeTopic(KafkaAclOperation.ALTER, topic.name())) {
-        done.accept(new AdminError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null));
+        done.accept(new KafkaAdminApiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null));
       } else {
         add(topic, request, image, context, limiter, done);
       }
@@ -84,8 +85,8 @@ public final class CreatePartitionsHandler
       CreatePartitions.Request request,
       ClusterImage image,
       RequestContext context,
-      AdminChangeLimiter limiter,
-      Consumer<AdminError> done) {
+      AdminRequestZkWriteLimiter limiter,
+      Consumer<KafkaAdminApiError> done) {
     SortedMap<Integer, List<Integer>> added;
     try {
       TopicImage existing = image.topic(topic.name());
@@ -102,12 +103,12 @@ public final class CreatePartitionsHandler
       if (!request.validateOnly()) {
         ControllerMutationQuota.charge(context, added.size(), FIRST_WITH_QUOTA_ERROR);
       }
-    } catch (AdminValidationException e) {
+    } catch (InvalidAdminRequestException e) {
       done.accept(e.error());
       return;
     }
     if (request.validateOnly()) {
-      done.accept(new AdminError(ErrorCode.NONE, null));
+      done.accept(new KafkaAdminApiError(ErrorCode.NONE, null));
       return;
     }
     zkStores
@@ -117,7 +118,7 @@ public final class CreatePartitionsHandler
             added,
             error -> {
               if (error != ErrorCode.NONE) {
-                done.accept(new AdminError(error, message(error, topic.name())));
+                done.accept(new KafkaAdminApiError(error, message(error, topic.name())));
                 return;
               }
               metadataCache.awaitImage(
@@ -125,8 +126,8 @@ public final class CreatePartitionsHandler
                       CreatePartitionsValidator.allHaveLeaders(
                           current, topic.name(), added.keySet()),
                   request.timeoutMs(),
-                  current -> done.accept(new AdminError(ErrorCode.NONE, null)),
-                  () -> done.accept(new AdminError(ErrorCode.REQUEST_TIMED_OUT, null)));
+                  current -> done.accept(new KafkaAdminApiError(ErrorCode.NONE, null)),
+                  () -> done.accept(new KafkaAdminApiError(ErrorCode.REQUEST_TIMED_OUT, null)));
             });
   }
 
@@ -137,7 +138,7 @@ public final class CreatePartitionsHandler
           "A partition reassignment is in progress for the topic '" + topic + "'.";
       case INVALID_PARTITIONS ->
           "The partitions of topic '" + topic + "' were changed concurrently.";
-      case POLICY_VIOLATION -> AdminError.of(error).message();
+      case POLICY_VIOLATION -> KafkaAdminApiError.of(error).message();
       default -> "Failed to write the new partitions to ZooKeeper. Retry the request.";
     };
   }

@@ -8,20 +8,20 @@ import io.castellan.kafka.protocol.message.CreateTopics.Response.CreatableTopicR
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.config.dynamic.ConfigDescription;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.AdminValidationException;
 import io.castellan.server.kafka.admin.CreatePartitionsValidator;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.admin.TopicNames;
-import io.castellan.server.kafka.admin.ValidatedTopic;
-import io.castellan.server.kafka.handler.AdminChangeLimiter;
-import io.castellan.server.kafka.handler.BulkRequestExecutor;
-import io.castellan.server.kafka.handler.ResultCollector;
-import io.castellan.server.kafka.handler.config.ConfigResources;
+import io.castellan.server.kafka.admin.ValidatedNewTopic;
+import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.CpuHeavyRequestExecutor;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.config.ConfigResourceTypes;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * its creation continues.
  */
 public final class CreateTopicsHandler
-    implements ApiHandler<CreateTopics.Request, CreateTopics.Response> {
+    implements KafkaApiHandler<CreateTopics.Request, CreateTopics.Response> {
   /** The first version that can receive {@code THROTTLING_QUOTA_EXCEEDED}. */
   private static final int FIRST_WITH_QUOTA_ERROR = 6;
 
@@ -64,7 +64,7 @@ public final class CreateTopicsHandler
       RequestContext context,
       CreateTopics.Request request,
       KafkaResponder<CreateTopics.Response> responder) {
-    BulkRequestExecutor.run(
+    CpuHeavyRequestExecutor.run(
         request.topics().size(), context, responder, () -> createAll(context, request, responder));
   }
 
@@ -81,16 +81,16 @@ public final class CreateTopicsHandler
         distinct.add(topic);
       }
     }
-    AdminError limitError = AdminChangeLimiter.checkResources(distinct.size());
-    AdminChangeLimiter limiter = new AdminChangeLimiter();
+    KafkaAdminApiError limitError = AdminRequestZkWriteLimiter.checkResources(distinct.size());
+    AdminRequestZkWriteLimiter limiter = new AdminRequestZkWriteLimiter();
     ClusterImage image = metadataCache.image();
-    ResultCollector<CreatableTopicResult> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<CreatableTopicResult> outcomes =
+        new OrderedAsyncResultCollector<>(
             distinct.size(), topics -> responder.send(new CreateTopics.Response(0, topics)));
     for (int i = 0; i < distinct.size(); i++) {
       CreateTopics.Request.CreatableTopic topic = distinct.get(i);
       int slot = i;
-      AdminError rejection =
+      KafkaAdminApiError rejection =
           limitError != null
               ? limitError
               : validate(context, topic, occurrences.getOrDefault(topic.name(), 1));
@@ -102,7 +102,7 @@ public final class CreateTopicsHandler
         if (image.topic(topic.name()) == null) {
           limiter.addPartitions(partitionCount(topic));
         }
-        ValidatedTopic planned = ValidatedTopic.validate(toTopicSpec(topic), image, config);
+        ValidatedNewTopic planned = ValidatedNewTopic.validate(toTopicSpec(topic), image, config);
 
         if (!request.validateOnly()) {
           ControllerMutationQuota.charge(
@@ -111,27 +111,28 @@ public final class CreateTopicsHandler
         BrokerConfigLayers layers =
             context.authorizeWithoutLogging(
                     KafkaAclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, planned.name())
-                ? ConfigResources.layers(metadataCache, config)
+                ? ConfigResourceTypes.layers(metadataCache, config)
                 : null;
         create(planned, layers, request, result -> outcomes.set(slot, result));
-      } catch (AdminValidationException e) {
+      } catch (InvalidAdminRequestException e) {
         outcomes.set(slot, errorResult(topic.name(), e.error()));
       }
     }
   }
 
-  private @Nullable AdminError validate(
+  private @Nullable KafkaAdminApiError validate(
       RequestContext context, CreateTopics.Request.CreatableTopic topic, int occurrences) {
     if (!metadataCache.isController()) {
-      return new AdminError(ErrorCode.NOT_CONTROLLER, null);
+      return new KafkaAdminApiError(ErrorCode.NOT_CONTROLLER, null);
     }
     if (occurrences > 1) {
-      return new AdminError(ErrorCode.INVALID_REQUEST, "Found multiple entries for this topic.");
+      return new KafkaAdminApiError(
+          ErrorCode.INVALID_REQUEST, "Found multiple entries for this topic.");
     }
     if (topic.name().equals(TopicNames.CLUSTER_METADATA)
         || !(context.authorizeClusterWithoutLogging(KafkaAclOperation.CREATE)
             || context.authorizeTopic(KafkaAclOperation.CREATE, topic.name()))) {
-      return new AdminError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
+      return new KafkaAdminApiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
     }
     return null;
   }
@@ -140,12 +141,12 @@ public final class CreateTopicsHandler
     if (!topic.assignments().isEmpty()) {
       return topic.assignments().size();
     }
-    return topic.numPartitions() == ValidatedTopic.DEFAULT
+    return topic.numPartitions() == ValidatedNewTopic.DEFAULT
         ? config.topicCreation().partitionCount()
         : topic.numPartitions();
   }
 
-  private static ValidatedTopic.Spec toTopicSpec(CreateTopics.Request.CreatableTopic topic) {
+  private static ValidatedNewTopic.Spec toTopicSpec(CreateTopics.Request.CreatableTopic topic) {
     Map<Integer, List<Integer>> assignments = new HashMap<>();
     topic
         .assignments()
@@ -153,7 +154,7 @@ public final class CreateTopicsHandler
             assignment -> assignments.put(assignment.partitionIndex(), assignment.brokerIds()));
     Map<String, @Nullable String> settings = new HashMap<>();
     topic.configs().forEach(setting -> settings.put(setting.name(), setting.value()));
-    return new ValidatedTopic.Spec(
+    return new ValidatedNewTopic.Spec(
         topic.name(), topic.numPartitions(), topic.replicationFactor(), assignments, settings);
   }
 
@@ -164,7 +165,7 @@ public final class CreateTopicsHandler
    *     the topic's config
    */
   private void create(
-      ValidatedTopic planned,
+      ValidatedNewTopic planned,
       @Nullable BrokerConfigLayers layers,
       CreateTopics.Request request,
       Consumer<CreatableTopicResult> done) {
@@ -183,9 +184,10 @@ public final class CreateTopicsHandler
               if (error == ErrorCode.TOPIC_ALREADY_EXISTS) {
                 done.accept(
                     errorResult(
-                        name, new AdminError(error, "Topic '" + name + "' already exists.")));
+                        name,
+                        new KafkaAdminApiError(error, "Topic '" + name + "' already exists.")));
               } else if (error != ErrorCode.NONE) {
-                done.accept(errorResult(name, AdminError.of(error)));
+                done.accept(errorResult(name, KafkaAdminApiError.of(error)));
               } else {
                 metadataCache.awaitImage(
                     current ->
@@ -212,7 +214,7 @@ public final class CreateTopicsHandler
   }
 
   private static CreatableTopicResult createdResult(
-      ValidatedTopic planned, @Nullable BrokerConfigLayers layers, Uuid id, ErrorCode error) {
+      ValidatedNewTopic planned, @Nullable BrokerConfigLayers layers, Uuid id, ErrorCode error) {
     List<CreatableTopicConfigs> configs = new ArrayList<>();
     if (layers == null) {
       return new CreatableTopicResult(
@@ -221,8 +223,8 @@ public final class CreateTopicsHandler
           error.code(),
           null,
           ErrorCode.TOPIC_AUTHORIZATION_FAILED.code(),
-          ValidatedTopic.DEFAULT,
-          (short) ValidatedTopic.DEFAULT,
+          ValidatedNewTopic.DEFAULT,
+          (short) ValidatedNewTopic.DEFAULT,
           configs);
     }
     for (ConfigDescription description : ConfigDescription.ofTopic(planned.config(), layers)) {
@@ -245,15 +247,15 @@ public final class CreateTopicsHandler
         configs);
   }
 
-  private static CreatableTopicResult errorResult(String name, AdminError error) {
+  private static CreatableTopicResult errorResult(String name, KafkaAdminApiError error) {
     return new CreatableTopicResult(
         name,
         Uuid.ZERO,
         error.code().code(),
         error.message(),
         ErrorCode.NONE.code(),
-        ValidatedTopic.DEFAULT,
-        (short) ValidatedTopic.DEFAULT,
+        ValidatedNewTopic.DEFAULT,
+        (short) ValidatedNewTopic.DEFAULT,
         null);
   }
 }

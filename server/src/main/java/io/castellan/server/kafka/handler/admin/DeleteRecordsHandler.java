@@ -3,13 +3,13 @@ package io.castellan.server.kafka.handler.admin;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DeleteRecords;
 import io.castellan.server.kafka.admin.TopicNames;
-import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.handler.PartitionDeduplicator;
-import io.castellan.server.kafka.handler.PartitionLookup;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.handler.RequestPartitionDeduplicator;
+import io.castellan.server.kafka.handler.RequestedPartitionResolver;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,11 +24,11 @@ import java.util.concurrent.atomic.AtomicInteger;
  * INVALID_TOPIC_EXCEPTION}.
  */
 public final class DeleteRecordsHandler
-    implements ApiHandler<DeleteRecords.Request, DeleteRecords.Response> {
-  private final PartitionLookup partitions;
+    implements KafkaApiHandler<DeleteRecords.Request, DeleteRecords.Response> {
+  private final RequestedPartitionResolver partitions;
 
-  public DeleteRecordsHandler(PartitionTable table, ClusterLookup cluster) {
-    this.partitions = new PartitionLookup(table, cluster);
+  public DeleteRecordsHandler(HostedPartitionRegistry table, ClusterMetadataLookup cluster) {
+    this.partitions = new RequestedPartitionResolver(table, cluster);
   }
 
   @Override
@@ -37,7 +37,7 @@ public final class DeleteRecordsHandler
       DeleteRecords.Request request,
       KafkaResponder<DeleteRecords.Response> responder) {
     List<DeleteRecords.Request.Topic> topics =
-        PartitionDeduplicator.lastWins(
+        RequestPartitionDeduplicator.lastWins(
             request.topics(),
             DeleteRecords.Request.Topic::name,
             DeleteRecords.Request.Topic::partitions,
@@ -95,7 +95,8 @@ public final class DeleteRecordsHandler
       DeleteRecords.Response.PartitionResult[] results,
       int p,
       Runnable onPartitionDone) {
-    PartitionLookup.Result found = partitions.findLeader(topic, requested.partitionIndex());
+    RequestedPartitionResolver.Result found =
+        partitions.findLeader(topic, requested.partitionIndex());
     ErrorCode error = found.error();
     if (TopicNames.isInternal(topic) && error != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
       error = ErrorCode.INVALID_TOPIC_EXCEPTION; // internal topics hold coordinator state

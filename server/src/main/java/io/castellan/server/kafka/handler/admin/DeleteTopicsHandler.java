@@ -4,15 +4,15 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DeleteTopics;
 import io.castellan.kafka.protocol.message.DeleteTopics.Response.DeletableTopicResult;
-import io.castellan.server.kafka.admin.AdminValidationException;
-import io.castellan.server.kafka.handler.RequestDeduplicator;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.membership.ZkTopicAdmin;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * INVALID_REQUEST}. Version 6 adds topic IDs.
  */
 public final class DeleteTopicsHandler
-    implements ApiHandler<DeleteTopics.Request, DeleteTopics.Response> {
+    implements KafkaApiHandler<DeleteTopics.Request, DeleteTopics.Response> {
   private static final int FIRST_WITH_DISABLED_ERROR = 3;
   private static final int FIRST_WITH_TOPIC_IDS = 6;
 
@@ -59,14 +59,14 @@ public final class DeleteTopicsHandler
       RequestContext context,
       DeleteTopics.Request request,
       KafkaResponder<DeleteTopics.Response> responder) {
-    RequestDeduplicator<DeleteTopics.Request.DeleteTopicState> duplicates =
-        RequestDeduplicator.of(
+    RequestEntryDeduplicator<DeleteTopics.Request.DeleteTopicState> duplicates =
+        RequestEntryDeduplicator.of(
             requestedTopics(context, request),
             topic -> topic.topicId() + (topic.name() == null ? "" : "/" + topic.name()));
     List<DeleteTopics.Request.DeleteTopicState> requested = duplicates.distinct();
     ClusterImage image = metadataCache.image();
-    ResultCollector<DeletableTopicResult> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<DeletableTopicResult> outcomes =
+        new OrderedAsyncResultCollector<>(
             requested.size(),
             topics ->
                 responder.send(new DeleteTopics.Response(0, duplicates.expand(context, topics))));
@@ -153,7 +153,7 @@ public final class DeleteTopicsHandler
     }
     try {
       ControllerMutationQuota.charge(context, topic.partitions().size(), FIRST_WITH_QUOTA_ERROR);
-    } catch (AdminValidationException e) {
+    } catch (InvalidAdminRequestException e) {
       done.accept(toResult(topic.name(), topic.id(), e.error().code(), e.error().message()));
       return;
     }

@@ -9,13 +9,13 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.handler.DiskReadExecutor;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.dir.LogDirectory;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirMove;
 import io.castellan.server.kafka.partition.LogDirectories;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.io.IOException;
@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  * replicas is 0.
  */
 public final class DescribeLogDirsHandler
-    implements ApiHandler<DescribeLogDirs.Request, DescribeLogDirs.Response> {
-  private final PartitionTable table;
+    implements KafkaApiHandler<DescribeLogDirs.Request, DescribeLogDirs.Response> {
+  private final HostedPartitionRegistry table;
   private final LogDirectories directories;
   private final ReplicaAlterLogDirsManager mover;
   private final DiskReadExecutor reads;
@@ -56,7 +56,7 @@ public final class DescribeLogDirsHandler
    * @param reads runs blocking disk I/O
    */
   public DescribeLogDirsHandler(
-      PartitionTable table,
+      HostedPartitionRegistry table,
       LogDirectories directories,
       ReplicaAlterLogDirsManager mover,
       Executor reads) {
@@ -118,7 +118,7 @@ public final class DescribeLogDirsHandler
             partition ->
                 add(topics, partition.topicPartition(), partition.view().sizeInBytes(), 0, false));
     for (LogDirMove move : mover.moves()) {
-      PartitionProxy partition = table.find(move.topicPartition());
+      HostedPartitionHandle partition = table.find(move.topicPartition());
       LogView futureLog = move.view();
       if (partition != null
           && futureLog != null

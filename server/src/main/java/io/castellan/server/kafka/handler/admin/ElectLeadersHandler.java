@@ -7,7 +7,7 @@ import io.castellan.kafka.protocol.message.ElectLeaders.Response.ReplicaElection
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ElectionType;
 import io.castellan.server.kafka.membership.ControllerClient;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * partitions omits from the response those that needed no election.
  */
 public final class ElectLeadersHandler
-    implements ApiHandler<ElectLeaders.Request, ElectLeaders.Response> {
+    implements KafkaApiHandler<ElectLeaders.Request, ElectLeaders.Response> {
   private static final ElectionType[] TYPES = {ElectionType.PREFERRED, ElectionType.UNCLEAN};
 
   private final ControllerClient controllerClient;

@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.message.ListPartitionReassignments.Response.O
 import io.castellan.kafka.protocol.message.ListPartitionReassignments.Response.OngoingTopicReassignment;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.membership.ControllerClient;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles ListPartitionReassignments: lists the reassignments in progress (KIP-455). Version 0. */
 public final class ListPartitionReassignmentsHandler
-    implements ApiHandler<ListPartitionReassignments.Request, ListPartitionReassignments.Response> {
+    implements KafkaApiHandler<
+        ListPartitionReassignments.Request, ListPartitionReassignments.Response> {
   private final ControllerClient controllerClient;
 
   public ListPartitionReassignmentsHandler(ControllerClient controllerClient) {

@@ -4,14 +4,14 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.UpdateFeatures;
 import io.castellan.kafka.protocol.message.UpdateFeatures.Request.FeatureUpdateKey;
 import io.castellan.kafka.protocol.message.UpdateFeatures.Response.UpdatableFeatureResult;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.AdminValidationException;
 import io.castellan.server.kafka.admin.FinalizedFeatureUpdate;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -29,7 +29,7 @@ import java.util.TreeMap;
  * and validate-only mode. In version 2 the updates are atomic and share one error.
  */
 public final class UpdateFeaturesHandler
-    implements ApiHandler<UpdateFeatures.Request, UpdateFeatures.Response> {
+    implements KafkaApiHandler<UpdateFeatures.Request, UpdateFeatures.Response> {
   private static final int FIRST_WITH_UPGRADE_TYPE = 1;
   private static final int FIRST_ALL_OR_NONE = 2;
   private static final int UPGRADE = 1;
@@ -49,20 +49,23 @@ public final class UpdateFeaturesHandler
       UpdateFeatures.Request request,
       KafkaResponder<UpdateFeatures.Response> responder) {
     if (!metadataCache.isController()) {
-      responder.send(errorResponse(new AdminError(ErrorCode.NOT_CONTROLLER, null)));
+      responder.send(errorResponse(new KafkaAdminApiError(ErrorCode.NOT_CONTROLLER, null)));
     } else if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
-      responder.send(errorResponse(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null)));
+      responder.send(
+          errorResponse(new KafkaAdminApiError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null)));
     } else if (metadataCache.image().features().epoch() < 0) {
       responder.send(
           errorResponse(
-              new AdminError(ErrorCode.INVALID_REQUEST, "Feature versioning system is disabled.")));
+              new KafkaAdminApiError(
+                  ErrorCode.INVALID_REQUEST, "Feature versioning system is disabled.")));
     } else {
       zkStores
           .featureAdmin()
           .readSupportedFeatures(
               brokers -> {
                 if (brokers == null) {
-                  responder.send(errorResponse(new AdminError(ErrorCode.REQUEST_TIMED_OUT, null)));
+                  responder.send(
+                      errorResponse(new KafkaAdminApiError(ErrorCode.REQUEST_TIMED_OUT, null)));
                 } else {
                   update(request, context.version(), brokers, responder);
                 }
@@ -78,9 +81,9 @@ public final class UpdateFeaturesHandler
     FinalizedFeatures before = metadataCache.image().features();
     Map<String, Integer> after = new TreeMap<>(before.levels());
     List<UpdatableFeatureResult> results = new ArrayList<>();
-    AdminError firstError = null;
+    KafkaAdminApiError firstError = null;
     for (FeatureUpdateKey update : request.featureUpdates()) {
-      AdminError outcome = apply(change(update, version), after, brokers);
+      KafkaAdminApiError outcome = apply(change(update, version), after, brokers);
       results.add(
           new UpdatableFeatureResult(update.feature(), outcome.code().code(), outcome.message()));
       if (outcome.code() != ErrorCode.NONE && firstError == null) {
@@ -118,28 +121,28 @@ public final class UpdateFeaturesHandler
     return new FinalizedFeatureUpdate(update.feature(), update.maxVersionLevel(), direction);
   }
 
-  private static AdminError apply(
+  private static KafkaAdminApiError apply(
       FinalizedFeatureUpdate change,
       Map<String, Integer> levels,
       List<Map<String, BrokerZnode.FeatureRange>> brokers) {
     try {
       change.validate(levels.get(change.feature()), brokers);
-    } catch (AdminValidationException e) {
+    } catch (InvalidAdminRequestException e) {
       return e.error();
     }
     if (ClusterFeatures.FIXED_LEVELS.containsKey(change.feature())) {
       // built-in features are always at this level
-      return new AdminError(ErrorCode.NONE, null);
+      return new KafkaAdminApiError(ErrorCode.NONE, null);
     }
     if (change.level() < 1) {
       levels.remove(change.feature());
     } else {
       levels.put(change.feature(), change.level());
     }
-    return new AdminError(ErrorCode.NONE, null);
+    return new KafkaAdminApiError(ErrorCode.NONE, null);
   }
 
-  private static UpdateFeatures.Response errorResponse(AdminError error) {
+  private static UpdateFeatures.Response errorResponse(KafkaAdminApiError error) {
     return new UpdateFeatures.Response(0, error.code().code(), error.message(), List.of());
   }
 }

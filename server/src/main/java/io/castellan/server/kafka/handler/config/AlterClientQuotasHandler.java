@@ -5,22 +5,22 @@ import io.castellan.kafka.protocol.message.AlterClientQuotas;
 import io.castellan.kafka.protocol.message.AlterClientQuotas.Request;
 import io.castellan.kafka.protocol.message.AlterClientQuotas.Response.EntityData;
 import io.castellan.kafka.protocol.message.AlterClientQuotas.Response.EntryData;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.AdminValidationException;
 import io.castellan.server.kafka.admin.ClientQuotaEntityFilter;
 import io.castellan.server.kafka.admin.ClientQuotaValidator;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.admin.QuotaConfigPaths;
-import io.castellan.server.kafka.handler.AdminChangeLimiter;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.QuotaEntity;
 import io.castellan.server.kafka.security.KafkaAclOperation;
-import io.castellan.server.net.BlockingTaskPools;
+import io.castellan.server.net.BlockingTaskThreadPools;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Versions 0 and 1 behave the same.
  */
 public final class AlterClientQuotasHandler
-    implements ApiHandler<Request, AlterClientQuotas.Response> {
+    implements KafkaApiHandler<Request, AlterClientQuotas.Response> {
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
 
@@ -57,17 +57,17 @@ public final class AlterClientQuotasHandler
       Request request,
       KafkaResponder<AlterClientQuotas.Response> responder) {
     List<Request.EntryData> entries = mergeByEntity(request.entries());
-    AdminError limitError = AdminChangeLimiter.checkResources(entries.size());
-    ResultCollector<EntryData> outcomes =
-        new ResultCollector<>(
+    KafkaAdminApiError limitError = AdminRequestZkWriteLimiter.checkResources(entries.size());
+    OrderedAsyncResultCollector<EntryData> outcomes =
+        new OrderedAsyncResultCollector<>(
             entries.size(), all -> responder.send(new AlterClientQuotas.Response(0, all)));
     boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER_CONFIGS);
     for (int i = 0; i < entries.size(); i++) {
       int slot = i;
       Request.EntryData entry = entries.get(i);
-      Consumer<AdminError> done = error -> outcomes.set(slot, toResult(entry, error));
+      Consumer<KafkaAdminApiError> done = error -> outcomes.set(slot, toResult(entry, error));
       if (!allowed) {
-        done.accept(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
+        done.accept(new KafkaAdminApiError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
         continue;
       }
       if (limitError != null) {
@@ -76,7 +76,7 @@ public final class AlterClientQuotasHandler
       }
       try {
         alter(entry, request.validateOnly(), done);
-      } catch (AdminValidationException e) {
+      } catch (InvalidAdminRequestException e) {
         done.accept(e.error());
       }
     }
@@ -110,7 +110,7 @@ public final class AlterClientQuotasHandler
         + (name == null ? "-" : name.length() + ":" + name);
   }
 
-  private static EntryData toResult(Request.EntryData entry, AdminError error) {
+  private static EntryData toResult(Request.EntryData entry, KafkaAdminApiError error) {
     return new EntryData(
         error.code().code(),
         error.message(),
@@ -119,8 +119,9 @@ public final class AlterClientQuotasHandler
             .toList());
   }
 
-  private void alter(Request.EntryData entry, boolean validateOnly, Consumer<AdminError> done)
-      throws AdminValidationException {
+  private void alter(
+      Request.EntryData entry, boolean validateOnly, Consumer<KafkaAdminApiError> done)
+      throws InvalidAdminRequestException {
     Map<String, @Nullable String> parts = new HashMap<>();
     entry.entity().forEach(part -> parts.put(part.entityType(), part.entityName()));
     QuotaEntity entity = ClientQuotaValidator.parseEntity(parts);
@@ -136,18 +137,19 @@ public final class AlterClientQuotasHandler
     boolean setsValue = changes.values().stream().anyMatch(Objects::nonNull);
     // A host's quota can be removed even if its name no longer resolves.
     if (address != null && !ClientQuotaSnapshot.isAddress(address) && setsValue) {
-      BlockingTaskPools.dns().execute(() -> applyIfResolvable(address, apply, done));
+      BlockingTaskThreadPools.dns().execute(() -> applyIfResolvable(address, apply, done));
     } else {
       apply.run();
     }
   }
 
-  private static void applyIfResolvable(String host, Runnable apply, Consumer<AdminError> onError) {
+  private static void applyIfResolvable(
+      String host, Runnable apply, Consumer<KafkaAdminApiError> onError) {
     try {
       InetAddress unused = InetAddress.getByName(host);
     } catch (UnknownHostException e) {
       onError.accept(
-          new AdminError(
+          new KafkaAdminApiError(
               ErrorCode.INVALID_REQUEST, host + " is not a valid IP or resolvable host."));
       return;
     }

@@ -4,14 +4,14 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterConfigs;
 import io.castellan.kafka.protocol.message.AlterConfigs.Response.ResourceResponse;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.AdminValidationException;
-import io.castellan.server.kafka.handler.AdminChangeLimiter;
-import io.castellan.server.kafka.handler.RequestDeduplicator;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.List;
@@ -23,11 +23,11 @@ import java.util.function.Consumer;
  * Handles AlterConfigs: replaces a resource's whole config, so that omitted keys revert to their
  * defaults (KIP-133). The API is deprecated, but tools up to Kafka 2.2 use it.
  *
- * <p>Versions 0 to 2 behave the same. See {@link ConfigAlterer} for broker configs.
+ * <p>Versions 0 to 2 behave the same. See {@link AlterConfigsProcessor} for broker configs.
  */
 public final class AlterConfigsHandler
-    implements ApiHandler<AlterConfigs.Request, AlterConfigs.Response> {
-  private final ConfigAlterer alterer;
+    implements KafkaApiHandler<AlterConfigs.Request, AlterConfigs.Response> {
+  private final AlterConfigsProcessor alterer;
 
   /**
    * Creates the handler.
@@ -41,7 +41,7 @@ public final class AlterConfigsHandler
       ZkStores zkStores,
       BrokerConfig config,
       ListenerConfigValidator listenerValidator) {
-    this.alterer = new ConfigAlterer(metadataCache, zkStores, config, listenerValidator);
+    this.alterer = new AlterConfigsProcessor(metadataCache, zkStores, config, listenerValidator);
   }
 
   @Override
@@ -50,16 +50,16 @@ public final class AlterConfigsHandler
       AlterConfigs.Request request,
       KafkaResponder<AlterConfigs.Response> responder) {
     List<AlterConfigs.Request.Resource> resources = request.resources();
-    ResultCollector<ResourceResponse> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<ResourceResponse> outcomes =
+        new OrderedAsyncResultCollector<>(
             resources.size(), all -> responder.send(new AlterConfigs.Response(0, all)));
-    RequestDeduplicator<?> duplicates =
-        RequestDeduplicator.of(
+    RequestEntryDeduplicator<?> duplicates =
+        RequestEntryDeduplicator.of(
             resources, resource -> resource.resourceType() + "/" + resource.resourceName());
     for (int i = 0; i < resources.size(); i++) {
       int slot = i;
       AlterConfigs.Request.Resource resource = resources.get(i);
-      Consumer<AdminError> done =
+      Consumer<KafkaAdminApiError> done =
           error ->
               outcomes.set(
                   slot,
@@ -68,7 +68,7 @@ public final class AlterConfigsHandler
                       error.message(),
                       resource.resourceType(),
                       resource.resourceName()));
-      AdminError rejection = AdminChangeLimiter.checkConfigResource(duplicates, i);
+      KafkaAdminApiError rejection = AdminRequestZkWriteLimiter.checkConfigResource(duplicates, i);
       if (rejection != null) {
         done.accept(rejection);
         continue;
@@ -85,16 +85,16 @@ public final class AlterConfigsHandler
   }
 
   private static Map<String, String> newConfig(AlterConfigs.Request.Resource resource)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     Map<String, String> settings = new TreeMap<>();
     for (AlterConfigs.Request.AlterableConfig config : resource.configs()) {
       String value = config.value();
       if (value == null) {
-        throw new AdminValidationException(
+        throw new InvalidAdminRequestException(
             ErrorCode.INVALID_REQUEST, "Null value not supported for : " + config.name());
       }
       if (settings.put(config.name(), value) != null) {
-        throw new AdminValidationException(
+        throw new InvalidAdminRequestException(
             ErrorCode.INVALID_REQUEST, "Error due to duplicate config keys");
       }
     }

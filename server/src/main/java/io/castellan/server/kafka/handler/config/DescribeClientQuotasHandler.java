@@ -6,10 +6,10 @@ import io.castellan.kafka.protocol.message.DescribeClientQuotas.Request.Componen
 import io.castellan.kafka.protocol.message.DescribeClientQuotas.Response.EntityData;
 import io.castellan.kafka.protocol.message.DescribeClientQuotas.Response.EntryData;
 import io.castellan.kafka.protocol.message.DescribeClientQuotas.Response.ValueData;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.AdminValidationException;
 import io.castellan.server.kafka.admin.ClientQuotaEntityFilter;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Versions 0 and 1 behave the same.
  */
 public final class DescribeClientQuotasHandler
-    implements ApiHandler<DescribeClientQuotas.Request, DescribeClientQuotas.Response> {
+    implements KafkaApiHandler<DescribeClientQuotas.Request, DescribeClientQuotas.Response> {
   private final Supplier<ClientQuotaSnapshot> rules;
 
   public DescribeClientQuotasHandler(Supplier<ClientQuotaSnapshot> rules) {
@@ -40,7 +40,8 @@ public final class DescribeClientQuotasHandler
       DescribeClientQuotas.Request request,
       KafkaResponder<DescribeClientQuotas.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.DESCRIBE_CONFIGS)) {
-      responder.send(errorResponse(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null)));
+      responder.send(
+          errorResponse(new KafkaAdminApiError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null)));
       return;
     }
     ClientQuotaEntityFilter filter = new ClientQuotaEntityFilter(request.strict());
@@ -49,7 +50,7 @@ public final class DescribeClientQuotasHandler
         filter.add(part.entityType(), part.matchType(), part.match());
       }
       filter.validate();
-    } catch (AdminValidationException e) {
+    } catch (InvalidAdminRequestException e) {
       responder.send(errorResponse(e.error()));
       return;
     }
@@ -82,7 +83,7 @@ public final class DescribeClientQuotasHandler
     }
   }
 
-  private static DescribeClientQuotas.Response errorResponse(AdminError error) {
+  private static DescribeClientQuotas.Response errorResponse(KafkaAdminApiError error) {
     return new DescribeClientQuotas.Response(0, error.code().code(), error.message(), null);
   }
 }

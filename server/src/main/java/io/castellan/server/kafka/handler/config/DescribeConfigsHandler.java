@@ -10,16 +10,16 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.config.dynamic.ConfigDescription;
 import io.castellan.server.config.dynamic.ConfigSource;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.admin.TopicNames;
-import io.castellan.server.kafka.handler.BulkRequestExecutor;
+import io.castellan.server.kafka.handler.CpuHeavyRequestExecutor;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
-import io.castellan.server.logging.LogLevels;
+import io.castellan.server.logging.LoggerLevelManager;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,7 +36,7 @@ import java.util.Set;
  * and synonyms, and version 3 types and documentation.
  */
 public final class DescribeConfigsHandler
-    implements ApiHandler<DescribeConfigs.Request, DescribeConfigs.Response> {
+    implements KafkaApiHandler<DescribeConfigs.Request, DescribeConfigs.Response> {
   /**
    * Maximum number of descriptions that one request caches for reuse by resources with the same
    * config.
@@ -59,9 +59,9 @@ public final class DescribeConfigsHandler
     // A broker has about ten times as many configs as a topic.
     long weight =
         request.resources().stream()
-            .mapToLong(resource -> resource.resourceType() == ConfigResources.BROKER ? 10 : 1)
+            .mapToLong(resource -> resource.resourceType() == ConfigResourceTypes.BROKER ? 10 : 1)
             .sum();
-    BulkRequestExecutor.run(
+    CpuHeavyRequestExecutor.run(
         weight,
         context,
         responder,
@@ -78,7 +78,7 @@ public final class DescribeConfigsHandler
   private final class LazyResults extends AbstractList<Result> {
     private final RequestContext context;
     private final DescribeConfigs.Request request;
-    private final BrokerConfigLayers layers = ConfigResources.layers(metadataCache, config);
+    private final BrokerConfigLayers layers = ConfigResourceTypes.layers(metadataCache, config);
     private final Map<CacheKey, List<ConfigDescription>> cache = new HashMap<>();
 
     LazyResults(RequestContext context, DescribeConfigs.Request request) {
@@ -95,7 +95,7 @@ public final class DescribeConfigsHandler
     public Result get(int index) {
       DescribeConfigs.Request.Resource resource = request.resources().get(index);
       try {
-        ConfigAuthorization.check(
+        ConfigResourceAuthorizer.check(
             context,
             KafkaAclOperation.DESCRIBE_CONFIGS,
             resource.resourceType(),
@@ -109,7 +109,7 @@ public final class DescribeConfigsHandler
           }
         }
         return toResult(resource, descriptions, request, context.version());
-      } catch (AdminValidationException e) {
+      } catch (InvalidAdminRequestException e) {
         return errorResult(resource, e.error());
       }
     }
@@ -133,68 +133,71 @@ public final class DescribeConfigsHandler
   }
 
   private CacheKey cacheKey(DescribeConfigs.Request.Resource resource)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     String name = resource.resourceName();
     Map<String, String> overrides =
         switch (resource.resourceType()) {
-          case ConfigResources.TOPIC -> {
+          case ConfigResourceTypes.TOPIC -> {
             TopicNames.validateName(name);
             if (metadataCache.image().topic(name) == null) {
-              throw new AdminValidationException(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
+              throw new InvalidAdminRequestException(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
             }
             yield metadataCache.image().topicConfig(name);
           }
-          case ConfigResources.BROKER, ConfigResources.BROKER_LOGGER -> {
-            if (name.isEmpty() && resource.resourceType() == ConfigResources.BROKER_LOGGER) {
-              throw new AdminValidationException(
+          case ConfigResourceTypes.BROKER, ConfigResourceTypes.BROKER_LOGGER -> {
+            if (name.isEmpty() && resource.resourceType() == ConfigResourceTypes.BROKER_LOGGER) {
+              throw new InvalidAdminRequestException(
                   ErrorCode.INVALID_REQUEST, "Broker id must not be empty");
             }
-            ConfigResources.checkBroker(name, metadataCache.brokerId());
+            ConfigResourceTypes.checkBroker(name, metadataCache.brokerId());
             yield Map.of();
           }
-          case ConfigResources.CLIENT_METRICS ->
+          case ConfigResourceTypes.CLIENT_METRICS ->
               entityOverrides(resource, "Client metrics subscription name must not be empty");
-          case ConfigResources.GROUP -> entityOverrides(resource, "Group name must not be empty");
-          default -> throw ConfigResources.unsupported(resource.resourceType());
+          case ConfigResourceTypes.GROUP ->
+              entityOverrides(resource, "Group name must not be empty");
+          default -> throw ConfigResourceTypes.unsupported(resource.resourceType());
         };
     return new CacheKey(resource.resourceType(), !name.isEmpty(), overrides);
   }
 
   private List<ConfigDescription> descriptions(CacheKey source, BrokerConfigLayers layers)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     try {
       return switch (source.type) {
-        case ConfigResources.TOPIC -> ConfigDescription.ofTopic(source.config, layers);
-        case ConfigResources.BROKER ->
+        case ConfigResourceTypes.TOPIC -> ConfigDescription.ofTopic(source.config, layers);
+        case ConfigResourceTypes.BROKER ->
             source.named
                 ? ConfigDescription.ofBroker(
-                    ConfigResources.layersIncludingInvalid(metadataCache, layers))
+                    ConfigResourceTypes.layersIncludingInvalid(metadataCache, layers))
                 : ConfigDescription.ofBrokerDefaults(
-                    ConfigResources.layersIncludingInvalid(metadataCache, layers));
-        case ConfigResources.BROKER_LOGGER -> ConfigDescription.ofLoggers(LogLevels.all());
-        case ConfigResources.CLIENT_METRICS ->
+                    ConfigResourceTypes.layersIncludingInvalid(metadataCache, layers));
+        case ConfigResourceTypes.BROKER_LOGGER ->
+            ConfigDescription.ofLoggers(LoggerLevelManager.all());
+        case ConfigResourceTypes.CLIENT_METRICS ->
             ConfigDescription.ofClientMetrics(source.config, layers);
-        case ConfigResources.GROUP -> ConfigDescription.ofGroup(source.config, layers);
-        default -> throw ConfigResources.unsupported(source.type);
+        case ConfigResourceTypes.GROUP -> ConfigDescription.ofGroup(source.config, layers);
+        default -> throw ConfigResourceTypes.unsupported(source.type);
       };
     } catch (ConfigException e) {
       // The invalid value was written directly to ZooKeeper. Report it so that the operator can fix
       // it.
-      throw new AdminValidationException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
     }
   }
 
   private Map<String, String> entityOverrides(
       DescribeConfigs.Request.Resource resource, String emptyNameMessage)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     if (resource.resourceName().isEmpty()) {
-      throw new AdminValidationException(ErrorCode.INVALID_REQUEST, emptyNameMessage);
+      throw new InvalidAdminRequestException(ErrorCode.INVALID_REQUEST, emptyNameMessage);
     }
     return metadataCache
         .image()
         .entityConfigs()
         .getOrDefault(
-            ConfigResources.path(resource.resourceType(), resource.resourceName()), Map.of());
+            ConfigResourceTypes.path(resource.resourceType(), resource.resourceName()), Map.of());
   }
 
   private static ResourceResult config(
@@ -218,7 +221,8 @@ public final class DescribeConfigsHandler
         request.includeDocumentation() ? description.documentation() : null);
   }
 
-  private static Result errorResult(DescribeConfigs.Request.Resource resource, AdminError error) {
+  private static Result errorResult(
+      DescribeConfigs.Request.Resource resource, KafkaAdminApiError error) {
     return new Result(
         error.code().code(),
         error.message(),

@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.handler.config;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.zk.data.EntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
 import java.util.HashSet;
 import java.util.Map;
@@ -26,7 +26,7 @@ public final class EntityConfigUpdater {
   private static final String TOPICS = "topics/";
   private static final String BROKERS = "brokers/";
   private static final String USERS = "users/";
-  private static final AdminError SUCCESS = new AdminError(ErrorCode.NONE, null);
+  private static final KafkaAdminApiError SUCCESS = new KafkaAdminApiError(ErrorCode.NONE, null);
 
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
@@ -41,7 +41,7 @@ public final class EntityConfigUpdater {
      * @param settings a copy of the stored config, which may be modified in place
      * @return the new config
      */
-    Map<String, String> apply(Map<String, String> settings) throws AdminValidationException;
+    Map<String, String> apply(Map<String, String> settings) throws InvalidAdminRequestException;
   }
 
   /**
@@ -70,7 +70,7 @@ public final class EntityConfigUpdater {
    * Applies the change and completes once this broker's image reflects it, so that the client's
    * next request sees it.
    */
-  public void apply(Change change, boolean validateOnly, Consumer<AdminError> done) {
+  public void apply(Change change, boolean validateOnly, Consumer<KafkaAdminApiError> done) {
     zkStores
         .entityAdmin()
         .read(
@@ -79,7 +79,7 @@ public final class EntityConfigUpdater {
               if (error == ErrorCode.NONE) {
                 executor.execute(() -> apply(change, stored, validateOnly, done));
               } else {
-                done.accept(AdminError.of(error));
+                done.accept(KafkaAdminApiError.of(error));
               }
             });
   }
@@ -88,11 +88,11 @@ public final class EntityConfigUpdater {
       Change change,
       ZkEntityConfigAdmin.VersionedConfig stored,
       boolean validateOnly,
-      Consumer<AdminError> done) {
+      Consumer<KafkaAdminApiError> done) {
     Map<String, String> after;
     try {
       after = change.apply(new TreeMap<>(stored.config()));
-    } catch (AdminValidationException e) {
+    } catch (InvalidAdminRequestException e) {
       done.accept(e.error());
       return;
     }
@@ -115,7 +115,7 @@ public final class EntityConfigUpdater {
                     current -> done.accept(SUCCESS),
                     () -> done.accept(SUCCESS));
               } else {
-                done.accept(AdminError.of(error));
+                done.accept(KafkaAdminApiError.of(error));
               }
             });
   }
@@ -145,7 +145,8 @@ public final class EntityConfigUpdater {
     return path.startsWith(USERS) && path.indexOf('/', USERS.length()) < 0
         ? current
             .userConfigs()
-            .getOrDefault(EntityNameSanitizer.desanitize(path.substring(USERS.length())), Map.of())
+            .getOrDefault(
+                ConfigEntityNameSanitizer.desanitize(path.substring(USERS.length())), Map.of())
         : current.entityConfigs().getOrDefault(path, Map.of());
   }
 }

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.GetTelemetrySubscriptions;
 import io.castellan.kafka.protocol.record.Compression;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
@@ -17,7 +17,8 @@ import java.util.stream.Stream;
  * instance ID if it has none (KIP-714). Version 0.
  */
 public final class GetTelemetrySubscriptionsHandler
-    implements ApiHandler<GetTelemetrySubscriptions.Request, GetTelemetrySubscriptions.Response> {
+    implements KafkaApiHandler<
+        GetTelemetrySubscriptions.Request, GetTelemetrySubscriptions.Response> {
   /** The compression types accepted for pushed metrics, in order of preference. */
   private static final List<Byte> CODECS =
       Stream.of(Compression.ZSTD, Compression.LZ4, Compression.GZIP, Compression.SNAPPY)

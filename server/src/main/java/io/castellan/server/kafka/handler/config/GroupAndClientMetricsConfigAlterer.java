@@ -4,8 +4,8 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.GroupConfig;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.telemetry.ClientMetricsSubscription;
@@ -30,7 +30,7 @@ final class GroupAndClientMetricsConfigAlterer {
 
   /** Returns whether the resource type is a group or a client metrics subscription. */
   static boolean supports(byte type) {
-    return type == ConfigResources.GROUP || type == ConfigResources.CLIENT_METRICS;
+    return type == ConfigResourceTypes.GROUP || type == ConfigResourceTypes.CLIENT_METRICS;
   }
 
   void alter(
@@ -38,20 +38,20 @@ final class GroupAndClientMetricsConfigAlterer {
       String name,
       boolean validateOnly,
       EntityConfigUpdater.Change change,
-      Consumer<AdminError> done)
-      throws AdminValidationException {
+      Consumer<KafkaAdminApiError> done)
+      throws InvalidAdminRequestException {
     if (name.isEmpty()) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST,
-          type == ConfigResources.GROUP
+          type == ConfigResourceTypes.GROUP
               ? "Default group resources are not allowed."
               : "Subscription name can't be empty");
     }
-    new EntityConfigUpdater(metadataCache, zkStores, ConfigResources.path(type, name))
+    new EntityConfigUpdater(metadataCache, zkStores, ConfigResourceTypes.path(type, name))
         .apply(
             before -> {
               Map<String, String> after = change.apply(before);
-              if (type == ConfigResources.GROUP) {
+              if (type == ConfigResourceTypes.GROUP) {
                 checkGroup(after);
               } else {
                 checkSubscription(after);
@@ -62,21 +62,24 @@ final class GroupAndClientMetricsConfigAlterer {
             done);
   }
 
-  private void checkGroup(Map<String, String> after) throws AdminValidationException {
+  private void checkGroup(Map<String, String> after) throws InvalidAdminRequestException {
     try {
-      GroupConfig.check(after, ConfigResources.layers(metadataCache, config).effective());
+      GroupConfig.check(after, ConfigResourceTypes.layers(metadataCache, config).effective());
     } catch (ConfigException e) {
-      throw new AdminValidationException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
     }
   }
 
-  private static void checkSubscription(Map<String, String> after) throws AdminValidationException {
+  private static void checkSubscription(Map<String, String> after)
+      throws InvalidAdminRequestException {
     try {
       ClientMetricsSubscription unused = ClientMetricsSubscription.of(after);
     } catch (ConfigException e) {
-      throw new AdminValidationException(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
     } catch (ClientMetricsSubscription.InvalidSubscriptionException e) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           e.isInvalidPattern() ? ErrorCode.INVALID_CONFIG : ErrorCode.INVALID_REQUEST,
           String.valueOf(e.getMessage()));
     }

@@ -5,15 +5,15 @@ import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Response.AlterConfigsResourceResponse;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigTable;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.AdminValidationException;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.admin.TopicConfigValidator;
-import io.castellan.server.kafka.handler.AdminChangeLimiter;
-import io.castellan.server.kafka.handler.RequestDeduplicator;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -27,11 +27,11 @@ import java.util.function.IntSupplier;
  * Handles IncrementalAlterConfigs: sets, deletes, appends to or subtracts from individual configs
  * of topics, brokers, broker loggers, groups and client metrics subscriptions (KIP-339).
  *
- * <p>Versions 0 and 1 behave the same. See {@link ConfigAlterer} for broker configs.
+ * <p>Versions 0 and 1 behave the same. See {@link AlterConfigsProcessor} for broker configs.
  */
 public final class IncrementalAlterConfigsHandler
-    implements ApiHandler<IncrementalAlterConfigs.Request, IncrementalAlterConfigs.Response> {
-  private final ConfigAlterer alterer;
+    implements KafkaApiHandler<IncrementalAlterConfigs.Request, IncrementalAlterConfigs.Response> {
+  private final AlterConfigsProcessor alterer;
   private final IntSupplier brokerId;
 
   /**
@@ -46,7 +46,7 @@ public final class IncrementalAlterConfigsHandler
       ZkStores zkStores,
       BrokerConfig config,
       ListenerConfigValidator listenerValidator) {
-    this.alterer = new ConfigAlterer(metadataCache, zkStores, config, listenerValidator);
+    this.alterer = new AlterConfigsProcessor(metadataCache, zkStores, config, listenerValidator);
     this.brokerId = metadataCache::brokerId;
   }
 
@@ -56,21 +56,21 @@ public final class IncrementalAlterConfigsHandler
       IncrementalAlterConfigs.Request request,
       KafkaResponder<IncrementalAlterConfigs.Response> responder) {
     List<IncrementalAlterConfigs.Request.AlterConfigsResource> resources = request.resources();
-    ResultCollector<AlterConfigsResourceResponse> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<AlterConfigsResourceResponse> outcomes =
+        new OrderedAsyncResultCollector<>(
             resources.size(), all -> responder.send(new IncrementalAlterConfigs.Response(0, all)));
-    RequestDeduplicator<?> duplicates =
-        RequestDeduplicator.of(
+    RequestEntryDeduplicator<?> duplicates =
+        RequestEntryDeduplicator.of(
             resources, resource -> resource.resourceType() + "/" + resource.resourceName());
     for (int i = 0; i < resources.size(); i++) {
       int slot = i;
       IncrementalAlterConfigs.Request.AlterConfigsResource resource = resources.get(i);
-      AdminError rejection = AdminChangeLimiter.checkConfigResource(duplicates, i);
+      KafkaAdminApiError rejection = AdminRequestZkWriteLimiter.checkConfigResource(duplicates, i);
       if (rejection != null) {
         outcomes.set(slot, toResult(resource, rejection));
         continue;
       }
-      if (resource.resourceType() == ConfigResources.BROKER_LOGGER) {
+      if (resource.resourceType() == ConfigResourceTypes.BROKER_LOGGER) {
         outcomes.set(
             slot, toResult(resource, alterLoggers(context, resource, request.validateOnly())));
         continue;
@@ -89,54 +89,54 @@ public final class IncrementalAlterConfigsHandler
   }
 
   private static AlterConfigsResourceResponse toResult(
-      IncrementalAlterConfigs.Request.AlterConfigsResource resource, AdminError error) {
+      IncrementalAlterConfigs.Request.AlterConfigsResource resource, KafkaAdminApiError error) {
     return new AlterConfigsResourceResponse(
         error.code().code(), error.message(), resource.resourceType(), resource.resourceName());
   }
 
-  private AdminError alterLoggers(
+  private KafkaAdminApiError alterLoggers(
       RequestContext context,
       IncrementalAlterConfigs.Request.AlterConfigsResource resource,
       boolean validateOnly) {
     try {
-      ConfigAuthorization.check(
+      ConfigResourceAuthorizer.check(
           context,
           KafkaAclOperation.ALTER_CONFIGS,
           resource.resourceType(),
           resource.resourceName());
-      BrokerLoggerAlterer.alter(resource, brokerId.getAsInt(), validateOnly);
-      return new AdminError(ErrorCode.NONE, null);
-    } catch (AdminValidationException e) {
+      BrokerLogLevelUpdater.alter(resource, brokerId.getAsInt(), validateOnly);
+      return new KafkaAdminApiError(ErrorCode.NONE, null);
+    } catch (InvalidAdminRequestException e) {
       return e.error();
     }
   }
 
   private static Map<String, String> applyOperations(
       Map<String, String> settings, IncrementalAlterConfigs.Request.AlterConfigsResource resource)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     ConfigTable table =
         switch (resource.resourceType()) {
-          case ConfigResources.BROKER -> ConfigTable.broker();
-          case ConfigResources.GROUP -> ConfigTable.group();
-          case ConfigResources.CLIENT_METRICS -> ConfigTable.clientMetrics();
+          case ConfigResourceTypes.BROKER -> ConfigTable.broker();
+          case ConfigResourceTypes.GROUP -> ConfigTable.group();
+          case ConfigResourceTypes.CLIENT_METRICS -> ConfigTable.clientMetrics();
           default -> ConfigTable.topic();
         };
     Set<String> seenKeys = new HashSet<>();
     for (IncrementalAlterConfigs.Request.AlterableConfig config : resource.configs()) {
       if (!seenKeys.add(config.name())) {
-        throw new AdminValidationException(
+        throw new InvalidAdminRequestException(
             ErrorCode.INVALID_REQUEST, "Error due to duplicate config keys");
       }
       TopicConfigValidator.AlterOp operation =
           TopicConfigValidator.AlterOp.fromCode(config.configOperation());
       if (operation == null) {
-        throw new AdminValidationException(
+        throw new InvalidAdminRequestException(
             ErrorCode.INVALID_REQUEST,
             "Unknown operation " + config.configOperation() + " for : " + config.name());
       }
       String value = config.value();
       if (value == null && operation != TopicConfigValidator.AlterOp.DELETE) {
-        throw new AdminValidationException(
+        throw new InvalidAdminRequestException(
             ErrorCode.INVALID_REQUEST, "Null value not supported for : " + config.name());
       }
       TopicConfigValidator.alter(

@@ -4,11 +4,11 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListConfigResources;
 import io.castellan.kafka.protocol.message.ListConfigResources.Response.ConfigResource;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
-import io.castellan.server.kafka.zk.data.EntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -21,14 +21,14 @@ import java.util.stream.Stream;
  * metrics subscriptions (KIP-1000), and version 1 any resource type (KIP-1142).
  */
 public final class ListConfigResourcesHandler
-    implements ApiHandler<ListConfigResources.Request, ListConfigResources.Response> {
+    implements KafkaApiHandler<ListConfigResources.Request, ListConfigResources.Response> {
   private static final List<Byte> RESOURCE_TYPES =
       List.of(
-          ConfigResources.TOPIC,
-          ConfigResources.BROKER,
-          ConfigResources.BROKER_LOGGER,
-          ConfigResources.CLIENT_METRICS,
-          ConfigResources.GROUP);
+          ConfigResourceTypes.TOPIC,
+          ConfigResourceTypes.BROKER,
+          ConfigResourceTypes.BROKER_LOGGER,
+          ConfigResourceTypes.CLIENT_METRICS,
+          ConfigResourceTypes.GROUP);
 
   private final Supplier<ClusterImage> image;
 
@@ -47,7 +47,7 @@ public final class ListConfigResourcesHandler
     }
     Collection<Byte> requested =
         context.version() == 0
-            ? List.of(ConfigResources.CLIENT_METRICS)
+            ? List.of(ConfigResourceTypes.CLIENT_METRICS)
             : request.resourceTypes().isEmpty()
                 ? RESOURCE_TYPES
                 : new TreeSet<>(request.resourceTypes());
@@ -65,14 +65,14 @@ public final class ListConfigResourcesHandler
 
   private static Stream<String> names(ClusterImage image, byte type) {
     return switch (type) {
-      case ConfigResources.TOPIC -> image.topics().keySet().stream();
-      case ConfigResources.BROKER, ConfigResources.BROKER_LOGGER ->
+      case ConfigResourceTypes.TOPIC -> image.topics().keySet().stream();
+      case ConfigResourceTypes.BROKER, ConfigResourceTypes.BROKER_LOGGER ->
           image.brokers().keySet().stream().map(String::valueOf);
       default -> {
-        String parent = ConfigResources.path(type, "");
+        String parent = ConfigResourceTypes.path(type, "");
         yield image.entityConfigs().keySet().stream()
             .filter(path -> path.startsWith(parent))
-            .map(path -> EntityNameSanitizer.desanitize(path.substring(parent.length())));
+            .map(path -> ConfigEntityNameSanitizer.desanitize(path.substring(parent.length())));
       }
     };
   }

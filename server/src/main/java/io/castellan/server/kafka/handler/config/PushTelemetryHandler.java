@@ -2,7 +2,7 @@ package io.castellan.server.kafka.handler.config;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.PushTelemetry;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
@@ -11,7 +11,7 @@ import java.util.concurrent.Executor;
 
 /** Handles PushTelemetry: accepts the metrics that a client pushes (KIP-714). Version 0. */
 public final class PushTelemetryHandler
-    implements ApiHandler<PushTelemetry.Request, PushTelemetry.Response> {
+    implements KafkaApiHandler<PushTelemetry.Request, PushTelemetry.Response> {
   private final ClientTelemetryManager telemetry;
   private final Executor executor;
 

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.membership.ZkStores;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -17,7 +17,7 @@ import io.castellan.server.kafka.security.KafkaAclOperation;
  * controller responds. Both paths use the same conditional write to the same znode.
  */
 public final class AllocateProducerIdsHandler
-    implements ApiHandler<AllocateProducerIds.Request, AllocateProducerIds.Response> {
+    implements KafkaApiHandler<AllocateProducerIds.Request, AllocateProducerIds.Response> {
   private final ZkStores zkStores;
   private final ControllerClient controllerClient;
 

@@ -12,11 +12,11 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.ActiveControllerApi;
 import io.castellan.server.kafka.controller.core.IsrChangeRequest;
 import io.castellan.server.kafka.controller.core.IsrChangeResult;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * checks (KIP-903).
  */
 public final class AlterPartitionHandler
-    implements ApiHandler<AlterPartition.Request, AlterPartition.Response> {
+    implements KafkaApiHandler<AlterPartition.Request, AlterPartition.Response> {
   private static final int FIRST_WITH_TOPIC_IDS = 2;
   private static final int FIRST_WITH_EPOCHS = 3;
 
@@ -73,16 +73,16 @@ public final class AlterPartitionHandler
       int version,
       AlterPartition.Request request,
       KafkaResponder<AlterPartition.Response> responder) {
-    ResultCollector<Response.TopicData> topics =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<Response.TopicData> topics =
+        new OrderedAsyncResultCollector<>(
             request.topics().size(),
             all -> responder.send(new Response(0, ErrorCode.NONE.code(), all)));
     Map<IsrChangeRequest, Consumer<IsrChangeResult>> changes = new LinkedHashMap<>();
     for (int i = 0; i < request.topics().size(); i++) {
       AlterPartition.Request.TopicData topic = request.topics().get(i);
       int slot = i;
-      ResultCollector<Response.PartitionData> partitions =
-          new ResultCollector<>(
+      OrderedAsyncResultCollector<Response.PartitionData> partitions =
+          new OrderedAsyncResultCollector<>(
               topic.partitions().size(),
               all ->
                   topics.set(

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ControlledShutdown;
 import io.castellan.kafka.protocol.message.ControlledShutdown.Response.RemainingPartition;
 import io.castellan.server.kafka.membership.ControllerClient;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -18,7 +18,7 @@ import java.util.List;
  * incarnation is rejected.
  */
 public final class ControlledShutdownHandler
-    implements ApiHandler<ControlledShutdown.Request, ControlledShutdown.Response> {
+    implements KafkaApiHandler<ControlledShutdown.Request, ControlledShutdown.Response> {
   private final ControllerClient controllerClient;
 
   public ControlledShutdownHandler(ControllerClient controllerClient) {

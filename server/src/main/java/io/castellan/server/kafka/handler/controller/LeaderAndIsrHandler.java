@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.LeaderAndIsr;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionStage;
  * ignored and gets {@code STALE_CONTROLLER_EPOCH}.
  */
 public final class LeaderAndIsrHandler
-    implements ApiHandler<LeaderAndIsr.Request, LeaderAndIsr.Response> {
+    implements KafkaApiHandler<LeaderAndIsr.Request, LeaderAndIsr.Response> {
   /**
    * The first version with the {@code isNew} flag. In version 0, leader epoch 0 marks a new
    * partition.
@@ -45,9 +45,9 @@ public final class LeaderAndIsrHandler
     }
   }
 
-  private final ControlPlaneContext controlPlane;
+  private final ControlPlaneHandlerContext controlPlane;
 
-  public LeaderAndIsrHandler(ControlPlaneContext controlPlane) {
+  public LeaderAndIsrHandler(ControlPlaneHandlerContext controlPlane) {
     this.controlPlane = controlPlane;
   }
 

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler.controller;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionStage;
  * its own delete flag and a leader epoch that identifies stale requests.
  */
 public final class StopReplicaHandler
-    implements ApiHandler<StopReplica.Request, StopReplica.Response> {
+    implements KafkaApiHandler<StopReplica.Request, StopReplica.Response> {
   private static final int ANY_LEADER_EPOCH = -1;
 
   /** A partition and the pending result of stopping it. */
@@ -32,9 +32,9 @@ public final class StopReplicaHandler
     }
   }
 
-  private final ControlPlaneContext controlPlane;
+  private final ControlPlaneHandlerContext controlPlane;
 
-  public StopReplicaHandler(ControlPlaneContext controlPlane) {
+  public StopReplicaHandler(ControlPlaneHandlerContext controlPlane) {
     this.controlPlane = controlPlane;
   }
 

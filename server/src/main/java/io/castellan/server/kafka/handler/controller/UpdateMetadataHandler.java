@@ -2,7 +2,7 @@ package io.castellan.server.kafka.handler.controller;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 
@@ -15,10 +15,10 @@ import io.castellan.server.kafka.network.RequestContext;
  * offline replicas, 5 the broker epoch (KIP-380) and grouping by topic, and 7 topic IDs.
  */
 public final class UpdateMetadataHandler
-    implements ApiHandler<UpdateMetadata.Request, UpdateMetadata.Response> {
-  private final ControlPlaneContext controlPlane;
+    implements KafkaApiHandler<UpdateMetadata.Request, UpdateMetadata.Response> {
+  private final ControlPlaneHandlerContext controlPlane;
 
-  public UpdateMetadataHandler(ControlPlaneContext controlPlane) {
+  public UpdateMetadataHandler(ControlPlaneHandlerContext controlPlane) {
     this.controlPlane = controlPlane;
   }
 

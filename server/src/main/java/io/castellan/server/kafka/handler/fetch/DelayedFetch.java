@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler.fetch;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.handler.PartitionLookup;
+import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.DelayedFetchTrigger;
@@ -26,12 +26,12 @@ final class DelayedFetch {
 
   private static final ClientQuotaType QUOTA_KEY = ClientQuotaType.CONSUMER_BYTE_RATE;
 
-  private final PartitionLookup partitions;
+  private final RequestedPartitionResolver partitions;
   private final RequestContext context;
   private final FetchContext fetchContext;
   private final KafkaResponder<Fetch.Response> responder;
   private final Executor readExecutor;
-  private final BackfillScheduler backfillScheduler;
+  private final ColdFetchScheduler backfillScheduler;
   private final int maxBytes;
   private final BrokerTopicStats topicStats;
   private final int minBytes;
@@ -74,7 +74,8 @@ final class DelayedFetch {
   }
 
   private void tryComplete() {
-    FetchPass pass = new FetchPass(partitions, context, fetchContext, params, minBytes, maxBytes);
+    FetchReadAttempt pass =
+        new FetchReadAttempt(partitions, context, fetchContext, params, minBytes, maxBytes);
     try {
       pass.read();
     } catch (RuntimeException e) {
@@ -89,7 +90,8 @@ final class DelayedFetch {
     context.closeHooks().remove(onClosed);
     context.closeHooks().removeInputClosedHook(onInputClosed);
     if (!pass.isFullyRead() || !pass.isInPageCache() || needsConversion(pass)) {
-      BackfillReads backfill = BackfillReads.create(backfillScheduler, params.replica() != null);
+      ColdFetchSlices backfill =
+          ColdFetchSlices.create(backfillScheduler, params.replica() != null);
       readExecutor.execute(() -> continueOffEventLoop(pass, backfill));
       return;
     }
@@ -103,18 +105,18 @@ final class DelayedFetch {
    * Closes the connection after an unexpected error. After a delay or on another thread there is no
    * caller to catch it, and the connection would hang.
    */
-  private void fail(FetchPass pass, RuntimeException e) {
+  private void fail(FetchReadAttempt pass, RuntimeException e) {
     log.error("Unexpected error while handling a fetch request=[{}]", context, e);
     pass.discard();
     responder.close("unexpected error while handling a fetch");
   }
 
-  private boolean canComplete(FetchPass pass) {
+  private boolean canComplete(FetchReadAttempt pass) {
     return pass.mustRespond() || pass.hasEnoughBytes() || remainingNanos() <= 0;
   }
 
-  private boolean needsConversion(FetchPass pass) {
-    return pass.bytes() > 0 && context.version() < FetchPass.FIRST_WITH_BATCHES;
+  private boolean needsConversion(FetchReadAttempt pass) {
+    return pass.bytes() > 0 && context.version() < FetchReadAttempt.FIRST_WITH_BATCHES;
   }
 
   private static long maxBytesInQuotaWindow(RequestContext context) {
@@ -125,7 +127,7 @@ final class DelayedFetch {
    * Sends the response. As in Apache Kafka, a consumer over its quota gets an empty response and
    * fetches again after the throttle time.
    */
-  private void send(FetchPass pass) {
+  private void send(FetchReadAttempt pass) {
     if (params.replica() == null
         && context.recordQuotaUsage(QUOTA_KEY, (double) pass.bytes()) > 0) {
       context
@@ -147,14 +149,14 @@ final class DelayedFetch {
    * Continues on a reader lane, so that a consumer reading old data does not block the other
    * connections of its event loop.
    */
-  private void continueOffEventLoop(FetchPass pass, BackfillReads backfill) {
+  private void continueOffEventLoop(FetchReadAttempt pass, ColdFetchSlices backfill) {
     try (backfill) {
       completeOrDelay(pass, backfill);
       backfill.readAhead();
     }
   }
 
-  private void completeOrDelay(FetchPass pass, BackfillReads backfill) {
+  private void completeOrDelay(FetchReadAttempt pass, ColdFetchSlices backfill) {
     boolean ready;
     try {
       pass.readDeferred();
@@ -180,7 +182,7 @@ final class DelayedFetch {
    *
    * @return false if down-conversion left no data and the fetch can keep waiting
    */
-  private boolean prepare(FetchPass pass, BackfillReads backfill) {
+  private boolean prepare(FetchReadAttempt pass, ColdFetchSlices backfill) {
     if (!needsConversion(pass)) {
       pass.loadIntoPageCache(backfill);
       return true;
@@ -189,7 +191,7 @@ final class DelayedFetch {
     return pass.bytes() > 0 || pass.mustRespond() || remainingNanos() <= 0;
   }
 
-  private void delay(FetchPass pass) {
+  private void delay(FetchReadAttempt pass) {
     DelayedFetchTrigger next =
         new DelayedFetchTrigger(
             Math.max(1, pass.missingBytes()),

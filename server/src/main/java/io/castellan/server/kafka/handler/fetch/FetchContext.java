@@ -27,7 +27,7 @@ public final class FetchContext {
   private final boolean follower;
   private final boolean usesTopicIds;
   private final int epoch;
-  private List<FetchPartition> partitions;
+  private List<FetchRequestPartition> partitions;
 
   private FetchContext(
       FetchSessionCache sessions,
@@ -35,7 +35,7 @@ public final class FetchContext {
       @Nullable FetchSession session,
       Fetch.Request request,
       boolean usesTopicIds,
-      List<FetchPartition> partitions,
+      List<FetchRequestPartition> partitions,
       int epoch) {
     this.sessions = sessions;
     this.error = error;
@@ -56,7 +56,7 @@ public final class FetchContext {
       FetchSessionCache sessions,
       Fetch.Request request,
       boolean usesTopicIds,
-      List<FetchPartition> partitions,
+      List<FetchRequestPartition> partitions,
       int epoch) {
     return new FetchContext(
         sessions, ErrorCode.NONE, null, request, usesTopicIds, partitions, epoch);
@@ -98,12 +98,12 @@ public final class FetchContext {
 
   /**
    * Parks caught-up partitions, so that this and later requests skip them until {@link
-   * FetchPartition#wake} is called or the park timeout expires.
+   * FetchRequestPartition#wake} is called or the park timeout expires.
    *
    * @return false if nothing was parked, because there is no session or a newer request has taken
    *     it over
    */
-  public boolean park(List<FetchPartition> caughtUp) {
+  public boolean park(List<FetchRequestPartition> caughtUp) {
     FetchSession claimed = claim();
     if (claimed == null) {
       return false;
@@ -145,7 +145,7 @@ public final class FetchContext {
   }
 
   /** Returns the partitions to read, in read order. */
-  public List<FetchPartition> partitions() {
+  public List<FetchRequestPartition> partitions() {
     return partitions;
   }
 
@@ -176,11 +176,11 @@ public final class FetchContext {
 
   private void addIfChanged(
       FetchSession claimed, int index, Fetch.Response.PartitionData response, BitSet included) {
-    FetchPartition partition = partitions.get(index);
+    FetchRequestPartition partition = partitions.get(index);
     if (partition.mustRespond(response)) {
       partition.recordSent(response);
       included.set(index);
-      if (FetchPartition.recordsBytes(response) > 0) {
+      if (FetchRequestPartition.recordsBytes(response) > 0) {
         claimed.moveToEnd(partition);
       }
     }

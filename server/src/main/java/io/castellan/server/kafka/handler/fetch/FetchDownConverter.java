@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Expansion;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogReadResult;
-import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.storage.StorageException;
 import java.util.concurrent.Executor;
@@ -35,13 +35,13 @@ final class FetchDownConverter {
    * @param result the partition result that the slice belongs to
    * @param found the slice; this method takes ownership of it
    */
-  PartitionFetchResult convert(PartitionFetchResult result, LogSlice found, LogView view) {
+  PartitionFetchResult convert(PartitionFetchResult result, LogSegmentSlice found, LogView view) {
     long offset = result.target().request().fetchOffset();
-    LogSlice slice = found;
+    LogSegmentSlice slice = found;
     try {
       while (true) {
-        DownConvertedSlice.StartResult conversion =
-            DownConvertedSlice.start(
+        DownConvertedLogSlice.StartResult conversion =
+            DownConvertedLogSlice.start(
                 slice, conversionOptions(result, slice.sizeInBytes()), executor);
         if (conversion.error() != ErrorCode.NONE) {
           return PartitionFetchResult.failed(result.topic(), result.target(), conversion.error());
@@ -70,8 +70,9 @@ final class FetchDownConverter {
     }
   }
 
-  private DownConvertedSlice.Params conversionOptions(PartitionFetchResult result, int sliceBytes) {
-    return new DownConvertedSlice.Params(
+  private DownConvertedLogSlice.Params conversionOptions(
+      PartitionFetchResult result, int sliceBytes) {
+    return new DownConvertedLogSlice.Params(
         version < 2 ? 0 : 1,
         result.target().request().fetchOffset(),
         result.maxBytes(),

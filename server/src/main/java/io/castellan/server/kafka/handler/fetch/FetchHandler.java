@@ -4,12 +4,12 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.config.FetchLimits;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.handler.PartitionLookup;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.handler.RequestedPartitionResolver;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.castellan.server.lane.Clock;
 import io.netty.util.concurrent.EventExecutor;
@@ -44,17 +44,17 @@ import org.slf4j.LoggerFactory;
  *       Castellan reads or waits for the next records instead.
  * </ul>
  */
-public final class FetchHandler implements ApiHandler<Fetch.Request, Fetch.Response> {
+public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.Response> {
   private static final Logger log = LoggerFactory.getLogger(FetchHandler.class);
 
   /** The first version that identifies topics by ID. */
   static final int FIRST_WITH_TOPIC_IDS = 13;
 
-  private final PartitionLookup partitions;
+  private final RequestedPartitionResolver partitions;
   private final FetchSessionCache sessions;
   private final Executor readExecutor;
   private final FetchLimits limits;
-  private final Map<EventExecutor, BackfillScheduler> schedulersByLoop = new ConcurrentHashMap<>();
+  private final Map<EventExecutor, ColdFetchScheduler> schedulersByLoop = new ConcurrentHashMap<>();
   private final BrokerTopicStats topicStats;
   private final ReplicationThrottle throttle;
   private volatile boolean loggedOldFollower;
@@ -71,14 +71,14 @@ public final class FetchHandler implements ApiHandler<Fetch.Request, Fetch.Respo
    * @param throttle the leader-side replication throttle
    */
   public FetchHandler(
-      PartitionTable table,
-      ClusterLookup cluster,
+      HostedPartitionRegistry table,
+      ClusterMetadataLookup cluster,
       FetchSessionCache sessions,
       Executor readExecutor,
       FetchLimits limits,
       BrokerTopicStats topicStats,
       ReplicationThrottle throttle) {
-    this.partitions = new PartitionLookup(table, cluster);
+    this.partitions = new RequestedPartitionResolver(table, cluster);
     this.sessions = sessions;
     this.readExecutor = readExecutor;
     this.limits = limits;
@@ -95,7 +95,7 @@ public final class FetchHandler implements ApiHandler<Fetch.Request, Fetch.Respo
       responder.send(errorResponse(fetchContext.error(), FetchSessionCache.NO_SESSION));
       return;
     }
-    if (context.version() < FetchPass.FIRST_WITH_BATCHES
+    if (context.version() < FetchReadAttempt.FIRST_WITH_BATCHES
         && request.replicaId() >= 0
         && !loggedOldFollower) {
       loggedOldFollower = true;
@@ -108,7 +108,7 @@ public final class FetchHandler implements ApiHandler<Fetch.Request, Fetch.Respo
     new DelayedFetch(this, context, request, fetchContext, responder).start();
   }
 
-  PartitionLookup partitions() {
+  RequestedPartitionResolver partitions() {
     return partitions;
   }
 
@@ -130,12 +130,12 @@ public final class FetchHandler implements ApiHandler<Fetch.Request, Fetch.Respo
   }
 
   /** Returns the scheduler that the fetches of one event loop share. */
-  BackfillScheduler backfillScheduler(EventExecutor loop) {
+  ColdFetchScheduler backfillScheduler(EventExecutor loop) {
     return schedulersByLoop.computeIfAbsent(loop, this::newBackfillScheduler);
   }
 
-  private BackfillScheduler newBackfillScheduler(EventExecutor loop) {
-    return new BackfillScheduler(
+  private ColdFetchScheduler newBackfillScheduler(EventExecutor loop) {
+    return new ColdFetchScheduler(
         (delayNanos, task) -> loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS),
         Clock.SYSTEM,
         limits.backfillPercent());

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 record FetchParams(
     FetchIsolation isolation,
-    @Nullable FetchingReplica replica,
+    @Nullable FollowerFetchProgressReporter replica,
     String rack,
     boolean allowsFollower) {
   private static final int CONSUMER = -1;
@@ -24,7 +24,7 @@ record FetchParams(
   private static final int FIRST_WITH_RACKS = 11;
 
   static FetchParams of(Fetch.Request request, int version, ReplicationThrottle throttle) {
-    FetchingReplica replica = FetchingReplica.of(request, throttle);
+    FollowerFetchProgressReporter replica = FollowerFetchProgressReporter.of(request, throttle);
     boolean consumer = replica == null && request.replicaId() == CONSUMER;
     return new FetchParams(
         // for followers and debugging consumers (replica ID -2)

@@ -37,12 +37,12 @@ final class FetchSession {
   private final boolean usesTopicIds;
   private final long createdMs;
   private final AtomicBoolean claimed = new AtomicBoolean();
-  private final Map<Key, FetchPartition> partitions = new HashMap<>();
+  private final Map<Key, FetchRequestPartition> partitions = new HashMap<>();
 
   /** The partitions that are not parked, in read order. */
-  private final LinkedHashSet<FetchPartition> active = new LinkedHashSet<>();
+  private final LinkedHashSet<FetchRequestPartition> active = new LinkedHashSet<>();
 
-  private final FetchSessionWakeups wakeups = new FetchSessionWakeups();
+  private final WokenFetchSessionPartitions wakeups = new WokenFetchSessionPartitions();
   private long lastWakeAllMs;
   private int epoch = FIRST_EPOCH;
   private volatile long lastUsedMs;
@@ -52,7 +52,7 @@ final class FetchSession {
       int id,
       boolean follower,
       boolean usesTopicIds,
-      List<FetchPartition> initialPartitions,
+      List<FetchRequestPartition> initialPartitions,
       long nowMs) {
     this.id = id;
     this.follower = follower;
@@ -126,9 +126,10 @@ final class FetchSession {
     for (Fetch.Request.Topic topic : request.topics()) {
       for (Fetch.Request.Partition requested : topic.partitions()) {
         Key key = new Key(topic.topic(), topic.topicId(), requested.partition());
-        FetchPartition existing = partitions.get(key);
+        FetchRequestPartition existing = partitions.get(key);
         if (existing == null) {
-          FetchPartition added = new FetchPartition(topic.topic(), topic.topicId(), requested);
+          FetchRequestPartition added =
+              new FetchRequestPartition(topic.topic(), topic.topicId(), requested);
           partitions.put(key, added);
           add(added);
         } else {
@@ -139,7 +140,7 @@ final class FetchSession {
     }
     for (Fetch.Request.ForgottenTopic topic : request.forgottenTopicsData()) {
       for (int partition : topic.partitions()) {
-        FetchPartition forgotten =
+        FetchRequestPartition forgotten =
             partitions.remove(new Key(topic.topic(), topic.topicId(), partition));
         if (forgotten != null) {
           active.remove(forgotten);
@@ -150,7 +151,7 @@ final class FetchSession {
     size = partitions.size();
   }
 
-  private void add(FetchPartition partition) {
+  private void add(FetchRequestPartition partition) {
     partition.attachToSession(wakeups);
     active.add(partition);
   }
@@ -166,7 +167,7 @@ final class FetchSession {
   }
 
   /** Returns the partitions that are not parked, in read order. */
-  List<FetchPartition> activePartitions() {
+  List<FetchRequestPartition> activePartitions() {
     wakeups.drain(
         woken -> {
           if (partitions.get(keyOf(woken)) == woken) {
@@ -177,11 +178,11 @@ final class FetchSession {
   }
 
   /** Parks the partitions, so that fetches skip them until they are woken. */
-  void park(List<FetchPartition> caughtUp) {
+  void park(List<FetchRequestPartition> caughtUp) {
     caughtUp.forEach(active::remove);
   }
 
-  FetchSessionWakeups wakeups() {
+  WokenFetchSessionPartitions wakeups() {
     return wakeups;
   }
 
@@ -189,13 +190,13 @@ final class FetchSession {
    * Moves a partition that returned records to the end of the read order, so that other partitions
    * are not starved.
    */
-  void moveToEnd(FetchPartition partition) {
+  void moveToEnd(FetchRequestPartition partition) {
     if (active.remove(partition)) {
       active.add(partition);
     }
   }
 
-  static Key keyOf(FetchPartition partition) {
+  static Key keyOf(FetchRequestPartition partition) {
     return new Key(partition.topic(), partition.topicId(), partition.request().partition());
   }
 }

@@ -121,11 +121,11 @@ public final class FetchSessionCache {
     return FetchContext.incremental(this, request, session);
   }
 
-  private static List<FetchPartition> requestedPartitions(Fetch.Request request) {
-    List<FetchPartition> partitions = new ArrayList<>();
+  private static List<FetchRequestPartition> requestedPartitions(Fetch.Request request) {
+    List<FetchRequestPartition> partitions = new ArrayList<>();
     for (Fetch.Request.Topic topic : request.topics()) {
       for (Fetch.Request.Partition requested : topic.partitions()) {
-        partitions.add(new FetchPartition(topic.topic(), topic.topicId(), requested));
+        partitions.add(new FetchRequestPartition(topic.topic(), topic.topicId(), requested));
       }
     }
     return partitions.size() <= LINEAR_SCAN_MAX_PARTITIONS && !hasDuplicates(partitions)
@@ -133,11 +133,11 @@ public final class FetchSessionCache {
         : deduplicate(partitions);
   }
 
-  private static boolean hasDuplicates(List<FetchPartition> partitions) {
+  private static boolean hasDuplicates(List<FetchRequestPartition> partitions) {
     for (int i = 1; i < partitions.size(); i++) {
-      FetchPartition one = partitions.get(i);
+      FetchRequestPartition one = partitions.get(i);
       for (int j = 0; j < i; j++) {
-        FetchPartition other = partitions.get(j);
+        FetchRequestPartition other = partitions.get(j);
         if (one.request().partition() == other.request().partition()
             && one.topicId().equals(other.topicId())
             && one.topic().equals(other.topic())) {
@@ -152,8 +152,8 @@ public final class FetchSessionCache {
    * Removes duplicate partitions as Apache Kafka does: the last entry wins and takes the position
    * of the first.
    */
-  private static List<FetchPartition> deduplicate(List<FetchPartition> partitions) {
-    Map<FetchSession.Key, FetchPartition> last = new LinkedHashMap<>(2 * partitions.size());
+  private static List<FetchRequestPartition> deduplicate(List<FetchRequestPartition> partitions) {
+    Map<FetchSession.Key, FetchRequestPartition> last = new LinkedHashMap<>(2 * partitions.size());
     partitions.forEach(partition -> last.put(FetchSession.keyOf(partition), partition));
     return last.size() == partitions.size() ? partitions : new ArrayList<>(last.values());
   }
@@ -168,7 +168,7 @@ public final class FetchSessionCache {
    *
    * @return the session id, or {@link #NO_SESSION}
    */
-  int create(boolean follower, boolean usesTopicIds, List<FetchPartition> partitions) {
+  int create(boolean follower, boolean usesTopicIds, List<FetchRequestPartition> partitions) {
     if (slots == 0
         || partitions.isEmpty()
         || partitions.stream()

@@ -3,17 +3,17 @@ package io.castellan.server.kafka.handler.fetch;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.handler.ClusterLookup;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.DiskReadExecutor;
-import io.castellan.server.kafka.handler.PartitionLookup;
+import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionRole;
-import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.storage.StorageException;
@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * offsets instead.
  */
 public final class ListOffsetsHandler
-    implements ApiHandler<ListOffsets.Request, ListOffsets.Response> {
+    implements KafkaApiHandler<ListOffsets.Request, ListOffsets.Response> {
   private static final Logger log = LoggerFactory.getLogger(ListOffsetsHandler.class);
 
   private static final long LATEST = -1;
@@ -51,7 +51,7 @@ public final class ListOffsetsHandler
   /** The replica ID of tools that compare replicas. Followers serve these requests too. */
   private static final int DEBUGGING_REPLICA_ID = -2;
 
-  private final PartitionLookup partitions;
+  private final RequestedPartitionResolver partitions;
   private final DiskReadExecutor reads;
   private final Clock clock;
 
@@ -63,8 +63,8 @@ public final class ListOffsetsHandler
    * @param reads runs blocking disk reads
    */
   public ListOffsetsHandler(
-      PartitionTable table, ClusterLookup cluster, Executor reads, Clock clock) {
-    this.partitions = new PartitionLookup(table, cluster);
+      HostedPartitionRegistry table, ClusterMetadataLookup cluster, Executor reads, Clock clock) {
+    this.partitions = new RequestedPartitionResolver(table, cluster);
     this.reads = new DiskReadExecutor(reads);
     this.clock = clock;
   }
@@ -154,7 +154,7 @@ public final class ListOffsetsHandler
     if (!supportsTimestamp(context.version(), requested.timestamp())) {
       return errorResult(requested, ErrorCode.UNSUPPORTED_VERSION);
     }
-    PartitionLookup.Result found =
+    RequestedPartitionResolver.Result found =
         partitions.findReadable(topic, requested.partitionIndex(), allowsFollower);
     if (found.partition() == null) {
       return errorResult(requested, found.error());

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.handler.fetch;
 
 import io.castellan.kafka.protocol.schema.RecordsStream;
 import io.castellan.kafka.protocol.schema.Streamable;
-import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.netty.channel.DefaultFileRegion;
 
 /**
@@ -11,17 +11,17 @@ import io.netty.channel.DefaultFileRegion;
  * region releases the segment instead of closing the file.
  */
 final class LogSliceFileRegion extends DefaultFileRegion implements Streamable {
-  private final LogSlice slice;
+  private final LogSegmentSlice slice;
 
   /** Takes ownership of the slice. */
-  LogSliceFileRegion(LogSlice slice) {
+  LogSliceFileRegion(LogSegmentSlice slice) {
     super(slice.channel(), slice.position(), slice.sizeInBytes());
     this.slice = slice;
   }
 
   @Override
   public RecordsStream stream() {
-    return ChunkedSliceStream.buffered(slice);
+    return ChunkedLogSliceStream.buffered(slice);
   }
 
   @Override

@@ -2,13 +2,13 @@ package io.castellan.server.kafka.handler.fetch;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
-import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.handler.PartitionLookup;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,11 +21,11 @@ import java.util.List;
  * current leader epoch. An unknown epoch gets -1 for both epoch and offset.
  */
 public final class OffsetForLeaderEpochHandler
-    implements ApiHandler<OffsetForLeaderEpoch.Request, OffsetForLeaderEpoch.Response> {
-  private final PartitionLookup partitions;
+    implements KafkaApiHandler<OffsetForLeaderEpoch.Request, OffsetForLeaderEpoch.Response> {
+  private final RequestedPartitionResolver partitions;
 
-  public OffsetForLeaderEpochHandler(PartitionTable table, ClusterLookup cluster) {
-    this.partitions = new PartitionLookup(table, cluster);
+  public OffsetForLeaderEpochHandler(HostedPartitionRegistry table, ClusterMetadataLookup cluster) {
+    this.partitions = new RequestedPartitionResolver(table, cluster);
   }
 
   @Override
@@ -55,7 +55,7 @@ public final class OffsetForLeaderEpochHandler
 
   private OffsetForLeaderEpoch.Response.EpochEndOffset endOffsetForEpoch(
       String topic, OffsetForLeaderEpoch.Request.OffsetForLeaderPartition requested) {
-    PartitionLookup.Result found = partitions.findLeader(topic, requested.partition());
+    RequestedPartitionResolver.Result found = partitions.findLeader(topic, requested.partition());
     ErrorCode error =
         found.partition() == null
             ? found.error()

@@ -3,10 +3,10 @@ package io.castellan.server.kafka.handler.fetch;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
-import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.handler.LeaderHints;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.handler.PartitionLeaderHints;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
-import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.storage.StorageException;
@@ -34,10 +34,10 @@ import org.slf4j.LoggerFactory;
  */
 record PartitionFetchResult(
     @Nullable String topic,
-    FetchPartition target,
+    FetchRequestPartition target,
     ErrorCode error,
     @Nullable LogView view,
-    @Nullable LogSlice slice,
+    @Nullable LogSegmentSlice slice,
     @Nullable RecordsPayload records,
     int maxBytes,
     @Nullable List<AbortedTxn> aborted,
@@ -62,29 +62,29 @@ record PartitionFetchResult(
           ErrorCode.TOPIC_AUTHORIZATION_FAILED);
 
   static PartitionFetchResult failed(
-      @Nullable String topic, FetchPartition target, ErrorCode error) {
+      @Nullable String topic, FetchRequestPartition target, ErrorCode error) {
     return new PartitionFetchResult(
         topic, target, error, null, null, null, 0, null, null, NO_PREFERRED_REPLICA);
   }
 
   static PartitionFetchResult diverged(
-      String topic, FetchPartition target, LogView view, LeaderEpochFileCache.Entry end) {
+      String topic, FetchRequestPartition target, LogView view, LeaderEpochFileCache.Entry end) {
     return new PartitionFetchResult(
         topic, target, ErrorCode.NONE, view, null, null, 0, null, end, NO_PREFERRED_REPLICA);
   }
 
   /** Returns a result that redirects the client to a preferred read replica. */
   static PartitionFetchResult redirected(
-      String topic, FetchPartition target, LogView view, int replica) {
+      String topic, FetchRequestPartition target, LogView view, int replica) {
     return new PartitionFetchResult(
         topic, target, ErrorCode.NONE, view, null, null, 0, null, null, replica);
   }
 
   static PartitionFetchResult of(
       String topic,
-      FetchPartition target,
+      FetchRequestPartition target,
       LogView view,
-      @Nullable LogSlice slice,
+      @Nullable LogSegmentSlice slice,
       int maxBytes,
       @Nullable List<AbortedTxn> aborted) {
     return new PartitionFetchResult(
@@ -131,7 +131,7 @@ record PartitionFetchResult(
    * Returns this result with its records loaded into the page cache, or an error result if they
    * cannot be read.
    */
-  PartitionFetchResult loaded(BackfillReads backfill) {
+  PartitionFetchResult loaded(ColdFetchSlices backfill) {
     if (slice == null || slice.isLikelyCached()) {
       return this;
     }
@@ -159,7 +159,7 @@ record PartitionFetchResult(
   }
 
   /** Converts this result to a response entry, which takes ownership of the records. */
-  Fetch.Response.PartitionData toResponse(int version, LeaderHints hints) {
+  Fetch.Response.PartitionData toResponse(int version, PartitionLeaderHints hints) {
     return new Fetch.Response.PartitionData(
         target.request().partition(),
         errorCode(version),
@@ -185,7 +185,7 @@ record PartitionFetchResult(
 
   private RecordsPayload payload() {
     if (slice != null) {
-      return new LogSlicePayload(slice);
+      return new LogSliceFetchPayload(slice);
     }
     return records != null ? records : RecordsPayload.of(Unpooled.EMPTY_BUFFER);
   }
@@ -201,10 +201,10 @@ record PartitionFetchResult(
         : error.code();
   }
 
-  private Fetch.Response.LeaderIdAndEpoch currentLeader(LeaderHints hints) {
+  private Fetch.Response.LeaderIdAndEpoch currentLeader(PartitionLeaderHints hints) {
     boolean leaderChanged =
         error == ErrorCode.NOT_LEADER_OR_FOLLOWER || error == ErrorCode.FENCED_LEADER_EPOCH;
-    ClusterLookup.Leader leader =
+    ClusterMetadataLookup.Leader leader =
         leaderChanged && topic != null ? hints.leader(topic, target.request().partition()) : null;
     return leader == null
         ? NO_LEADER

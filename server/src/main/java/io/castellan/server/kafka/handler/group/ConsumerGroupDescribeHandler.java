@@ -10,11 +10,11 @@ import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.group.consumer.ConsumerGroup;
 import io.castellan.server.kafka.group.consumer.DescribedConsumerGroup;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
-import io.castellan.server.kafka.handler.RequestDeduplicator;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * gets GROUP_ID_NOT_FOUND, which makes clients fall back to DescribeGroups.
  */
 public final class ConsumerGroupDescribeHandler
-    implements ApiHandler<ConsumerGroupDescribe.Request, ConsumerGroupDescribe.Response> {
+    implements KafkaApiHandler<ConsumerGroupDescribe.Request, ConsumerGroupDescribe.Response> {
   private static final byte CLASSIC = 0;
   private static final byte CONSUMER = 1;
 
@@ -53,10 +53,10 @@ public final class ConsumerGroupDescribeHandler
       RequestContext context,
       ConsumerGroupDescribe.Request request,
       KafkaResponder<ConsumerGroupDescribe.Response> responder) {
-    RequestDeduplicator<String> duplicates = RequestDeduplicator.of(request.groupIds());
+    RequestEntryDeduplicator<String> duplicates = RequestEntryDeduplicator.of(request.groupIds());
     List<String> groupIds = duplicates.distinct();
-    ResultCollector<ConsumerGroupDescribe.Response.DescribedGroup> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<ConsumerGroupDescribe.Response.DescribedGroup> outcomes =
+        new OrderedAsyncResultCollector<>(
             groupIds.size(),
             described ->
                 responder.send(

@@ -10,7 +10,7 @@ import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.group.consumer.ConsumerGroup;
 import io.castellan.server.kafka.group.consumer.ConsumerHeartbeatRequest;
 import io.castellan.server.kafka.group.consumer.ConsumerHeartbeatResult;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * member provides it, and may subscribe with a regular expression.
  */
 public final class ConsumerGroupHeartbeatHandler
-    implements ApiHandler<ConsumerGroupHeartbeat.Request, ConsumerGroupHeartbeat.Response> {
+    implements KafkaApiHandler<ConsumerGroupHeartbeat.Request, ConsumerGroupHeartbeat.Response> {
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
   private final Supplier<String> memberIds;
 
@@ -98,7 +98,7 @@ public final class ConsumerGroupHeartbeatHandler
         }
       }
     }
-    String problem = ConsumerGroupHeartbeatValidator.validate(request, context.version());
+    String problem = ConsumerHeartbeatRequestValidator.validate(request, context.version());
     return problem == null
         ? null
         : ConsumerHeartbeatResult.forError(ErrorCode.INVALID_REQUEST, problem);

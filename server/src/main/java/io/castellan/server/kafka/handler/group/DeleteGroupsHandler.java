@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DeleteGroups;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  * GROUP_ID_NOT_FOUND.
  */
 public final class DeleteGroupsHandler
-    implements ApiHandler<DeleteGroups.Request, DeleteGroups.Response> {
+    implements KafkaApiHandler<DeleteGroups.Request, DeleteGroups.Response> {
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
   public DeleteGroupsHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {

@@ -6,13 +6,13 @@ import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
-import io.castellan.server.kafka.group.classic.ClassicGroupSnapshot;
 import io.castellan.server.kafka.group.classic.ClassicGroupState;
+import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
-import io.castellan.server.kafka.handler.RequestDeduplicator;
-import io.castellan.server.kafka.handler.ResultCollector;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * GROUP_ID_NOT_FOUND. Member metadata and assignments are included only while the group is stable.
  */
 public final class DescribeGroupsHandler
-    implements ApiHandler<DescribeGroups.Request, DescribeGroups.Response> {
+    implements KafkaApiHandler<DescribeGroups.Request, DescribeGroups.Response> {
   private static final int NOT_FOUND_SINCE = 6;
   private static final int OPERATIONS_OMITTED = Integer.MIN_VALUE;
 
@@ -42,12 +42,12 @@ public final class DescribeGroupsHandler
       RequestContext context,
       DescribeGroups.Request request,
       KafkaResponder<DescribeGroups.Response> responder) {
-    RequestDeduplicator<String> duplicates = RequestDeduplicator.of(request.groups());
+    RequestEntryDeduplicator<String> duplicates = RequestEntryDeduplicator.of(request.groups());
     List<String> ids = duplicates.distinct();
     int count = ids.size();
     boolean reportsNotFound = context.version() >= NOT_FOUND_SINCE;
-    ResultCollector<DescribeGroups.Response.DescribedGroup> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<DescribeGroups.Response.DescribedGroup> outcomes =
+        new OrderedAsyncResultCollector<>(
             count,
             all -> responder.send(new DescribeGroups.Response(0, duplicates.expand(context, all))));
     for (int i = 0; i < count; i++) {
@@ -87,7 +87,7 @@ public final class DescribeGroupsHandler
               OPERATIONS_OMITTED)
           : errorResult(groupId, ErrorCode.NONE, null, ClassicGroupState.DEAD.text(), operations);
     }
-    ClassicGroupSnapshot snapshot = group.describe();
+    PersistedClassicGroup snapshot = group.describe();
     boolean stable = group.state() == ClassicGroupState.STABLE;
     String protocol = stable ? snapshot.protocolName() : null;
     List<DescribeGroups.Response.DescribedGroupMember> members =

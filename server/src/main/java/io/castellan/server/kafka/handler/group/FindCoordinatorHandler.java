@@ -10,7 +10,7 @@ import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * version 6 share keys, which only brokers use.
  */
 public final class FindCoordinatorHandler
-    implements ApiHandler<FindCoordinator.Request, FindCoordinator.Response> {
+    implements KafkaApiHandler<FindCoordinator.Request, FindCoordinator.Response> {
   private static final int FIRST_WITH_SEVERAL_KEYS = 4;
   private static final byte GROUP = 0;
   private static final byte TRANSACTION = 1;

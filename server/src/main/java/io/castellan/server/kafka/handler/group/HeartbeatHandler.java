@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Heartbeat;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -13,7 +13,8 @@ import io.castellan.server.kafka.security.KafkaAclOperation;
  * Handles Heartbeat: keeps a classic group member's session alive and notifies it of rebalances.
  * Versions 0 to 4.
  */
-public final class HeartbeatHandler implements ApiHandler<Heartbeat.Request, Heartbeat.Response> {
+public final class HeartbeatHandler
+    implements KafkaApiHandler<Heartbeat.Request, Heartbeat.Response> {
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
   public HeartbeatHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {

@@ -5,10 +5,10 @@ import io.castellan.kafka.protocol.message.JoinGroup;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
-import io.castellan.server.kafka.group.classic.ClassicJoinResult;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -24,7 +24,8 @@ import java.util.function.Consumer;
  * 4 a new member must first obtain a member ID (KIP-394). Version 5 adds static membership
  * (KIP-345). From version 9 a rejoining static leader may skip the assignment (KIP-814).
  */
-public final class JoinGroupHandler implements ApiHandler<JoinGroup.Request, JoinGroup.Response> {
+public final class JoinGroupHandler
+    implements KafkaApiHandler<JoinGroup.Request, JoinGroup.Response> {
   private static final int REBALANCE_TIMEOUT_SINCE = 1;
   private static final int MEMBER_ID_REQUIRED_SINCE = 4;
   private static final int NULLABLE_PROTOCOL_SINCE = 7;
@@ -49,8 +50,8 @@ public final class JoinGroupHandler implements ApiHandler<JoinGroup.Request, Joi
       KafkaResponder<JoinGroup.Response> responder) {
     short version = context.version();
     if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
-      ClassicJoinResult denied =
-          ClassicJoinResult.forError(ErrorCode.GROUP_AUTHORIZATION_FAILED, request.memberId());
+      ClassicJoinGroupResult denied =
+          ClassicJoinGroupResult.forError(ErrorCode.GROUP_AUTHORIZATION_FAILED, request.memberId());
       responder.send(encode(denied, version));
       return;
     }
@@ -61,7 +62,7 @@ public final class JoinGroupHandler implements ApiHandler<JoinGroup.Request, Joi
               + " protocols. Configure fewer assignors.");
       return;
     }
-    ClassicJoinRequest join = decode(context, request);
+    ClassicJoinGroupRequest join = decode(context, request);
     CoordinatorRuntime.Task<GroupCoordinatorShard> task =
         (shard, nowMs, out) -> {
           // the frame counts against the memory limit while queued, but not during a join that may
@@ -78,7 +79,8 @@ public final class JoinGroupHandler implements ApiHandler<JoinGroup.Request, Joi
         };
     Consumer<ErrorCode> onError =
         error ->
-            responder.send(encode(ClassicJoinResult.forError(error, request.memberId()), version));
+            responder.send(
+                encode(ClassicJoinGroupResult.forError(error, request.memberId()), version));
     if (request.groupInstanceId() == null) {
       // most joins only wait for the other members
       groups.submitBrief(request.groupId(), task, onError);
@@ -88,13 +90,13 @@ public final class JoinGroupHandler implements ApiHandler<JoinGroup.Request, Joi
     }
   }
 
-  private static ClassicJoinRequest decode(RequestContext context, JoinGroup.Request request) {
+  private static ClassicJoinGroupRequest decode(RequestContext context, JoinGroup.Request request) {
     short version = context.version();
     List<JoinGroupProtocol> protocols = new ArrayList<>(request.protocols().size());
     for (JoinGroup.Request.Protocol protocol : request.protocols()) {
       protocols.add(new JoinGroupProtocol(protocol.name(), protocol.metadata()));
     }
-    return new ClassicJoinRequest(
+    return new ClassicJoinGroupRequest(
         request.memberId(),
         request.groupInstanceId(),
         context.clientId(),
@@ -109,13 +111,13 @@ public final class JoinGroupHandler implements ApiHandler<JoinGroup.Request, Joi
         version >= SKIP_ASSIGNMENT_SINCE);
   }
 
-  private static JoinGroup.Response encode(ClassicJoinResult result, short version) {
+  private static JoinGroup.Response encode(ClassicJoinGroupResult result, short version) {
     String protocolName = result.protocolName();
     if (protocolName == null && version < NULLABLE_PROTOCOL_SINCE) {
       protocolName = "";
     }
     List<JoinGroup.Response.Member> members = new ArrayList<>(result.members().size());
-    for (ClassicJoinResult.JoinedMember member : result.members()) {
+    for (ClassicJoinGroupResult.JoinedMember member : result.members()) {
       // empty except for the group leader
       members.add(
           new JoinGroup.Response.Member(member.memberId(), member.instanceId(), member.metadata()));

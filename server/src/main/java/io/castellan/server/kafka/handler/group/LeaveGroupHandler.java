@@ -4,8 +4,8 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.LeaveGroup;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.handler.ResultCollector;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -19,7 +19,7 @@ import java.util.List;
  * error. From version 3 it has a list of members with one error each.
  */
 public final class LeaveGroupHandler
-    implements ApiHandler<LeaveGroup.Request, LeaveGroup.Response> {
+    implements KafkaApiHandler<LeaveGroup.Request, LeaveGroup.Response> {
   private static final int LIST_SINCE = 3;
 
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
@@ -50,8 +50,8 @@ public final class LeaveGroupHandler
     groups.submit(
         request.groupId(),
         (shard, nowMs, out) -> {
-          ResultCollector<ErrorCode> outcomes =
-              new ResultCollector<>(
+          OrderedAsyncResultCollector<ErrorCode> outcomes =
+              new OrderedAsyncResultCollector<>(
                   members.size(),
                   errors ->
                       responder.send(

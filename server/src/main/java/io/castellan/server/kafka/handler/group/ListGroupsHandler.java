@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.message.ListGroups;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.common.Group;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.ResourceType;
@@ -20,7 +20,7 @@ import java.util.TreeSet;
  * (KIP-848).
  */
 public final class ListGroupsHandler
-    implements ApiHandler<ListGroups.Request, ListGroups.Response> {
+    implements KafkaApiHandler<ListGroups.Request, ListGroups.Response> {
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
   public ListGroupsHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {

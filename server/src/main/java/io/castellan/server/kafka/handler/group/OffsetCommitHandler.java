@@ -7,11 +7,11 @@ import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.CommitOffsetsRequest;
 import io.castellan.server.kafka.group.CommittedOffset;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.group.ZooKeeperOffsets;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
-import io.castellan.server.kafka.handler.RequestTopicRef;
+import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
+import io.castellan.server.kafka.handler.TopicNameOrId;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -30,7 +30,7 @@ import java.util.function.Supplier;
  * members; it is the default of Java consumers before Kafka 2.2.
  */
 public final class OffsetCommitHandler
-    implements ApiHandler<OffsetCommit.Request, OffsetCommit.Response> {
+    implements KafkaApiHandler<OffsetCommit.Request, OffsetCommit.Response> {
   private static final int EPOCHS_SINCE = 9;
   private static final int IDS_SINCE = 10;
   private static final long UNSET = -1;
@@ -38,7 +38,7 @@ public final class OffsetCommitHandler
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
   private final Supplier<ClusterImage> cluster;
   private final Clock clock;
-  private final ZkOffsetRequestHandler zkOffsets;
+  private final LegacyZkOffsetsHandler zkOffsets;
 
   /**
    * Creates the handler.
@@ -50,12 +50,12 @@ public final class OffsetCommitHandler
       CoordinatorRouter<GroupCoordinatorShard> groups,
       Supplier<ClusterImage> cluster,
       Clock clock,
-      ZooKeeperOffsets zooKeeper,
+      LegacyZkOffsetStorage zooKeeper,
       int maxMetadataBytes) {
     this.groups = groups;
     this.cluster = cluster;
     this.clock = clock;
-    this.zkOffsets = new ZkOffsetRequestHandler(zooKeeper, cluster, maxMetadataBytes);
+    this.zkOffsets = new LegacyZkOffsetsHandler(zooKeeper, cluster, maxMetadataBytes);
   }
 
   @Override
@@ -73,7 +73,7 @@ public final class OffsetCommitHandler
     List<ErrorCode> errors = new ArrayList<>();
     List<CommitOffsetsRequest.Offset> offsets = new ArrayList<>();
     for (OffsetCommit.Request.Topic topic : request.topics()) {
-      RequestTopicRef topicRef = RequestTopicRef.of(image, byId, topic.name(), topic.topicId());
+      TopicNameOrId topicRef = TopicNameOrId.of(image, byId, topic.name(), topic.topicId());
       ErrorCode authorizationError = authorize(context, request.groupId(), topicRef);
       for (OffsetCommit.Request.Partition partition : topic.partitions()) {
         ErrorCode error =
@@ -95,7 +95,7 @@ public final class OffsetCommitHandler
     }
     CommitOffsetsRequest commit =
         new CommitOffsetsRequest(
-            new CommitterIdentity(
+            new OffsetCommitterIdentity(
                 request.memberId(),
                 request.groupInstanceId(),
                 request.generationIdOrMemberEpoch(),
@@ -117,8 +117,7 @@ public final class OffsetCommitHandler
                 encode(request, merge(errors, Collections.nCopies(offsets.size(), error)))));
   }
 
-  private static ErrorCode authorize(
-      RequestContext context, String groupId, RequestTopicRef topic) {
+  private static ErrorCode authorize(RequestContext context, String groupId, TopicNameOrId topic) {
     if (!context.authorizeGroup(KafkaAclOperation.READ, groupId)) {
       return ErrorCode.GROUP_AUTHORIZATION_FAILED;
     }

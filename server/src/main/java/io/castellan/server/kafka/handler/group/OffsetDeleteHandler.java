@@ -7,7 +7,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.OffsetDeleteResult;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  * that the group is subscribed to, gets its own error.
  */
 public final class OffsetDeleteHandler
-    implements ApiHandler<OffsetDelete.Request, OffsetDelete.Response> {
+    implements KafkaApiHandler<OffsetDelete.Request, OffsetDelete.Response> {
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
   private final Supplier<ClusterImage> cluster;
 

@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.group.ZooKeeperOffsets;
+import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -31,14 +31,14 @@ import java.util.function.Supplier;
  * transaction may change them.
  */
 public final class OffsetFetchHandler
-    implements ApiHandler<OffsetFetch.Request, OffsetFetch.Response> {
+    implements KafkaApiHandler<OffsetFetch.Request, OffsetFetch.Response> {
   private static final int TOP_LEVEL_ERROR_SINCE = 2;
   private static final int GROUPS_SINCE = 8;
   private static final int IDS_SINCE = 10;
 
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
   private final Supplier<ClusterImage> cluster;
-  private final ZkOffsetRequestHandler zkOffsets;
+  private final LegacyZkOffsetsHandler zkOffsets;
 
   /**
    * Creates the handler.
@@ -48,10 +48,10 @@ public final class OffsetFetchHandler
   public OffsetFetchHandler(
       CoordinatorRouter<GroupCoordinatorShard> groups,
       Supplier<ClusterImage> cluster,
-      ZooKeeperOffsets zooKeeper) {
+      LegacyZkOffsetStorage zooKeeper) {
     this.groups = groups;
     this.cluster = cluster;
-    this.zkOffsets = new ZkOffsetRequestHandler(zooKeeper, cluster, 0);
+    this.zkOffsets = new LegacyZkOffsetsHandler(zooKeeper, cluster, 0);
   }
 
   @Override

@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.group.CommittedOffset;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.handler.RequestTopicRef;
+import io.castellan.server.kafka.handler.TopicNameOrId;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ final class OffsetFetchQuery {
   private static final long NO_OFFSET = -1;
   private static final int NO_EPOCH = -1;
 
-  private record RequestedTopic(RequestTopicRef topic, List<Integer> partitions) {}
+  private record RequestedTopic(TopicNameOrId topic, List<Integer> partitions) {}
 
   /** Null means all partitions for which the group has offsets. */
   private final @Nullable List<RequestedTopic> requested;
@@ -70,7 +70,7 @@ final class OffsetFetchQuery {
             ? null
             : deduplicate(
                 topics,
-                topic -> new RequestTopicRef(topic.name(), Uuid.ZERO),
+                topic -> new TopicNameOrId(topic.name(), Uuid.ZERO),
                 OffsetFetch.Request.Topic::partitionIndexes),
         image,
         false,
@@ -89,7 +89,7 @@ final class OffsetFetchQuery {
             ? null
             : deduplicate(
                 topics,
-                topic -> RequestTopicRef.of(image, byId, topic.name(), topic.topicId()),
+                topic -> TopicNameOrId.of(image, byId, topic.name(), topic.topicId()),
                 OffsetFetch.Request.Topics::partitionIndexes),
         image,
         byId,
@@ -102,8 +102,8 @@ final class OffsetFetchQuery {
    * metadata can add kilobytes to the response.
    */
   private static <T> List<RequestedTopic> deduplicate(
-      List<T> topics, Function<T, RequestTopicRef> naming, Function<T, List<Integer>> partitions) {
-    Map<RequestTopicRef, Set<Integer>> requested = new LinkedHashMap<>();
+      List<T> topics, Function<T, TopicNameOrId> naming, Function<T, List<Integer>> partitions) {
+    Map<TopicNameOrId, Set<Integer>> requested = new LinkedHashMap<>();
     for (T topic : topics) {
       requested
           .computeIfAbsent(naming.apply(topic), name -> new LinkedHashSet<>())
@@ -191,7 +191,7 @@ final class OffsetFetchQuery {
               Uuid id = topic == null ? Uuid.ZERO : topic.id();
               if (isAuthorized.test(name) && (!byId || !id.isZero())) {
                 // these versions cannot represent a topic without an ID
-                all.add(new RequestedTopic(new RequestTopicRef(name, id), partitions));
+                all.add(new RequestedTopic(new TopicNameOrId(name, id), partitions));
               }
             });
     return all;

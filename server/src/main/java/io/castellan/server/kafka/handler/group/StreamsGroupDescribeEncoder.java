@@ -5,8 +5,8 @@ import io.castellan.kafka.protocol.message.StreamsGroupDescribe.Response;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe.Response.DescribedGroup;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord;
 import io.castellan.server.kafka.group.streams.DescribedStreamsGroup;
+import io.castellan.server.kafka.group.streams.StreamsTaskRole;
 import io.castellan.server.kafka.group.streams.TaskId;
-import io.castellan.server.kafka.group.streams.TaskRole;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -131,14 +131,15 @@ final class StreamsGroupDescribeEncoder {
     return all;
   }
 
-  private static Response.Assignment assignment(Map<TaskId, TaskRole> tasks) {
+  private static Response.Assignment assignment(Map<TaskId, StreamsTaskRole> tasks) {
     return new Response.Assignment(
-        taskIds(tasks, TaskRole.ACTIVE),
-        taskIds(tasks, TaskRole.STANDBY),
-        taskIds(tasks, TaskRole.WARMUP));
+        taskIds(tasks, StreamsTaskRole.ACTIVE),
+        taskIds(tasks, StreamsTaskRole.STANDBY),
+        taskIds(tasks, StreamsTaskRole.WARMUP));
   }
 
-  private static List<Response.TaskIds> taskIds(Map<TaskId, TaskRole> tasks, TaskRole role) {
+  private static List<Response.TaskIds> taskIds(
+      Map<TaskId, StreamsTaskRole> tasks, StreamsTaskRole role) {
     SortedMap<String, List<Integer>> partitions = new TreeMap<>();
     new TreeMap<>(tasks)
         .forEach(

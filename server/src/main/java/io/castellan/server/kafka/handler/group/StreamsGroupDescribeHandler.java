@@ -9,9 +9,9 @@ import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.streams.DescribedStreamsGroup;
 import io.castellan.server.kafka.group.streams.StreamsGroup;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
-import io.castellan.server.kafka.handler.RequestDeduplicator;
-import io.castellan.server.kafka.handler.ResultCollector;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Versions 0 and 1.
  */
 public final class StreamsGroupDescribeHandler
-    implements ApiHandler<StreamsGroupDescribe.Request, StreamsGroupDescribe.Response> {
+    implements KafkaApiHandler<StreamsGroupDescribe.Request, StreamsGroupDescribe.Response> {
   private static final int OPERATIONS_OMITTED = Integer.MIN_VALUE;
 
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
@@ -38,10 +38,10 @@ public final class StreamsGroupDescribeHandler
       RequestContext context,
       StreamsGroupDescribe.Request request,
       KafkaResponder<StreamsGroupDescribe.Response> responder) {
-    RequestDeduplicator<String> duplicates = RequestDeduplicator.of(request.groupIds());
+    RequestEntryDeduplicator<String> duplicates = RequestEntryDeduplicator.of(request.groupIds());
     List<String> ids = duplicates.distinct();
-    ResultCollector<DescribedGroup> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<DescribedGroup> outcomes =
+        new OrderedAsyncResultCollector<>(
             ids.size(),
             described ->
                 responder.send(

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response.Status;
 import io.castellan.server.kafka.admin.StreamsInternalTopicCreator;
-import io.castellan.server.kafka.admin.ValidatedTopic;
+import io.castellan.server.kafka.admin.ValidatedNewTopic;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.common.GroupKind;
@@ -13,7 +13,7 @@ import io.castellan.server.kafka.group.streams.StreamsGroup;
 import io.castellan.server.kafka.group.streams.StreamsGroupException;
 import io.castellan.server.kafka.group.streams.StreamsHeartbeatRequest;
 import io.castellan.server.kafka.group.streams.StreamsHeartbeatResult;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -28,7 +28,7 @@ import java.util.function.Consumer;
  * permissions. Versions 0 and 1.
  */
 public final class StreamsGroupHeartbeatHandler
-    implements ApiHandler<StreamsGroupHeartbeat.Request, StreamsGroupHeartbeat.Response> {
+    implements KafkaApiHandler<StreamsGroupHeartbeat.Request, StreamsGroupHeartbeat.Response> {
   private static final byte MISSING_INTERNAL_TOPICS = 3;
 
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
@@ -46,7 +46,7 @@ public final class StreamsGroupHeartbeatHandler
       StreamsGroupHeartbeat.Request request,
       KafkaResponder<StreamsGroupHeartbeat.Response> responder) {
     try {
-      StreamsHeartbeatValidator.check(context, request);
+      StreamsHeartbeatRequestValidator.check(context, request);
     } catch (StreamsGroupException e) {
       responder.send(StreamsHeartbeatResult.forError(e.code(), e.errorMessage()).response());
       return;
@@ -92,12 +92,12 @@ public final class StreamsGroupHeartbeatHandler
       return;
     }
     boolean canCreateAnyTopic = context.authorizeClusterWithoutLogging(KafkaAclOperation.CREATE);
-    List<ValidatedTopic.Spec> topicsToCreate = new ArrayList<>();
+    List<ValidatedNewTopic.Spec> topicsToCreate = new ArrayList<>();
     List<String> unauthorized = new ArrayList<>();
     for (InternalTopic topic : outcome.topicsToCreate()) {
       if (canCreateAnyTopic || context.authorizeTopic(KafkaAclOperation.CREATE, topic.name())) {
         topicsToCreate.add(
-            new ValidatedTopic.Spec(
+            new ValidatedNewTopic.Spec(
                 topic.name(),
                 topic.partitionCount(),
                 topic.replicationFactor(),
@@ -109,7 +109,7 @@ public final class StreamsGroupHeartbeatHandler
     }
     // Read the previous failures before retrying, so that the waiting member learns the cause.
     List<String> failures =
-        internalTopics.failures(topicsToCreate.stream().map(ValidatedTopic.Spec::name).toList());
+        internalTopics.failures(topicsToCreate.stream().map(ValidatedNewTopic.Spec::name).toList());
     internalTopics.create(topicsToCreate, 2 * outcome.response().heartbeatIntervalMs());
     StringBuilder details = new StringBuilder();
     if (!unauthorized.isEmpty()) {

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.handler.group;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupTopologyDescriptionUpdate;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -15,7 +15,7 @@ import io.castellan.server.kafka.security.KafkaAclOperation;
  * heartbeat responses never request a description.
  */
 public final class StreamsGroupTopologyDescriptionUpdateHandler
-    implements ApiHandler<
+    implements KafkaApiHandler<
         StreamsGroupTopologyDescriptionUpdate.Request,
         StreamsGroupTopologyDescriptionUpdate.Response> {
 

@@ -6,9 +6,9 @@ import io.castellan.kafka.protocol.message.SyncGroup;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.group.classic.ClassicSyncRequest;
-import io.castellan.server.kafka.group.classic.ClassicSyncResult;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.group.classic.ClassicSyncGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicSyncGroupResult;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -22,7 +22,8 @@ import java.util.function.Consumer;
  *
  * <p>Versions 0 to 5. From version 5 the member's protocol type and name are checked (KIP-559).
  */
-public final class SyncGroupHandler implements ApiHandler<SyncGroup.Request, SyncGroup.Response> {
+public final class SyncGroupHandler
+    implements KafkaApiHandler<SyncGroup.Request, SyncGroup.Response> {
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
   public SyncGroupHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
@@ -35,15 +36,15 @@ public final class SyncGroupHandler implements ApiHandler<SyncGroup.Request, Syn
       SyncGroup.Request request,
       KafkaResponder<SyncGroup.Response> responder) {
     if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
-      responder.send(encode(ClassicSyncResult.forError(ErrorCode.GROUP_AUTHORIZATION_FAILED)));
+      responder.send(encode(ClassicSyncGroupResult.forError(ErrorCode.GROUP_AUTHORIZATION_FAILED)));
       return;
     }
     Map<String, Bytes> assignments = new HashMap<>();
     for (SyncGroup.Request.Assignment assignment : request.assignments()) {
       assignments.put(assignment.memberId(), assignment.assignment());
     }
-    ClassicSyncRequest sync =
-        new ClassicSyncRequest(
+    ClassicSyncGroupRequest sync =
+        new ClassicSyncGroupRequest(
             request.memberId(),
             request.groupInstanceId(),
             request.generationId(),
@@ -60,7 +61,7 @@ public final class SyncGroupHandler implements ApiHandler<SyncGroup.Request, Syn
               .sync(request.groupId(), sync, result -> responder.send(encode(result)), nowMs, out);
         };
     Consumer<ErrorCode> onError =
-        error -> responder.send(encode(ClassicSyncResult.forError(mapLoadInProgress(error))));
+        error -> responder.send(encode(ClassicSyncGroupResult.forError(mapLoadInProgress(error))));
     if (assignments.isEmpty()) {
       groups.submitBrief(request.groupId(), task, onError);
     } else {
@@ -79,7 +80,7 @@ public final class SyncGroupHandler implements ApiHandler<SyncGroup.Request, Syn
         : rejection;
   }
 
-  private static SyncGroup.Response encode(ClassicSyncResult result) {
+  private static SyncGroup.Response encode(ClassicSyncGroupResult result) {
     return new SyncGroup.Response(
         0,
         result.error().code(),

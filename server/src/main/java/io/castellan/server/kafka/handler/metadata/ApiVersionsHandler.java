@@ -4,9 +4,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
-import io.castellan.server.kafka.network.ApiHandler;
-import io.castellan.server.kafka.network.ApiHandlerRegistry;
-import io.castellan.server.kafka.network.ClientSoftware;
+import io.castellan.server.kafka.network.ClientSoftwareNameAndVersion;
+import io.castellan.server.kafka.network.KafkaApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.ArrayList;
@@ -24,11 +24,11 @@ import java.util.function.Supplier;
  * connection itself responds to higher versions, in version 0 with {@code UNSUPPORTED_VERSION}.
  */
 public final class ApiVersionsHandler
-    implements ApiHandler<ApiVersions.Request, ApiVersions.Response> {
+    implements KafkaApiHandler<ApiVersions.Request, ApiVersions.Response> {
   /** The first version whose clients accept a minimum feature level of 0 (KIP-1022). */
   private static final int FIRST_WITH_LEVEL_0 = 4;
 
-  private final ApiHandlerRegistry table;
+  private final KafkaApiHandlerRegistry table;
   private final int brokerId;
   private final String clusterId;
   private final Supplier<FinalizedFeatures> features;
@@ -40,7 +40,7 @@ public final class ApiVersionsHandler
    * @param features supplies the cluster's finalized features
    */
   public ApiVersionsHandler(
-      ApiHandlerRegistry table,
+      KafkaApiHandlerRegistry table,
       int brokerId,
       String clusterId,
       Supplier<FinalizedFeatures> features) {
@@ -67,7 +67,7 @@ public final class ApiVersionsHandler
   }
 
   private static boolean isValidSoftwareField(String text) {
-    return ClientSoftware.VALID_NAME_PATTERN.matcher(text).matches();
+    return ClientSoftwareNameAndVersion.VALID_NAME_PATTERN.matcher(text).matches();
   }
 
   private boolean targetsWrongBroker(ApiVersions.Request request) {

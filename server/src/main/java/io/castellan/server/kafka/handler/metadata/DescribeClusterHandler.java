@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.message.DescribeCluster.Response.Broker;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * adds the fenced flag, which is always false.
  */
 public final class DescribeClusterHandler
-    implements ApiHandler<DescribeCluster.Request, DescribeCluster.Response> {
+    implements KafkaApiHandler<DescribeCluster.Request, DescribeCluster.Response> {
   private static final byte BROKERS = 1;
   private static final byte CONTROLLERS = 2;
 

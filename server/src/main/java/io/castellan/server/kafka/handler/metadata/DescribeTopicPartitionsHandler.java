@@ -9,7 +9,7 @@ import io.castellan.server.kafka.handler.AuthorizedOperations;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * page and must belong to a requested topic. Eligible leader replicas exist only in KRaft, so their
  * lists are always empty. They are not null, because Kafka 3.9 admin clients fail on null.
  */
-public final class DescribeTopicPartitionsHandler implements ApiHandler<Request, Response> {
+public final class DescribeTopicPartitionsHandler implements KafkaApiHandler<Request, Response> {
   private final Supplier<ClusterImage> image;
   private final int maxPartitions;
 
@@ -74,7 +74,7 @@ public final class DescribeTopicPartitionsHandler implements ApiHandler<Request,
   private final class Page {
     private final ClusterImage current;
     private final RequestContext context;
-    private final ListenerClusterView view;
+    private final PerListenerClusterMetadata view;
     private final boolean allTopics;
     private final String firstTopic;
     private final int firstPartition;
@@ -85,7 +85,7 @@ public final class DescribeTopicPartitionsHandler implements ApiHandler<Request,
     Page(ClusterImage current, RequestContext context, Request request) {
       this.current = current;
       this.context = context;
-      this.view = new ListenerClusterView(current, context.listenerName());
+      this.view = new PerListenerClusterMetadata(current, context.listenerName());
       this.allTopics = request.topics().isEmpty();
       Request.Cursor cursor = request.cursor();
       this.firstTopic = cursor == null ? "" : cursor.topicName();

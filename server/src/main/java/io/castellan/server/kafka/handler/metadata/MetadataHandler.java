@@ -11,7 +11,7 @@ import io.castellan.server.kafka.handler.AuthorizedOperations;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -34,7 +34,7 @@ import java.util.function.Supplier;
  * version 6 a leader without the listener gets {@code LISTENER_NOT_FOUND} instead of {@code
  * LEADER_NOT_AVAILABLE}. Version 12 supports topic IDs.
  */
-public final class MetadataHandler implements ApiHandler<Metadata.Request, Metadata.Response> {
+public final class MetadataHandler implements KafkaApiHandler<Metadata.Request, Metadata.Response> {
   private static final int FIRST_WITH_NULL_FOR_ALL = 1;
   private static final int FIRST_WITH_TOPIC_IDS = 12;
 

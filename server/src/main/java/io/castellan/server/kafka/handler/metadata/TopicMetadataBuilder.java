@@ -27,7 +27,7 @@ record TopicMetadataBuilder(ClusterImage image, String listener, int version) {
    * @param operations the client's authorized operations
    */
   Topic topic(TopicImage topic, int operations) {
-    ListenerClusterView listenerView = new ListenerClusterView(image, listener);
+    PerListenerClusterMetadata listenerView = new PerListenerClusterMetadata(image, listener);
     List<Partition> partitions = new ArrayList<>(topic.partitions().size());
     for (PartitionImage partition : topic.partitions()) {
       partitions.add(partition(listenerView, partition));
@@ -41,7 +41,7 @@ record TopicMetadataBuilder(ClusterImage image, String listener, int version) {
         operations);
   }
 
-  private Partition partition(ListenerClusterView listenerView, PartitionImage partition) {
+  private Partition partition(PerListenerClusterMetadata listenerView, PartitionImage partition) {
     BrokerImage leader = image.broker(partition.leader());
     boolean reachable = leader != null && leader.endpoint(listener) != null;
     List<Integer> replicas = visibleReplicas(listenerView, partition.replicas());
@@ -68,7 +68,8 @@ record TopicMetadataBuilder(ClusterImage image, String listener, int version) {
         listenerView.offlineReplicas(partition));
   }
 
-  private List<Integer> visibleReplicas(ListenerClusterView listenerView, List<Integer> replicas) {
+  private List<Integer> visibleReplicas(
+      PerListenerClusterMetadata listenerView, List<Integer> replicas) {
     return version == 0 ? replicas.stream().filter(listenerView::isReachable).toList() : replicas;
   }
 }

@@ -2,15 +2,15 @@ package io.castellan.server.kafka.handler.produce;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.RecordBatch;
-import io.castellan.server.kafka.handler.TxnErrors;
-import io.castellan.server.kafka.log.AppendResult;
+import io.castellan.server.kafka.handler.LegacyTransactionErrorMapper;
+import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.log.producer.VerificationGuard;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.AppendRequest;
-import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.PartitionAppendRequest;
+import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
-import io.castellan.server.kafka.txn.core.TxnProducer;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -62,10 +62,10 @@ public final class ProduceAppender {
    * thread.
    */
   void append(
-      PartitionProxy partition,
+      HostedPartitionHandle partition,
       ByteBuf records,
       AppendOptions options,
-      Consumer<AppendResult> callback) {
+      Consumer<LogAppendResult> callback) {
     String transactionalId = options.transactionalId;
     RecordBatch batch = transactionalBatch(records);
     if (batch == null) {
@@ -81,8 +81,9 @@ public final class ProduceAppender {
       partition.append(append(records, options, null, callback), options.context.taskBatcher());
       return;
     }
-    TxnProducer producer =
-        new TxnProducer(transactionalId, batch.producerId(), batch.producerEpoch());
+    TransactionalProducerIdentity producer =
+        new TransactionalProducerIdentity(
+            transactionalId, batch.producerId(), batch.producerEpoch());
     VerificationGuard guard = new VerificationGuard();
     partition.append(
         append(
@@ -111,12 +112,12 @@ public final class ProduceAppender {
         options.context.taskBatcher());
   }
 
-  private static AppendRequest append(
+  private static PartitionAppendRequest append(
       ByteBuf records,
       AppendOptions options,
       @Nullable VerificationGuard guard,
-      Consumer<AppendResult> callback) {
-    return new AppendRequest(
+      Consumer<LogAppendResult> callback) {
+    return new PartitionAppendRequest(
         records,
         AppendOrigin.CLIENT,
         options.acks,
@@ -138,21 +139,21 @@ public final class ProduceAppender {
     return batch.isTransactional() ? batch : null;
   }
 
-  private static AppendResult errorResult(ErrorCode error, @Nullable RequestContext context) {
+  private static LogAppendResult errorResult(ErrorCode error, @Nullable RequestContext context) {
     ErrorCode clientError = context == null ? error : toProducerError(error, context.version());
     String message =
         clientError == error
             ? null
             : "Unable to verify the partition has been added to the transaction. Underlying error: "
                 + error;
-    return new AppendResult(clientError, message, List.of(), -1, -1, -1, -1, false);
+    return new LogAppendResult(clientError, message, List.of(), -1, -1, -1, -1, false);
   }
 
   /** Maps a coordinator error to one that producers of this version handle correctly. */
   private static ErrorCode toProducerError(ErrorCode error, int version) {
     return error == ErrorCode.CONCURRENT_TRANSACTIONS && version >= ADDED_SINCE
         ? error
-        : TxnErrors.fromCoordinator(
+        : LegacyTransactionErrorMapper.fromCoordinator(
             error, version >= ABORTABLE_SINCE, ErrorCode.NOT_ENOUGH_REPLICAS);
   }
 }

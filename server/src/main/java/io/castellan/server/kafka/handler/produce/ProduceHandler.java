@@ -3,12 +3,12 @@ package io.castellan.server.kafka.handler.produce;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.handler.PartitionLookup;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.handler.RequestedPartitionResolver;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 
 /**
  * Handles Produce: appends record batches to the partitions that this broker leads.
@@ -23,11 +23,11 @@ import io.castellan.server.kafka.partition.PartitionTable;
  * Version 4 adds {@code KAFKA_STORAGE_ERROR}, 5 the log start offset, 7 zstd, 8 per-record errors,
  * 10 leader hints (KIP-951), and 13 topic IDs.
  */
-public final class ProduceHandler implements ApiHandler<Produce.Request, Produce.Response> {
+public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Produce.Response> {
   /** The first version that identifies topics only by ID (KIP-516). */
   static final int FIRST_WITH_TOPIC_IDS = 13;
 
-  private final PartitionLookup partitions;
+  private final RequestedPartitionResolver partitions;
   private final ProduceAppender appender;
   private final BrokerTopicStats topicStats;
   private final Runnable onTopicWithoutId;
@@ -43,15 +43,15 @@ public final class ProduceHandler implements ApiHandler<Produce.Request, Produce
    *     advertising the versions that need topic IDs before the producer reconnects
    */
   public ProduceHandler(
-      PartitionTable table,
-      ClusterLookup cluster,
+      HostedPartitionRegistry table,
+      ClusterMetadataLookup cluster,
       ProduceAppender appender,
       BrokerTopicStats topicStats,
       Runnable onTopicWithoutId) {
     this.onTopicWithoutId = onTopicWithoutId;
     this.appender = appender;
     this.topicStats = topicStats;
-    this.partitions = new PartitionLookup(table, cluster);
+    this.partitions = new RequestedPartitionResolver(table, cluster);
   }
 
   @Override
@@ -63,7 +63,8 @@ public final class ProduceHandler implements ApiHandler<Produce.Request, Produce
       responder.close("the Produce request has a topic without a topic ID");
       return;
     }
-    new PendingProduce(partitions, appender, topicStats, context, request, responder).start();
+    new InFlightProduceRequest(partitions, appender, topicStats, context, request, responder)
+        .start();
   }
 
   private static boolean hasTopicWithoutId(Produce.Request request) {

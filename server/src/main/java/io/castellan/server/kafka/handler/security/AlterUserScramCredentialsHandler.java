@@ -6,18 +6,18 @@ import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Request.Scr
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Request.ScramCredentialUpsertion;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Response.Result;
 import io.castellan.server.auth.ScramHash;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.AdminValidationException;
-import io.castellan.server.kafka.handler.AdminChangeLimiter;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.handler.config.EntityConfigUpdater;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
-import io.castellan.server.kafka.zk.data.EntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * already salted (KIP-554). Only the controller handles it. Version 0.
  */
 public final class AlterUserScramCredentialsHandler
-    implements ApiHandler<AlterUserScramCredentials.Request, AlterUserScramCredentials.Response> {
+    implements KafkaApiHandler<
+        AlterUserScramCredentials.Request, AlterUserScramCredentials.Response> {
   private static final int MIN_ITERATIONS = 4096;
   private static final int MAX_ITERATIONS = 16_384;
 
@@ -53,25 +54,25 @@ public final class AlterUserScramCredentialsHandler
       KafkaResponder<AlterUserScramCredentials.Response> responder) {
     Map<String, AlterUserScramCredentials.Request> byUser = byUser(request);
     List<String> users = new ArrayList<>(byUser.keySet());
-    AdminError limitError = AdminChangeLimiter.checkResources(users.size());
-    ResultCollector<Result> outcomes =
-        new ResultCollector<>(
+    KafkaAdminApiError limitError = AdminRequestZkWriteLimiter.checkResources(users.size());
+    OrderedAsyncResultCollector<Result> outcomes =
+        new OrderedAsyncResultCollector<>(
             users.size(), all -> responder.send(new AlterUserScramCredentials.Response(0, all)));
     for (int i = 0; i < users.size(); i++) {
       int slot = i;
       String user = users.get(i);
-      Consumer<AdminError> done =
+      Consumer<KafkaAdminApiError> done =
           error -> outcomes.set(slot, new Result(user, error.code().code(), error.message()));
       if (!metadataCache.isController()) {
-        done.accept(new AdminError(ErrorCode.NOT_CONTROLLER, null));
+        done.accept(new KafkaAdminApiError(ErrorCode.NOT_CONTROLLER, null));
       } else if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
-        done.accept(new AdminError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
+        done.accept(new KafkaAdminApiError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
       } else if (limitError != null) {
         done.accept(limitError);
       } else {
         try {
           alter(user, changes(user, Objects.requireNonNull(byUser.get(user))), done);
-        } catch (AdminValidationException e) {
+        } catch (InvalidAdminRequestException e) {
           done.accept(e.error());
         }
       }
@@ -95,9 +96,9 @@ public final class AlterUserScramCredentialsHandler
 
   /** Returns the new credentials by mechanism; a null value deletes the credential. */
   private static Map<String, @Nullable String> changes(
-      String user, AlterUserScramCredentials.Request request) throws AdminValidationException {
+      String user, AlterUserScramCredentials.Request request) throws InvalidAdminRequestException {
     if (user.isEmpty()) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.UNACCEPTABLE_CREDENTIAL, "Username must not be empty");
     }
     Map<String, @Nullable String> changes = new TreeMap<>();
@@ -109,7 +110,7 @@ public final class AlterUserScramCredentialsHandler
 
       ScramHash hash = hash(upsertion.mechanism(), seen);
       if (upsertion.iterations() < MIN_ITERATIONS || upsertion.iterations() > MAX_ITERATIONS) {
-        throw new AdminValidationException(
+        throw new InvalidAdminRequestException(
             ErrorCode.UNACCEPTABLE_CREDENTIAL,
             upsertion.iterations() < MIN_ITERATIONS ? "Too few iterations" : "Too many iterations");
       }
@@ -124,14 +125,15 @@ public final class AlterUserScramCredentialsHandler
     return changes;
   }
 
-  private static ScramHash hash(byte code, Set<ScramHash> seen) throws AdminValidationException {
+  private static ScramHash hash(byte code, Set<ScramHash> seen)
+      throws InvalidAdminRequestException {
     ScramHash hash = ScramHash.forCode(code);
     if (hash == null) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.UNSUPPORTED_SASL_MECHANISM, "Unknown SCRAM mechanism");
     }
     if (!seen.add(hash)) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.DUPLICATE_RESOURCE,
           "A user credential cannot be altered twice in the same request");
     }
@@ -143,20 +145,21 @@ public final class AlterUserScramCredentialsHandler
    * immediately.
    */
   private void alter(
-      String user, Map<String, @Nullable String> changes, Consumer<AdminError> done) {
-    new EntityConfigUpdater(metadataCache, zkStores, "users/" + EntityNameSanitizer.sanitize(user))
+      String user, Map<String, @Nullable String> changes, Consumer<KafkaAdminApiError> done) {
+    new EntityConfigUpdater(
+            metadataCache, zkStores, "users/" + ConfigEntityNameSanitizer.sanitize(user))
         .apply(settings -> applyChanges(settings, changes), false, done);
   }
 
   private static Map<String, String> applyChanges(
       Map<String, String> settings, Map<String, @Nullable String> changes)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     for (Map.Entry<String, @Nullable String> change : changes.entrySet()) {
       String value = change.getValue();
       if (value != null) {
         settings.put(change.getKey(), value);
       } else if (settings.remove(change.getKey()) == null) {
-        throw new AdminValidationException(
+        throw new InvalidAdminRequestException(
             ErrorCode.RESOURCE_NOT_FOUND,
             "Attempt to delete a user credential that does not exist");
       }

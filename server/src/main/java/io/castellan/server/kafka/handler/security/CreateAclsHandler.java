@@ -4,18 +4,18 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreateAcls;
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
 import io.castellan.kafka.protocol.message.CreateAcls.Response.AclCreationResult;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.admin.AdminValidationException;
-import io.castellan.server.kafka.handler.AdminChangeLimiter;
-import io.castellan.server.kafka.handler.ResultCollector;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourcePattern;
 import io.castellan.server.kafka.security.ResourceType;
-import io.castellan.server.kafka.zk.store.ZkAclStore;
+import io.castellan.server.kafka.zk.store.KafkaAclStore;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -28,13 +28,13 @@ import java.util.TreeMap;
  * <p>Versions 0 to 3. Version 1 adds prefixed patterns.
  */
 public final class CreateAclsHandler
-    implements ApiHandler<CreateAcls.Request, CreateAcls.Response> {
+    implements KafkaApiHandler<CreateAcls.Request, CreateAcls.Response> {
   private static final byte LITERAL = 3;
   private static final byte PREFIXED = 4;
 
-  private final ZkAclStore store;
+  private final KafkaAclStore store;
 
-  public CreateAclsHandler(ZkAclStore store) {
+  public CreateAclsHandler(KafkaAclStore store) {
     this.store = store;
   }
 
@@ -47,8 +47,8 @@ public final class CreateAclsHandler
       CreateAcls.Request request,
       KafkaResponder<CreateAcls.Response> responder) {
     List<AclCreation> creations = request.creations();
-    ResultCollector<AclCreationResult> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<AclCreationResult> outcomes =
+        new OrderedAsyncResultCollector<>(
             creations.size(), all -> responder.send(new CreateAcls.Response(0, all)));
     boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER);
     Map<ResourcePattern, Addition> additions =
@@ -59,11 +59,12 @@ public final class CreateAclsHandler
     for (int i = 0; i < creations.size(); i++) {
       try {
         if (!allowed) {
-          throw new AdminValidationException(
+          throw new InvalidAdminRequestException(
               ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed.");
         }
         if (!context.authorizer().isConfigured()) {
-          throw new AdminValidationException(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER);
+          throw new InvalidAdminRequestException(
+              ErrorCode.SECURITY_DISABLED, KafkaAclErrorMessages.NO_AUTHORIZER);
         }
         KafkaAclEntry rule = toAclEntry(creations.get(i));
         Addition addition =
@@ -72,11 +73,11 @@ public final class CreateAclsHandler
                 key -> new Addition(new ArrayList<>(), new ArrayList<>()));
         addition.rules.add(rule);
         addition.resultIndexes.add(i);
-      } catch (AdminValidationException e) {
+      } catch (InvalidAdminRequestException e) {
         outcomes.set(i, new AclCreationResult(e.error().code().code(), e.error().message()));
       }
     }
-    AdminError limitError = AdminChangeLimiter.checkResources(additions.size());
+    KafkaAdminApiError limitError = AdminRequestZkWriteLimiter.checkResources(additions.size());
     if (limitError != null) {
       AclCreationResult errorResult =
           new AclCreationResult(limitError.code().code(), limitError.message());
@@ -100,37 +101,39 @@ public final class CreateAclsHandler
                             outcomes.set(
                                 slot,
                                 new AclCreationResult(
-                                    error.code(), AdminError.of(error).message())))));
+                                    error.code(), KafkaAdminApiError.of(error).message())))));
   }
 
   private static ResourcePattern toResourcePattern(AclCreation creation)
-      throws AdminValidationException {
+      throws InvalidAdminRequestException {
     ResourceType type = ResourceType.fromCode(creation.resourceType());
     byte kind = creation.resourcePatternType();
     if (type == null || (kind != LITERAL && kind != PREFIXED)) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST, "The ACL has an unknown resource type or pattern type.");
     }
     if (type == ResourceType.CLUSTER
         && !creation.resourceName().equals(ResourceType.CLUSTER_NAME)) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST,
           "The only valid name for the CLUSTER resource is " + ResourceType.CLUSTER_NAME);
     }
     if (creation.resourceName().isEmpty()) {
-      throw new AdminValidationException(ErrorCode.INVALID_REQUEST, "Invalid empty resource name");
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REQUEST, "Invalid empty resource name");
     }
     return new ResourcePattern(type, creation.resourceName(), kind == PREFIXED);
   }
 
-  private static KafkaAclEntry toAclEntry(AclCreation creation) throws AdminValidationException {
+  private static KafkaAclEntry toAclEntry(AclCreation creation)
+      throws InvalidAdminRequestException {
     KafkaAclOperation operation = KafkaAclOperation.fromCode(creation.operation());
     if (operation == null || !KafkaAclEntry.isPermission(creation.permissionType())) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST, "The ACL has an unknown operation or permission type.");
     }
     if (creation.principal().indexOf(':') <= 0) {
-      throw new AdminValidationException(
+      throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST,
           "expected a string in format principalType:principalName but got "
               + creation.principal());

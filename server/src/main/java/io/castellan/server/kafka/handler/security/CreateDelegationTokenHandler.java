@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreateDelegationToken;
 import io.castellan.server.auth.Principal;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.DelegationToken;
@@ -19,7 +19,7 @@ import java.util.List;
  * <p>Versions 0 to 3. Version 3 allows creating a token for another principal (KIP-373).
  */
 public final class CreateDelegationTokenHandler
-    implements ApiHandler<CreateDelegationToken.Request, CreateDelegationToken.Response> {
+    implements KafkaApiHandler<CreateDelegationToken.Request, CreateDelegationToken.Response> {
   private final DelegationTokenService tokenService;
 
   public CreateDelegationTokenHandler(DelegationTokenService tokenService) {

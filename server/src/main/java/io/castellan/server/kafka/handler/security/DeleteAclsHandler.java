@@ -5,18 +5,18 @@ import io.castellan.kafka.protocol.message.DeleteAcls;
 import io.castellan.kafka.protocol.message.DeleteAcls.Request.Filter;
 import io.castellan.kafka.protocol.message.DeleteAcls.Response.FilterResult;
 import io.castellan.kafka.protocol.message.DeleteAcls.Response.MatchingAcl;
-import io.castellan.server.kafka.admin.AdminError;
-import io.castellan.server.kafka.handler.AdminChangeLimiter;
-import io.castellan.server.kafka.handler.BulkRequestExecutor;
-import io.castellan.server.kafka.handler.ResultCollector;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.CpuHeavyRequestExecutor;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.AclFilter;
 import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourcePattern;
-import io.castellan.server.kafka.zk.store.ZkAclStore;
+import io.castellan.server.kafka.zk.store.KafkaAclStore;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -30,8 +30,8 @@ import java.util.Map;
  * <p>Versions 0 to 3. Version 1 adds prefixed patterns.
  */
 public final class DeleteAclsHandler
-    implements ApiHandler<DeleteAcls.Request, DeleteAcls.Response> {
-  private final ZkAclStore store;
+    implements KafkaApiHandler<DeleteAcls.Request, DeleteAcls.Response> {
+  private final KafkaAclStore store;
 
   /** A filter and its index in the request. */
   private record IndexedFilter(int index, AclFilter filter) {}
@@ -39,7 +39,7 @@ public final class DeleteAclsHandler
   /** A deleted ACL and the index of the first filter that matches it. */
   private record DeletedAcl(int index, MatchingAcl acl) {}
 
-  public DeleteAclsHandler(ZkAclStore store) {
+  public DeleteAclsHandler(KafkaAclStore store) {
     this.store = store;
   }
 
@@ -49,11 +49,11 @@ public final class DeleteAclsHandler
       DeleteAcls.Request request,
       KafkaResponder<DeleteAcls.Response> responder) {
     List<Filter> filters = request.filters();
-    ResultCollector<FilterResult> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<FilterResult> outcomes =
+        new OrderedAsyncResultCollector<>(
             filters.size(), all -> responder.send(new DeleteAcls.Response(0, all)));
     boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER);
-    AdminError limitError = AdminChangeLimiter.checkResources(filters.size());
+    KafkaAdminApiError limitError = AdminRequestZkWriteLimiter.checkResources(filters.size());
     List<IndexedFilter> accepted = new ArrayList<>();
     for (int slot = 0; slot < filters.size(); slot++) {
       AclFilter filter = filter(filters.get(slot));
@@ -62,7 +62,8 @@ public final class DeleteAclsHandler
             slot,
             errorResult(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
       } else if (!context.authorizer().isConfigured()) {
-        outcomes.set(slot, errorResult(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER));
+        outcomes.set(
+            slot, errorResult(ErrorCode.SECURITY_DISABLED, KafkaAclErrorMessages.NO_AUTHORIZER));
       } else if (!filter.isValid()) {
         outcomes.set(
             slot,
@@ -74,7 +75,8 @@ public final class DeleteAclsHandler
         accepted.add(new IndexedFilter(slot, filter));
       }
     }
-    BulkRequestExecutor.run(accepted.size(), context, responder, () -> delete(accepted, outcomes));
+    CpuHeavyRequestExecutor.run(
+        accepted.size(), context, responder, () -> delete(accepted, outcomes));
   }
 
   private static AclFilter filter(Filter filter) {
@@ -89,13 +91,14 @@ public final class DeleteAclsHandler
   }
 
   /** Changes each resource once, however many filters match it. */
-  private void delete(List<IndexedFilter> filters, ResultCollector<FilterResult> results) {
+  private void delete(
+      List<IndexedFilter> filters, OrderedAsyncResultCollector<FilterResult> results) {
     List<ResourcePattern> patterns =
         store.snapshot().acls().keySet().stream()
             .filter(pattern -> filters.stream().anyMatch(slot -> slot.filter.matches(pattern)))
             .toList();
-    ResultCollector<List<DeletedAcl>> outcomes =
-        new ResultCollector<>(patterns.size(), all -> report(filters, all, results));
+    OrderedAsyncResultCollector<List<DeletedAcl>> outcomes =
+        new OrderedAsyncResultCollector<>(patterns.size(), all -> report(filters, all, results));
     for (int i = 0; i < patterns.size(); i++) {
       int resultIndex = i;
       ResourcePattern pattern = patterns.get(i);
@@ -122,7 +125,7 @@ public final class DeleteAclsHandler
   private static void report(
       List<IndexedFilter> filters,
       List<List<DeletedAcl>> deleted,
-      ResultCollector<FilterResult> results) {
+      OrderedAsyncResultCollector<FilterResult> results) {
     Map<Integer, List<MatchingAcl>> byFilter = new HashMap<>();
     deleted.stream()
         .flatMap(List::stream)

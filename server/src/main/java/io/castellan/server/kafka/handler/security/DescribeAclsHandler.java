@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeAcls;
 import io.castellan.kafka.protocol.message.DescribeAcls.Response.AclDescription;
 import io.castellan.kafka.protocol.message.DescribeAcls.Response.Resource;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.AclFilter;
@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  * <p>Versions 0 to 3. Version 1 adds prefixed patterns.
  */
 public final class DescribeAclsHandler
-    implements ApiHandler<DescribeAcls.Request, DescribeAcls.Response> {
+    implements KafkaApiHandler<DescribeAcls.Request, DescribeAcls.Response> {
   private final Supplier<KafkaAclSnapshot> acls;
 
   public DescribeAclsHandler(Supplier<KafkaAclSnapshot> acls) {
@@ -45,7 +45,8 @@ public final class DescribeAclsHandler
       responder.send(
           errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
     } else if (!context.authorizer().isConfigured()) {
-      responder.send(errorResponse(ErrorCode.SECURITY_DISABLED, AclErrors.NO_AUTHORIZER));
+      responder.send(
+          errorResponse(ErrorCode.SECURITY_DISABLED, KafkaAclErrorMessages.NO_AUTHORIZER));
     } else if (!filter.isValid()) {
       responder.send(
           errorResponse(ErrorCode.INVALID_REQUEST, "The ACL filter contains unknown elements."));

@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.message.DescribeDelegationToken;
 import io.castellan.kafka.protocol.message.DescribeDelegationToken.Response.DescribedDelegationToken;
 import io.castellan.kafka.protocol.message.DescribeDelegationToken.Response.DescribedDelegationTokenRenewer;
 import io.castellan.server.auth.Principal;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.DelegationToken;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * tokens that it is authorized to describe. Versions 0 to 3.
  */
 public final class DescribeDelegationTokenHandler
-    implements ApiHandler<DescribeDelegationToken.Request, DescribeDelegationToken.Response> {
+    implements KafkaApiHandler<DescribeDelegationToken.Request, DescribeDelegationToken.Response> {
   private final DelegationTokenService tokenService;
 
   public DescribeDelegationTokenHandler(DelegationTokenService tokenService) {

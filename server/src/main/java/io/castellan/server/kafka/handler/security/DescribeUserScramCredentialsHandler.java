@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.message.DescribeUserScramCredentials.Response
 import io.castellan.server.auth.ScramCredential;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * (KIP-554). Any broker can handle the request. Version 0.
  */
 public final class DescribeUserScramCredentialsHandler
-    implements ApiHandler<
+    implements KafkaApiHandler<
         DescribeUserScramCredentials.Request, DescribeUserScramCredentials.Response> {
   private final Supplier<ClusterImage> image;
 

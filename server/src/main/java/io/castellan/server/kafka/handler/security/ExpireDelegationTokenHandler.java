@@ -2,7 +2,7 @@ package io.castellan.server.kafka.handler.security;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ExpireDelegationToken;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 
@@ -11,7 +11,7 @@ import io.castellan.server.kafka.network.RequestContext;
  * 2.
  */
 public final class ExpireDelegationTokenHandler
-    implements ApiHandler<ExpireDelegationToken.Request, ExpireDelegationToken.Response> {
+    implements KafkaApiHandler<ExpireDelegationToken.Request, ExpireDelegationToken.Response> {
   private final DelegationTokenService tokenService;
 
   public ExpireDelegationTokenHandler(DelegationTokenService tokenService) {

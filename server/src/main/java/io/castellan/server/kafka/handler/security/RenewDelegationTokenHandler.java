@@ -2,13 +2,13 @@ package io.castellan.server.kafka.handler.security;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.RenewDelegationToken;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 
 /** Handles RenewDelegationToken: extends a token's expiry time. Versions 0 to 2. */
 public final class RenewDelegationTokenHandler
-    implements ApiHandler<RenewDelegationToken.Request, RenewDelegationToken.Response> {
+    implements KafkaApiHandler<RenewDelegationToken.Request, RenewDelegationToken.Response> {
   private final DelegationTokenService tokenService;
 
   public RenewDelegationTokenHandler(DelegationTokenService tokenService) {

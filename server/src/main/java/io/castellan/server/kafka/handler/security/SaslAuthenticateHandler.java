@@ -3,8 +3,8 @@ package io.castellan.server.kafka.handler.security;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SaslAuthenticate;
-import io.castellan.server.kafka.network.ApiHandler;
-import io.castellan.server.kafka.network.ConnectionAuthenticator;
+import io.castellan.server.kafka.network.KafkaApiHandler;
+import io.castellan.server.kafka.network.KafkaConnectionAuthenticator;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * message for every cause, so that a client cannot tell a wrong password from an unknown user.
  */
 public final class SaslAuthenticateHandler
-    implements ApiHandler<SaslAuthenticate.Request, SaslAuthenticate.Response> {
+    implements KafkaApiHandler<SaslAuthenticate.Request, SaslAuthenticate.Response> {
   private static final Logger log = LoggerFactory.getLogger(SaslAuthenticateHandler.class);
 
   @Override
@@ -29,7 +29,7 @@ public final class SaslAuthenticateHandler
       RequestContext context,
       SaslAuthenticate.Request request,
       KafkaResponder<SaslAuthenticate.Response> responder) {
-    ConnectionAuthenticator authentication = context.authenticator();
+    KafkaConnectionAuthenticator authentication = context.authenticator();
     if (!authentication.expectsSaslAuthenticate()) {
       responder.send(
           errorResponse(

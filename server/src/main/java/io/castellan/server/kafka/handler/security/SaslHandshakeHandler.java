@@ -2,8 +2,8 @@ package io.castellan.server.kafka.handler.security;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SaslHandshake;
-import io.castellan.server.kafka.network.ApiHandler;
-import io.castellan.server.kafka.network.ConnectionAuthenticator;
+import io.castellan.server.kafka.network.KafkaApiHandler;
+import io.castellan.server.kafka.network.KafkaConnectionAuthenticator;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import org.slf4j.Logger;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * the list of enabled ones and is disconnected.
  */
 public final class SaslHandshakeHandler
-    implements ApiHandler<SaslHandshake.Request, SaslHandshake.Response> {
+    implements KafkaApiHandler<SaslHandshake.Request, SaslHandshake.Response> {
 
   private static final Logger log = LoggerFactory.getLogger(SaslHandshakeHandler.class);
 
@@ -26,7 +26,7 @@ public final class SaslHandshakeHandler
       RequestContext context,
       SaslHandshake.Request request,
       KafkaResponder<SaslHandshake.Response> responder) {
-    ConnectionAuthenticator authentication = context.authenticator();
+    KafkaConnectionAuthenticator authentication = context.authenticator();
     if (!authentication.canHandshake()) {
       responder.send(response(ErrorCode.ILLEGAL_SASL_STATE, authentication));
     } else if (authentication.selectMechanism(request.mechanism(), context.version() == 0)) {
@@ -43,7 +43,7 @@ public final class SaslHandshakeHandler
   }
 
   private static SaslHandshake.Response response(
-      ErrorCode error, ConnectionAuthenticator authentication) {
+      ErrorCode error, KafkaConnectionAuthenticator authentication) {
     return new SaslHandshake.Response(error.code(), authentication.mechanisms());
   }
 }

@@ -5,10 +5,10 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -28,7 +28,7 @@ import java.util.function.Supplier;
  * <p>Version 0.
  */
 public final class AlterShareGroupOffsetsHandler
-    implements ApiHandler<AlterShareGroupOffsets.Request, AlterShareGroupOffsets.Response> {
+    implements KafkaApiHandler<AlterShareGroupOffsets.Request, AlterShareGroupOffsets.Response> {
   /** Errors that go away once the share state topic is created or its new leader has loaded it. */
   private static final Set<ErrorCode> RETRIABLE_ERRORS =
       Set.of(
@@ -36,7 +36,7 @@ public final class AlterShareGroupOffsetsHandler
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
           ErrorCode.NOT_COORDINATOR);
 
-  private final ShareGroupRouter groups;
+  private final ShareGroupRequestRouter groups;
   private final Supplier<ClusterImage> cluster;
   private final ShareStatePersister store;
 
@@ -51,7 +51,7 @@ public final class AlterShareGroupOffsetsHandler
       CoordinatorRouter<GroupCoordinatorShard> shards,
       Supplier<ClusterImage> cluster,
       ShareStatePersister store) {
-    this.groups = new ShareGroupRouter(shards);
+    this.groups = new ShareGroupRequestRouter(shards);
     this.cluster = cluster;
     this.store = store;
   }
@@ -92,8 +92,8 @@ public final class AlterShareGroupOffsetsHandler
       int stateEpoch,
       KafkaResponder<AlterShareGroupOffsets.Response> responder) {
     List<AlterShareGroupOffsets.Request.Topic> topics = request.topics();
-    ResultCollector<AlterShareGroupOffsets.Response.Topic> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<AlterShareGroupOffsets.Response.Topic> outcomes =
+        new OrderedAsyncResultCollector<>(
             topics.size(), all -> responder.send(response(request.groupId(), all)));
     for (int i = 0; i < topics.size(); i++) {
       int index = i;
@@ -121,8 +121,8 @@ public final class AlterShareGroupOffsetsHandler
       int stateEpoch,
       Consumer<AlterShareGroupOffsets.Response.Topic> responder) {
     List<AlterShareGroupOffsets.Request.Partition> partitions = topic.partitions();
-    ResultCollector<ErrorCode> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<ErrorCode> outcomes =
+        new OrderedAsyncResultCollector<>(
             partitions.size(),
             errors ->
                 markInitialized(groupId, topic, topicImage.id(), List.copyOf(errors), responder));
@@ -211,6 +211,6 @@ public final class AlterShareGroupOffsetsHandler
 
   private static AlterShareGroupOffsets.Response errorResponse(String groupId, ErrorCode error) {
     return new AlterShareGroupOffsets.Response(
-        0, error.code(), ShareGroupErrors.message(groupId, error), List.of());
+        0, error.code(), ShareGroupErrorMessages.message(groupId, error), List.of());
   }
 }

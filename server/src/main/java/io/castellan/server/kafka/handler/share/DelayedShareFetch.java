@@ -6,10 +6,10 @@ import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.DelayedFetchTrigger;
-import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.quota.ClientQuotaType;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
-import io.castellan.server.kafka.share.partition.AcquireRequest;
+import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.kafka.share.runtime.ShareFetchWaiter;
 import io.castellan.server.kafka.share.runtime.SharePartitionFetchResult;
@@ -38,7 +38,7 @@ final class DelayedShareFetch {
   private static final ClientQuotaType QUOTA_KEY = ClientQuotaType.CONSUMER_BYTE_RATE;
 
   private final SharePartitionManager sharePartitionManager;
-  private final ShareRequestContext member;
+  private final ShareConsumerRequestContext member;
   private final RequestContext context;
   private final ShareFetch.Request request;
   private final List<SharePartitionKey> sessionPartitions;
@@ -64,7 +64,7 @@ final class DelayedShareFetch {
    * @param brokerMaxBytes caps the response size, as do the request and the client's quota
    */
   DelayedShareFetch(
-      ShareRequestContext member,
+      ShareConsumerRequestContext member,
       ShareFetch.Request request,
       List<SharePartitionKey> sessionPartitions,
       KafkaResponder<ShareFetch.Response> responder,
@@ -147,7 +147,7 @@ final class DelayedShareFetch {
       delay(missingBytes, waker);
       return;
     }
-    PartitionProxy partition =
+    HostedPartitionHandle partition =
         belowMinBytes ? member.resolve(sessionPartitions.get(index)).partition() : null;
     if (partition == null) {
       acquire(waker);
@@ -182,8 +182,8 @@ final class DelayedShareFetch {
         break;
       }
       SharePartitionKey key = sessionPartitions.get((first + i) % sessionPartitions.size());
-      ShareRequestContext.ResolvedPartition resolved = member.resolve(key);
-      PartitionProxy partition = resolved.partition();
+      ShareConsumerRequestContext.ResolvedPartition resolved = member.resolve(key);
+      HostedPartitionHandle partition = resolved.partition();
       if (partition == null) {
         responseBuilder.add(
             key, resolved.topic(), SharePartitionFetchResult.empty(resolved.error()));
@@ -194,7 +194,7 @@ final class DelayedShareFetch {
       sharePartitionManager.fetch(
           key,
           partition,
-          new AcquireRequest(
+          new ShareFetchAcquireParams(
               member.memberId(),
               (int) recordsLeft,
               Math.max(1, request.batchSize()),
@@ -218,7 +218,7 @@ final class DelayedShareFetch {
    * Adds a watch for the partition. Its counters are sampled before the log is read; see {@link
    * DelayedFetchTrigger}.
    */
-  private void watch(PartitionProxy partition) {
+  private void watch(HostedPartitionHandle partition) {
     long bytesBefore = partition.readableBytes();
     LogView view = partition.view();
     watches.add(

@@ -5,10 +5,10 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DeleteShareGroupOffsets;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -30,10 +30,10 @@ import org.slf4j.LoggerFactory;
  * <p>Version 0.
  */
 public final class DeleteShareGroupOffsetsHandler
-    implements ApiHandler<DeleteShareGroupOffsets.Request, DeleteShareGroupOffsets.Response> {
+    implements KafkaApiHandler<DeleteShareGroupOffsets.Request, DeleteShareGroupOffsets.Response> {
   private static final Logger log = LoggerFactory.getLogger(DeleteShareGroupOffsetsHandler.class);
 
-  private final ShareGroupRouter groups;
+  private final ShareGroupRequestRouter groups;
   private final Supplier<ClusterImage> cluster;
   private final ShareStatePersister store;
 
@@ -48,7 +48,7 @@ public final class DeleteShareGroupOffsetsHandler
       CoordinatorRouter<GroupCoordinatorShard> shards,
       Supplier<ClusterImage> cluster,
       ShareStatePersister store) {
-    this.groups = new ShareGroupRouter(shards);
+    this.groups = new ShareGroupRequestRouter(shards);
     this.cluster = cluster;
     this.store = store;
   }
@@ -113,8 +113,8 @@ public final class DeleteShareGroupOffsetsHandler
           keys.size(),
           ids.keySet());
     }
-    ResultCollector<ErrorCode> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<ErrorCode> outcomes =
+        new OrderedAsyncResultCollector<>(
             keys.size(), errors -> responder.send(response(context, request, ids, initialized)));
     for (int i = 0; i < keys.size(); i++) {
       int resultIndex = i;
@@ -151,6 +151,6 @@ public final class DeleteShareGroupOffsetsHandler
 
   private static DeleteShareGroupOffsets.Response errorResponse(String groupId, ErrorCode error) {
     return new DeleteShareGroupOffsets.Response(
-        0, error.code(), ShareGroupErrors.message(groupId, error), List.of());
+        0, error.code(), ShareGroupErrorMessages.message(groupId, error), List.of());
   }
 }

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler.share;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DeleteShareGroupState;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
@@ -17,13 +17,13 @@ import java.util.function.Consumer;
  * <p>Version 0. Sent only by brokers.
  */
 public final class DeleteShareGroupStateHandler
-    implements ApiHandler<DeleteShareGroupState.Request, DeleteShareGroupState.Response> {
-  private static final ShareStateRequestDispatcher<
+    implements KafkaApiHandler<DeleteShareGroupState.Request, DeleteShareGroupState.Response> {
+  private static final ShareCoordinatorRequestSplitter<
           DeleteShareGroupState.Request.DeleteStateData,
           DeleteShareGroupState.Request.PartitionData,
           DeleteShareGroupState.Response.PartitionResult>
       DISPATCHER =
-          new ShareStateRequestDispatcher<>(
+          new ShareCoordinatorRequestSplitter<>(
               DeleteShareGroupState.Request.DeleteStateData::topicId,
               DeleteShareGroupState.Request.DeleteStateData::partitions,
               DeleteShareGroupState.Request.PartitionData::partition);

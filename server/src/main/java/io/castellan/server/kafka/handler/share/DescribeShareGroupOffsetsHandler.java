@@ -6,18 +6,18 @@ import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.handler.RequestDeduplicator;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
-import io.castellan.server.kafka.share.coordinator.ShareStateSummary;
+import io.castellan.server.kafka.share.coordinator.SharePartitionStateSummary;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
-import io.castellan.server.kafka.share.runtime.HighWatermarkFinder;
+import io.castellan.server.kafka.share.runtime.PartitionHighWatermarkLookup;
 import io.castellan.server.kafka.share.runtime.ShareStatePersister;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -34,11 +34,12 @@ import java.util.function.Supplier;
  * <p>Versions 0 and 1. Version 1 adds the lag (KIP-1226).
  */
 public final class DescribeShareGroupOffsetsHandler
-    implements ApiHandler<DescribeShareGroupOffsets.Request, DescribeShareGroupOffsets.Response> {
-  private final ShareGroupRouter groups;
+    implements KafkaApiHandler<
+        DescribeShareGroupOffsets.Request, DescribeShareGroupOffsets.Response> {
+  private final ShareGroupRequestRouter groups;
   private final Supplier<ClusterImage> cluster;
   private final ShareStatePersister store;
-  private final HighWatermarkFinder endOffsets;
+  private final PartitionHighWatermarkLookup endOffsets;
 
   private record RequestedPartition(String topic, Uuid topicId, int partition) {}
 
@@ -54,8 +55,8 @@ public final class DescribeShareGroupOffsetsHandler
       CoordinatorRouter<GroupCoordinatorShard> shards,
       Supplier<ClusterImage> cluster,
       ShareStatePersister store,
-      HighWatermarkFinder endOffsets) {
-    this.groups = new ShareGroupRouter(shards);
+      PartitionHighWatermarkLookup endOffsets) {
+    this.groups = new ShareGroupRequestRouter(shards);
     this.cluster = cluster;
     this.store = store;
     this.endOffsets = endOffsets;
@@ -66,12 +67,12 @@ public final class DescribeShareGroupOffsetsHandler
       RequestContext context,
       DescribeShareGroupOffsets.Request request,
       KafkaResponder<DescribeShareGroupOffsets.Response> responder) {
-    RequestDeduplicator<DescribeShareGroupOffsets.Request.Group> duplicates =
-        RequestDeduplicator.of(
+    RequestEntryDeduplicator<DescribeShareGroupOffsets.Request.Group> duplicates =
+        RequestEntryDeduplicator.of(
             request.groups(), group -> group.topics() == null ? group.groupId() : null);
     List<DescribeShareGroupOffsets.Request.Group> requested = duplicates.distinct();
-    ResultCollector<DescribeShareGroupOffsets.Response.Group> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<DescribeShareGroupOffsets.Response.Group> outcomes =
+        new OrderedAsyncResultCollector<>(
             requested.size(),
             all ->
                 responder.send(
@@ -136,8 +137,8 @@ public final class DescribeShareGroupOffsetsHandler
       String groupId,
       List<RequestedPartition> requested,
       Consumer<DescribeShareGroupOffsets.Response.Group> responder) {
-    ResultCollector<DescribeShareGroupOffsets.Response.Partition> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<DescribeShareGroupOffsets.Response.Partition> outcomes =
+        new OrderedAsyncResultCollector<>(
             requested.size(),
             all -> responder.accept(encode(groupId, requested, List.copyOf(all))));
     for (int i = 0; i < requested.size(); i++) {
@@ -146,7 +147,8 @@ public final class DescribeShareGroupOffsetsHandler
       if (entry.topicId.isZero()) {
         outcomes.set(
             resultIndex,
-            encode(entry, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ShareStateSummary.NONE, -1));
+            encode(
+                entry, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, SharePartitionStateSummary.NONE, -1));
         continue;
       }
       store.summary(
@@ -169,7 +171,7 @@ public final class DescribeShareGroupOffsetsHandler
    * @param end the partition's end offset, or -1 if unknown
    */
   private static DescribeShareGroupOffsets.Response.Partition encode(
-      RequestedPartition entry, ErrorCode error, ShareStateSummary summary, long end) {
+      RequestedPartition entry, ErrorCode error, SharePartitionStateSummary summary, long end) {
     long lag =
         end < 0 || summary.deliveryCompleteCount() < 0
             ? -1
@@ -202,6 +204,6 @@ public final class DescribeShareGroupOffsetsHandler
   private static DescribeShareGroupOffsets.Response.Group errorResult(
       String groupId, ErrorCode error) {
     return new DescribeShareGroupOffsets.Response.Group(
-        groupId, List.of(), error.code(), ShareGroupErrors.message(groupId, error));
+        groupId, List.of(), error.code(), ShareGroupErrorMessages.message(groupId, error));
   }
 }

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler.share;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.InitializeShareGroupState;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
@@ -17,13 +17,14 @@ import java.util.function.Consumer;
  * <p>Version 0. Sent only by brokers.
  */
 public final class InitializeShareGroupStateHandler
-    implements ApiHandler<InitializeShareGroupState.Request, InitializeShareGroupState.Response> {
-  private static final ShareStateRequestDispatcher<
+    implements KafkaApiHandler<
+        InitializeShareGroupState.Request, InitializeShareGroupState.Response> {
+  private static final ShareCoordinatorRequestSplitter<
           InitializeShareGroupState.Request.InitializeStateData,
           InitializeShareGroupState.Request.PartitionData,
           InitializeShareGroupState.Response.PartitionResult>
       DISPATCHER =
-          new ShareStateRequestDispatcher<>(
+          new ShareCoordinatorRequestSplitter<>(
               InitializeShareGroupState.Request.InitializeStateData::topicId,
               InitializeShareGroupState.Request.InitializeStateData::partitions,
               InitializeShareGroupState.Request.PartitionData::partition);

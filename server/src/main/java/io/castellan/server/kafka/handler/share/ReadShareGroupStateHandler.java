@@ -3,11 +3,11 @@ package io.castellan.server.kafka.handler.share;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ReadShareGroupState;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
-import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import java.util.List;
 import java.util.function.Consumer;
@@ -19,13 +19,13 @@ import java.util.function.Consumer;
  * <p>Version 0. Sent only by brokers.
  */
 public final class ReadShareGroupStateHandler
-    implements ApiHandler<ReadShareGroupState.Request, ReadShareGroupState.Response> {
-  private static final ShareStateRequestDispatcher<
+    implements KafkaApiHandler<ReadShareGroupState.Request, ReadShareGroupState.Response> {
+  private static final ShareCoordinatorRequestSplitter<
           ReadShareGroupState.Request.ReadStateData,
           ReadShareGroupState.Request.PartitionData,
           ReadShareGroupState.Response.PartitionResult>
       DISPATCHER =
-          new ShareStateRequestDispatcher<>(
+          new ShareCoordinatorRequestSplitter<>(
               ReadShareGroupState.Request.ReadStateData::topicId,
               ReadShareGroupState.Request.ReadStateData::partitions,
               ReadShareGroupState.Request.PartitionData::partition);
@@ -69,7 +69,7 @@ public final class ReadShareGroupStateHandler
   }
 
   private static ReadShareGroupState.Response.PartitionResult encode(
-      SharePartitionKey key, PersistedShareState state) {
+      SharePartitionKey key, PersistedSharePartitionState state) {
     return new ReadShareGroupState.Response.PartitionResult(
         key.partition(),
         ErrorCode.NONE.code(),

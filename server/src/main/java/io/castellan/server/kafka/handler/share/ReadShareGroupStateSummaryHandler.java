@@ -3,11 +3,11 @@ package io.castellan.server.kafka.handler.share;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ReadShareGroupStateSummary;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
-import io.castellan.server.kafka.share.coordinator.ShareStateSummary;
+import io.castellan.server.kafka.share.coordinator.SharePartitionStateSummary;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import java.util.function.Consumer;
 
@@ -19,13 +19,14 @@ import java.util.function.Consumer;
  * (KIP-1226). Sent only by brokers.
  */
 public final class ReadShareGroupStateSummaryHandler
-    implements ApiHandler<ReadShareGroupStateSummary.Request, ReadShareGroupStateSummary.Response> {
-  private static final ShareStateRequestDispatcher<
+    implements KafkaApiHandler<
+        ReadShareGroupStateSummary.Request, ReadShareGroupStateSummary.Response> {
+  private static final ShareCoordinatorRequestSplitter<
           ReadShareGroupStateSummary.Request.ReadStateSummaryData,
           ReadShareGroupStateSummary.Request.PartitionData,
           ReadShareGroupStateSummary.Response.PartitionResult>
       DISPATCHER =
-          new ShareStateRequestDispatcher<>(
+          new ShareCoordinatorRequestSplitter<>(
               ReadShareGroupStateSummary.Request.ReadStateSummaryData::topicId,
               ReadShareGroupStateSummary.Request.ReadStateSummaryData::partitions,
               ReadShareGroupStateSummary.Request.PartitionData::partition);
@@ -57,7 +58,7 @@ public final class ReadShareGroupStateSummaryHandler
     shards.submit(
         key.asCoordinatorKey(),
         (shard, nowMs, out) -> {
-          ShareStateSummary summary = shard.summary(key);
+          SharePartitionStateSummary summary = shard.summary(key);
           out.respond(error -> callback.accept(encode(key, error, summary)), ErrorCode.NONE);
         },
         error -> callback.accept(errorResult(key, error)));
@@ -65,11 +66,11 @@ public final class ReadShareGroupStateSummaryHandler
 
   private static ReadShareGroupStateSummary.Response.PartitionResult errorResult(
       SharePartitionKey key, ErrorCode error) {
-    return encode(key, error, ShareStateSummary.NONE);
+    return encode(key, error, SharePartitionStateSummary.NONE);
   }
 
   private static ReadShareGroupStateSummary.Response.PartitionResult encode(
-      SharePartitionKey key, ErrorCode error, ShareStateSummary summary) {
+      SharePartitionKey key, ErrorCode error, SharePartitionStateSummary summary) {
     return new ReadShareGroupStateSummary.Response.PartitionResult(
         key.partition(),
         error.code(),

@@ -3,13 +3,13 @@ package io.castellan.server.kafka.handler.share;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareAcknowledge;
-import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.handler.LeaderHints;
-import io.castellan.server.kafka.handler.PartitionLookup;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.handler.PartitionLeaderHints;
+import io.castellan.server.kafka.handler.RequestedPartitionResolver;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
@@ -28,8 +28,8 @@ import java.util.Map;
  * session must have been opened by a ShareFetch; epoch -1 closes it.
  */
 public final class ShareAcknowledgeHandler
-    implements ApiHandler<ShareAcknowledge.Request, ShareAcknowledge.Response> {
-  private final PartitionLookup partitions;
+    implements KafkaApiHandler<ShareAcknowledge.Request, ShareAcknowledge.Response> {
+  private final RequestedPartitionResolver partitions;
   private final SharePartitionManager sharePartitionManager;
   private final ShareSessionCache sessions;
 
@@ -42,11 +42,11 @@ public final class ShareAcknowledgeHandler
    * @param sessions the broker's share sessions
    */
   public ShareAcknowledgeHandler(
-      PartitionTable table,
-      ClusterLookup cluster,
+      HostedPartitionRegistry table,
+      ClusterMetadataLookup cluster,
       SharePartitionManager sharePartitionManager,
       ShareSessionCache sessions) {
-    this.partitions = new PartitionLookup(table, cluster);
+    this.partitions = new RequestedPartitionResolver(table, cluster);
     this.sharePartitionManager = sharePartitionManager;
     this.sessions = sessions;
   }
@@ -79,8 +79,8 @@ public final class ShareAcknowledgeHandler
       responder.send(errorResponse(error));
       return;
     }
-    ShareRequestContext member =
-        new ShareRequestContext(
+    ShareConsumerRequestContext member =
+        new ShareConsumerRequestContext(
             partitions, sharePartitionManager, sessions, context, groupId, memberId);
     member.acknowledge(
         decode(groupId, request),
@@ -112,12 +112,12 @@ public final class ShareAcknowledgeHandler
   }
 
   private ShareAcknowledge.Response response(
-      ShareRequestContext member, Map<SharePartitionKey, ErrorCode> outcomes) {
-    LeaderHints hints = member.newLeaderHints();
+      ShareConsumerRequestContext member, Map<SharePartitionKey, ErrorCode> outcomes) {
+    PartitionLeaderHints hints = member.newLeaderHints();
     Map<Uuid, List<ShareAcknowledge.Response.PartitionData>> topics = new LinkedHashMap<>();
     outcomes.forEach(
         (key, error) -> {
-          ClusterLookup.Leader leader = leader(hints, key, error);
+          ClusterMetadataLookup.Leader leader = leader(hints, key, error);
           topics
               .computeIfAbsent(key.topicId(), id -> new ArrayList<>())
               .add(
@@ -143,8 +143,8 @@ public final class ShareAcknowledgeHandler
         hints.endpoints(ShareAcknowledge.Response.NodeEndpoint::new));
   }
 
-  private ClusterLookup.@org.jspecify.annotations.Nullable Leader leader(
-      LeaderHints hints, SharePartitionKey key, ErrorCode error) {
+  private ClusterMetadataLookup.@org.jspecify.annotations.Nullable Leader leader(
+      PartitionLeaderHints hints, SharePartitionKey key, ErrorCode error) {
     String topic =
         error == ErrorCode.NOT_LEADER_OR_FOLLOWER
             ? partitions.topicName(true, "", key.topicId())

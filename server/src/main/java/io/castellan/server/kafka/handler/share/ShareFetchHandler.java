@@ -3,12 +3,12 @@ package io.castellan.server.kafka.handler.share;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.handler.PartitionLookup;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.handler.RequestedPartitionResolver;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
@@ -30,8 +30,8 @@ import java.util.Map;
  * not with the first acknowledgement, so that it survives a leader change.
  */
 public final class ShareFetchHandler
-    implements ApiHandler<ShareFetch.Request, ShareFetch.Response> {
-  private final PartitionLookup partitions;
+    implements KafkaApiHandler<ShareFetch.Request, ShareFetch.Response> {
+  private final RequestedPartitionResolver partitions;
   private final SharePartitionManager sharePartitionManager;
   private final ShareSessionCache sessions;
   private final int maxBytes;
@@ -49,13 +49,13 @@ public final class ShareFetchHandler
    * @param topicStats records fetch metrics
    */
   public ShareFetchHandler(
-      PartitionTable table,
-      ClusterLookup cluster,
+      HostedPartitionRegistry table,
+      ClusterMetadataLookup cluster,
       SharePartitionManager sharePartitionManager,
       ShareSessionCache sessions,
       int maxBytes,
       BrokerTopicStats topicStats) {
-    this.partitions = new PartitionLookup(table, cluster);
+    this.partitions = new RequestedPartitionResolver(table, cluster);
     this.sharePartitionManager = sharePartitionManager;
     this.sessions = sessions;
     this.maxBytes = maxBytes;
@@ -77,8 +77,8 @@ public final class ShareFetchHandler
       responder.send(errorResponse(ErrorCode.GROUP_AUTHORIZATION_FAILED));
       return;
     }
-    ShareRequestContext member =
-        new ShareRequestContext(
+    ShareConsumerRequestContext member =
+        new ShareConsumerRequestContext(
             partitions, sharePartitionManager, sessions, context, groupId, memberId);
     Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements = new LinkedHashMap<>();
     ShareSessionCache.SessionResult scope = open(member, request, acknowledgements);
@@ -125,7 +125,7 @@ public final class ShareFetchHandler
   }
 
   private ShareSessionCache.SessionResult open(
-      ShareRequestContext member,
+      ShareConsumerRequestContext member,
       ShareFetch.Request request,
       Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements) {
     List<SharePartitionKey> requestedKeys = new ArrayList<>();

@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
-import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.handler.LeaderHints;
-import io.castellan.server.kafka.handler.fetch.LogSlicePayload;
-import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.handler.PartitionLeaderHints;
+import io.castellan.server.kafka.handler.fetch.LogSliceFetchPayload;
+import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.kafka.share.runtime.SharePartitionFetchResult;
 import io.netty.buffer.Unpooled;
@@ -28,7 +28,7 @@ final class ShareFetchResponseBuilder {
 
   private record PartitionResult(@Nullable String topic, SharePartitionFetchResult reading) {}
 
-  private final LeaderHints hints;
+  private final PartitionLeaderHints hints;
   private final int lockMs;
   private final Map<SharePartitionKey, PartitionResult> results = new LinkedHashMap<>();
   private Map<SharePartitionKey, ErrorCode> acknowledgeResults = Map.of();
@@ -36,7 +36,7 @@ final class ShareFetchResponseBuilder {
   private long records;
   private long bytes;
 
-  ShareFetchResponseBuilder(LeaderHints hints, int lockMs) {
+  ShareFetchResponseBuilder(PartitionLeaderHints hints, int lockMs) {
     this.hints = hints;
     this.lockMs = lockMs;
   }
@@ -59,7 +59,7 @@ final class ShareFetchResponseBuilder {
 
   /** Adds a partition's result, unless it has neither records nor an error. */
   void add(SharePartitionKey key, @Nullable String topic, SharePartitionFetchResult reading) {
-    LogSlice slice = reading.slice();
+    LogSegmentSlice slice = reading.slice();
     if (slice != null || reading.error() != ErrorCode.NONE) {
       results.put(key, new PartitionResult(topic, reading));
       records += reading.count();
@@ -114,8 +114,8 @@ final class ShareFetchResponseBuilder {
   private ShareFetch.Response.PartitionData toPartitionData(
       SharePartitionKey key, PartitionResult entry) {
     SharePartitionFetchResult reading = entry.reading;
-    LogSlice slice = reading.slice();
-    ClusterLookup.Leader leader =
+    LogSegmentSlice slice = reading.slice();
+    ClusterMetadataLookup.Leader leader =
         reading.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER && entry.topic != null
             ? hints.leader(entry.topic, key.partition())
             : null;
@@ -128,7 +128,7 @@ final class ShareFetchResponseBuilder {
         leader == null
             ? NO_LEADER
             : new ShareFetch.Response.LeaderIdAndEpoch(leader.id(), leader.leaderEpoch()),
-        slice == null ? RecordsPayload.of(Unpooled.EMPTY_BUFFER) : new LogSlicePayload(slice),
+        slice == null ? RecordsPayload.of(Unpooled.EMPTY_BUFFER) : new LogSliceFetchPayload(slice),
         reading.acquired().stream()
             .map(
                 records ->

@@ -6,11 +6,11 @@ import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.share.DescribedShareGroup;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
-import io.castellan.server.kafka.handler.RequestDeduplicator;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Version 1.
  */
 public final class ShareGroupDescribeHandler
-    implements ApiHandler<ShareGroupDescribe.Request, ShareGroupDescribe.Response> {
-  private final ShareGroupRouter groups;
+    implements KafkaApiHandler<ShareGroupDescribe.Request, ShareGroupDescribe.Response> {
+  private final ShareGroupRequestRouter groups;
   private final Supplier<ClusterImage> cluster;
 
   public ShareGroupDescribeHandler(
       CoordinatorRouter<GroupCoordinatorShard> shards, Supplier<ClusterImage> cluster) {
-    this.groups = new ShareGroupRouter(shards);
+    this.groups = new ShareGroupRequestRouter(shards);
     this.cluster = cluster;
   }
 
@@ -41,10 +41,10 @@ public final class ShareGroupDescribeHandler
       RequestContext context,
       ShareGroupDescribe.Request request,
       KafkaResponder<ShareGroupDescribe.Response> responder) {
-    RequestDeduplicator<String> duplicates = RequestDeduplicator.of(request.groupIds());
+    RequestEntryDeduplicator<String> duplicates = RequestEntryDeduplicator.of(request.groupIds());
     List<String> ids = duplicates.distinct();
-    ResultCollector<ShareGroupDescribe.Response.DescribedGroup> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<ShareGroupDescribe.Response.DescribedGroup> outcomes =
+        new OrderedAsyncResultCollector<>(
             ids.size(),
             all ->
                 responder.send(

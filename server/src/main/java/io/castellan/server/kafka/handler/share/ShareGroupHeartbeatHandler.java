@@ -8,8 +8,8 @@ import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.group.share.ShareHeartbeatRequest;
 import io.castellan.server.kafka.group.share.ShareHeartbeatResult;
-import io.castellan.server.kafka.handler.MemberMetadataSize;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.GroupMemberSizeLimit;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Version 1.
  */
 public final class ShareGroupHeartbeatHandler
-    implements ApiHandler<ShareGroupHeartbeat.Request, ShareGroupHeartbeat.Response> {
-  private final ShareGroupRouter groups;
+    implements KafkaApiHandler<ShareGroupHeartbeat.Request, ShareGroupHeartbeat.Response> {
+  private final ShareGroupRequestRouter groups;
 
   public ShareGroupHeartbeatHandler(CoordinatorRouter<GroupCoordinatorShard> shards) {
-    this.groups = new ShareGroupRouter(shards);
+    this.groups = new ShareGroupRequestRouter(shards);
   }
 
   @Override
@@ -111,7 +111,7 @@ public final class ShareGroupHeartbeatHandler
     List<String> topics = request.subscribedTopicNames();
     return request.memberEpoch() == 0 && (topics == null || topics.isEmpty())
         ? "SubscribedTopicNames must be set in first request."
-        : MemberMetadataSize.checkLimit("Subscription", MemberMetadataSize.ofNames(topics));
+        : GroupMemberSizeLimit.checkLimit("Subscription", GroupMemberSizeLimit.ofNames(topics));
   }
 
   private static ShareGroupHeartbeat.Response encode(ShareHeartbeatResult result) {

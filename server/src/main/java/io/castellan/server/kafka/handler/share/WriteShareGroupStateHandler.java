@@ -3,14 +3,14 @@ package io.castellan.server.kafka.handler.share;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.WriteShareGroupState;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
 import io.castellan.server.kafka.share.partition.RecordState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
-import io.castellan.server.kafka.share.partition.ShareStateBatch;
-import io.castellan.server.kafka.share.partition.ShareStateWrite;
+import io.castellan.server.kafka.share.partition.SharePartitionStateBatch;
+import io.castellan.server.kafka.share.partition.SharePartitionStateUpdate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -23,13 +23,13 @@ import java.util.function.Consumer;
  * (KIP-1226). Sent only by brokers.
  */
 public final class WriteShareGroupStateHandler
-    implements ApiHandler<WriteShareGroupState.Request, WriteShareGroupState.Response> {
-  private static final ShareStateRequestDispatcher<
+    implements KafkaApiHandler<WriteShareGroupState.Request, WriteShareGroupState.Response> {
+  private static final ShareCoordinatorRequestSplitter<
           WriteShareGroupState.Request.WriteStateData,
           WriteShareGroupState.Request.PartitionData,
           WriteShareGroupState.Response.PartitionResult>
       DISPATCHER =
-          new ShareStateRequestDispatcher<>(
+          new ShareCoordinatorRequestSplitter<>(
               WriteShareGroupState.Request.WriteStateData::topicId,
               WriteShareGroupState.Request.WriteStateData::partitions,
               WriteShareGroupState.Request.PartitionData::partition);
@@ -67,18 +67,18 @@ public final class WriteShareGroupStateHandler
         error -> callback.accept(toResult(key, error)));
   }
 
-  private static ShareStateWrite decode(
+  private static SharePartitionStateUpdate decode(
       SharePartitionKey key, WriteShareGroupState.Request.PartitionData partition) {
-    List<ShareStateBatch> batches = new ArrayList<>();
+    List<SharePartitionStateBatch> batches = new ArrayList<>();
     for (WriteShareGroupState.Request.StateBatch batch : partition.stateBatches()) {
       RecordState state = RecordState.ofCode(batch.deliveryState());
       if (state != null && batch.firstOffset() <= batch.lastOffset()) {
         batches.add(
-            new ShareStateBatch(
+            new SharePartitionStateBatch(
                 batch.firstOffset(), batch.lastOffset(), state, batch.deliveryCount()));
       }
     }
-    return new ShareStateWrite(
+    return new SharePartitionStateUpdate(
         key,
         partition.stateEpoch(),
         partition.leaderEpoch(),

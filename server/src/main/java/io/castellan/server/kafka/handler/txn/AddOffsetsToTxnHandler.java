@@ -4,14 +4,14 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AddOffsetsToTxn;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.group.OffsetsTopic;
-import io.castellan.server.kafka.handler.TxnErrors;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
+import io.castellan.server.kafka.handler.LegacyTransactionErrorMapper;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
-import io.castellan.server.kafka.txn.core.TxnProducer;
+import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import java.util.List;
 import java.util.function.IntSupplier;
 
@@ -22,7 +22,7 @@ import java.util.function.IntSupplier;
  * <p>Versions 0 to 4. Version 2 adds {@code PRODUCER_FENCED}.
  */
 public final class AddOffsetsToTxnHandler
-    implements ApiHandler<AddOffsetsToTxn.Request, AddOffsetsToTxn.Response> {
+    implements KafkaApiHandler<AddOffsetsToTxn.Request, AddOffsetsToTxn.Response> {
   private static final int FENCED_SINCE = 2;
 
   private final CoordinatorRouter<TransactionCoordinatorShard> transactions;
@@ -59,10 +59,11 @@ public final class AddOffsetsToTxnHandler
     }
     TopicPartition offsets =
         new TopicPartition(
-            OffsetsTopic.NAME,
+            ConsumerOffsetsTopic.NAME,
             CoordinatorRouter.partitionOf(request.groupId(), offsetsPartitions.getAsInt()));
-    TxnProducer producer =
-        new TxnProducer(request.transactionalId(), request.producerId(), request.producerEpoch());
+    TransactionalProducerIdentity producer =
+        new TransactionalProducerIdentity(
+            request.transactionalId(), request.producerId(), request.producerEpoch());
     transactions.submit(
         request.transactionalId(),
         (shard, nowMs, out) ->
@@ -79,6 +80,7 @@ public final class AddOffsetsToTxnHandler
   private static void send(
       KafkaResponder<AddOffsetsToTxn.Response> responder, RequestContext context, ErrorCode error) {
     responder.send(
-        new AddOffsetsToTxn.Response(0, TxnErrors.code(error, context.version(), FENCED_SINCE)));
+        new AddOffsetsToTxn.Response(
+            0, LegacyTransactionErrorMapper.code(error, context.version(), FENCED_SINCE)));
   }
 }

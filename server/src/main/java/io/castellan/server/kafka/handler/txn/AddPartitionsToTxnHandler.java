@@ -9,15 +9,15 @@ import io.castellan.kafka.protocol.message.AddPartitionsToTxn.Response.Result;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn.Response.TopicResult;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.handler.ResultCollector;
-import io.castellan.server.kafka.handler.TxnErrors;
+import io.castellan.server.kafka.handler.LegacyTransactionErrorMapper;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
-import io.castellan.server.kafka.txn.core.TxnProducer;
+import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -36,7 +36,7 @@ import java.util.function.Supplier;
  * {@code TRANSACTION_ABORTABLE} for a partition that is not in the transaction.
  */
 public final class AddPartitionsToTxnHandler
-    implements ApiHandler<AddPartitionsToTxn.Request, AddPartitionsToTxn.Response> {
+    implements KafkaApiHandler<AddPartitionsToTxn.Request, AddPartitionsToTxn.Response> {
   private static final int FENCED_SINCE = 2;
   private static final int BATCHED_SINCE = 4;
   private static final int ABORTABLE_SINCE = 5;
@@ -72,8 +72,8 @@ public final class AddPartitionsToTxnHandler
       return;
     }
     List<Transaction> all = request.transactions();
-    ResultCollector<Result> results =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<Result> results =
+        new OrderedAsyncResultCollector<>(
             all.size(),
             done -> responder.send(new AddPartitionsToTxn.Response(0, (short) 0, done, List.of())));
     for (int i = 0; i < all.size(); i++) {
@@ -88,7 +88,10 @@ public final class AddPartitionsToTxnHandler
       RequestContext context, Transaction transaction, Consumer<List<TopicResult>> responder) {
     int version = context.version();
     Function<ErrorCode, List<TopicResult>> all =
-        error -> results(transaction, partition -> TxnErrors.code(error, version, FENCED_SINCE));
+        error ->
+            results(
+                transaction,
+                partition -> LegacyTransactionErrorMapper.code(error, version, FENCED_SINCE));
     if (transaction.transactionalId().isEmpty()) {
       responder.accept(all.apply(ErrorCode.INVALID_REQUEST));
       return;
@@ -104,8 +107,8 @@ public final class AddPartitionsToTxnHandler
       responder.accept(all.apply(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
       return;
     }
-    TxnProducer producer =
-        new TxnProducer(
+    TransactionalProducerIdentity producer =
+        new TransactionalProducerIdentity(
             transaction.transactionalId(), transaction.producerId(), transaction.producerEpoch());
     if (transaction.verifyOnly()) {
       transactions.submit(
@@ -146,7 +149,7 @@ public final class AddPartitionsToTxnHandler
 
   private static List<TopicResult> verify(
       TransactionCoordinatorShard shard,
-      TxnProducer producer,
+      TransactionalProducerIdentity producer,
       Transaction transaction,
       int version) {
     return results(

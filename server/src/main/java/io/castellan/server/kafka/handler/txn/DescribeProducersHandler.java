@@ -4,15 +4,15 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeProducers;
 import io.castellan.kafka.protocol.message.DescribeProducers.Response.PartitionResponse;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.handler.PartitionLookup;
-import io.castellan.server.kafka.handler.RequestDeduplicator;
-import io.castellan.server.kafka.handler.ResultCollector;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
+import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,11 +26,11 @@ import java.util.Map;
  * <p>Version 0. Only a partition's leader can describe it.
  */
 public final class DescribeProducersHandler
-    implements ApiHandler<DescribeProducers.Request, DescribeProducers.Response> {
-  private final PartitionLookup partitions;
+    implements KafkaApiHandler<DescribeProducers.Request, DescribeProducers.Response> {
+  private final RequestedPartitionResolver partitions;
 
-  public DescribeProducersHandler(PartitionTable table, ClusterLookup cluster) {
-    this.partitions = new PartitionLookup(table, cluster);
+  public DescribeProducersHandler(HostedPartitionRegistry table, ClusterMetadataLookup cluster) {
+    this.partitions = new RequestedPartitionResolver(table, cluster);
   }
 
   @Override
@@ -46,9 +46,9 @@ public final class DescribeProducersHandler
                 topic
                     .partitionIndexes()
                     .forEach(index -> all.add(new TopicPartition(topic.name(), index))));
-    RequestDeduplicator<TopicPartition> duplicates = RequestDeduplicator.of(all);
-    ResultCollector<PartitionResponse> outcomes =
-        new ResultCollector<>(
+    RequestEntryDeduplicator<TopicPartition> duplicates = RequestEntryDeduplicator.of(all);
+    OrderedAsyncResultCollector<PartitionResponse> outcomes =
+        new OrderedAsyncResultCollector<>(
             duplicates.distinct().size(),
             found -> responder.send(response(request, duplicates.expand(context, found))));
     Map<String, Boolean> allowed = new HashMap<>();
@@ -67,8 +67,11 @@ public final class DescribeProducersHandler
   }
 
   private void describe(
-      String topic, int partition, ResultCollector<PartitionResponse> outcomes, int resultIndex) {
-    PartitionLookup.Result found = partitions.findLeader(topic, partition);
+      String topic,
+      int partition,
+      OrderedAsyncResultCollector<PartitionResponse> outcomes,
+      int resultIndex) {
+    RequestedPartitionResolver.Result found = partitions.findLeader(topic, partition);
     if (found.partition() == null) {
       outcomes.set(resultIndex, toPartitionResponse(partition, found.error(), List.of()));
       return;

@@ -6,9 +6,9 @@ import io.castellan.kafka.protocol.message.DescribeTransactions.Response.TopicDa
 import io.castellan.kafka.protocol.message.DescribeTransactions.Response.TransactionState;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.handler.RequestDeduplicator;
-import io.castellan.server.kafka.handler.ResultCollector;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * ID (KIP-664). Version 0.
  */
 public final class DescribeTransactionsHandler
-    implements ApiHandler<DescribeTransactions.Request, DescribeTransactions.Response> {
+    implements KafkaApiHandler<DescribeTransactions.Request, DescribeTransactions.Response> {
   private final CoordinatorRouter<TransactionCoordinatorShard> transactions;
 
   public DescribeTransactionsHandler(CoordinatorRouter<TransactionCoordinatorShard> transactions) {
@@ -38,10 +38,11 @@ public final class DescribeTransactionsHandler
       RequestContext context,
       DescribeTransactions.Request request,
       KafkaResponder<DescribeTransactions.Response> responder) {
-    RequestDeduplicator<String> duplicates = RequestDeduplicator.of(request.transactionalIds());
+    RequestEntryDeduplicator<String> duplicates =
+        RequestEntryDeduplicator.of(request.transactionalIds());
     List<String> ids = duplicates.distinct();
-    ResultCollector<TransactionState> outcomes =
-        new ResultCollector<>(
+    OrderedAsyncResultCollector<TransactionState> outcomes =
+        new OrderedAsyncResultCollector<>(
             ids.size(),
             states ->
                 responder.send(

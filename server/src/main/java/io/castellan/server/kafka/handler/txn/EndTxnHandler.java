@@ -3,16 +3,16 @@ package io.castellan.server.kafka.handler.txn;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.EndTxn;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.handler.TxnErrors;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.LegacyTransactionErrorMapper;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.EndTxnParams;
-import io.castellan.server.kafka.txn.core.ProducerEpochResult;
+import io.castellan.server.kafka.txn.core.ProducerIdAndEpochResult;
 import io.castellan.server.kafka.txn.core.ProducerIdManager;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
-import io.castellan.server.kafka.txn.core.TxnProducer;
+import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 
 /**
  * Handles EndTxn: commits or aborts a producer's transaction (KIP-98). It responds once the
@@ -21,11 +21,11 @@ import io.castellan.server.kafka.txn.core.TxnProducer;
  * <p>Versions 0 to 5. Version 2 adds {@code PRODUCER_FENCED}. In version 5 the response carries the
  * producer's next epoch, and a transaction that has not started can be aborted (KIP-890).
  */
-public final class EndTxnHandler implements ApiHandler<EndTxn.Request, EndTxn.Response> {
+public final class EndTxnHandler implements KafkaApiHandler<EndTxn.Request, EndTxn.Response> {
   private static final int FENCED_SINCE = 2;
   private static final int EPOCH_BUMP_SINCE = 5;
 
-  private final ProducerEpochRequestSubmitter submitter;
+  private final TxnCoordinatorRequestSubmitter submitter;
 
   /**
    * Creates the handler.
@@ -35,26 +35,26 @@ public final class EndTxnHandler implements ApiHandler<EndTxn.Request, EndTxn.Re
    */
   public EndTxnHandler(
       ProducerIdManager ids, CoordinatorRouter<TransactionCoordinatorShard> transactions) {
-    this.submitter = new ProducerEpochRequestSubmitter(ids, transactions);
+    this.submitter = new TxnCoordinatorRequestSubmitter(ids, transactions);
   }
 
   @Override
   public void handle(
       RequestContext context, EndTxn.Request request, KafkaResponder<EndTxn.Response> responder) {
     if (request.transactionalId().isEmpty()) {
-      send(responder, context, ProducerEpochResult.forError(ErrorCode.INVALID_REQUEST));
+      send(responder, context, ProducerIdAndEpochResult.forError(ErrorCode.INVALID_REQUEST));
       return;
     }
     if (!context.authorizeTransactionalId(KafkaAclOperation.WRITE, request.transactionalId())) {
       send(
           responder,
           context,
-          ProducerEpochResult.forError(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
+          ProducerIdAndEpochResult.forError(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
       return;
     }
     EndTxnParams endRequest =
         new EndTxnParams(
-            new TxnProducer(
+            new TransactionalProducerIdentity(
                 request.transactionalId(), request.producerId(), request.producerEpoch()),
             request.committed(),
             context.version() >= EPOCH_BUMP_SINCE);
@@ -69,11 +69,11 @@ public final class EndTxnHandler implements ApiHandler<EndTxn.Request, EndTxn.Re
   private static void send(
       KafkaResponder<EndTxn.Response> responder,
       RequestContext context,
-      ProducerEpochResult granted) {
+      ProducerIdAndEpochResult granted) {
     responder.send(
         new EndTxn.Response(
             0,
-            TxnErrors.code(granted.error(), context.version(), FENCED_SINCE),
+            LegacyTransactionErrorMapper.code(granted.error(), context.version(), FENCED_SINCE),
             granted.producerId(),
             granted.epoch()));
   }

@@ -4,14 +4,14 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.InitProducerId;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.handler.TxnErrors;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.LegacyTransactionErrorMapper;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
 import io.castellan.server.kafka.txn.core.InitProducerIdParams;
-import io.castellan.server.kafka.txn.core.ProducerEpochResult;
+import io.castellan.server.kafka.txn.core.ProducerIdAndEpochResult;
 import io.castellan.server.kafka.txn.core.ProducerIdManager;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
 import org.jspecify.annotations.Nullable;
@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  * COORDINATOR_LOAD_IN_PROGRESS} makes the client retry.
  */
 public final class InitProducerIdHandler
-    implements ApiHandler<InitProducerId.Request, InitProducerId.Response> {
+    implements KafkaApiHandler<InitProducerId.Request, InitProducerId.Response> {
   private static final int FENCED_SINCE = 4;
 
   private final ProducerIdManager ids;
-  private final ProducerEpochRequestSubmitter submitter;
+  private final TxnCoordinatorRequestSubmitter submitter;
   private final int maxTimeoutMs;
 
   /**
@@ -45,7 +45,7 @@ public final class InitProducerIdHandler
       CoordinatorRouter<TransactionCoordinatorShard> transactions,
       int maxTimeoutMs) {
     this.ids = ids;
-    this.submitter = new ProducerEpochRequestSubmitter(ids, transactions);
+    this.submitter = new TxnCoordinatorRequestSubmitter(ids, transactions);
     this.maxTimeoutMs = maxTimeoutMs;
   }
 
@@ -58,7 +58,7 @@ public final class InitProducerIdHandler
     ErrorCode rejection =
         authorizationError == ErrorCode.NONE ? validate(request) : authorizationError;
     if (rejection != ErrorCode.NONE) {
-      send(responder, context, ProducerEpochResult.forError(rejection));
+      send(responder, context, ProducerIdAndEpochResult.forError(rejection));
       return;
     }
     String transactionalId = request.transactionalId();
@@ -69,8 +69,8 @@ public final class InitProducerIdHandler
                   responder,
                   context,
                   id == null
-                      ? ProducerEpochResult.forError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
-                      : new ProducerEpochResult(ErrorCode.NONE, id, (short) 0, false)));
+                      ? ProducerIdAndEpochResult.forError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+                      : new ProducerIdAndEpochResult(ErrorCode.NONE, id, (short) 0, false)));
       return;
     }
     InitProducerIdParams initRequest =
@@ -126,11 +126,11 @@ public final class InitProducerIdHandler
   private static void send(
       KafkaResponder<InitProducerId.Response> responder,
       RequestContext context,
-      ProducerEpochResult result) {
+      ProducerIdAndEpochResult result) {
     responder.send(
         new InitProducerId.Response(
             0,
-            TxnErrors.code(result.error(), context.version(), FENCED_SINCE),
+            LegacyTransactionErrorMapper.code(result.error(), context.version(), FENCED_SINCE),
             result.producerId(),
             result.epoch()));
   }

@@ -3,17 +3,17 @@ package io.castellan.server.kafka.handler.txn;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListTransactions;
 import io.castellan.kafka.protocol.message.ListTransactions.Response.TransactionState;
-import io.castellan.server.kafka.admin.BoundedRegex;
+import io.castellan.server.kafka.admin.CostLimitedRegex;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.handler.TimeSlicedRegexFilter;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.kafka.txn.core.KafkaTransactionState;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
 import io.castellan.server.kafka.txn.core.TransactionMetadata;
-import io.castellan.server.kafka.txn.core.TxnState;
-import io.castellan.server.net.BlockingTaskPools;
+import io.castellan.server.net.BlockingTaskThreadPools;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -29,7 +29,7 @@ import java.util.function.Predicate;
  * (KIP-1152).
  */
 public final class ListTransactionsHandler
-    implements ApiHandler<ListTransactions.Request, ListTransactions.Response> {
+    implements KafkaApiHandler<ListTransactions.Request, ListTransactions.Response> {
   private final CoordinatorRouter<TransactionCoordinatorShard> transactions;
 
   public ListTransactionsHandler(CoordinatorRouter<TransactionCoordinatorShard> transactions) {
@@ -42,9 +42,11 @@ public final class ListTransactionsHandler
       ListTransactions.Request request,
       KafkaResponder<ListTransactions.Response> responder) {
     List<String> unknownStates =
-        request.stateFilters().stream().filter(name -> TxnState.ofText(name) == null).toList();
+        request.stateFilters().stream()
+            .filter(name -> KafkaTransactionState.ofText(name) == null)
+            .toList();
     String regex = Objects.requireNonNullElse(request.transactionalIdPattern(), "");
-    BoundedRegex pattern = regex.isEmpty() ? null : BoundedRegex.compile(regex);
+    CostLimitedRegex pattern = regex.isEmpty() ? null : CostLimitedRegex.compile(regex);
     if (pattern == null && !regex.isEmpty()) {
       responder.send(errorResponse(ErrorCode.INVALID_REGULAR_EXPRESSION, List.of()));
       return;
@@ -75,7 +77,7 @@ public final class ListTransactionsHandler
             // Match on a background thread, because a slow expression would block the coordinator
             // lanes.
             new TimeSlicedRegexFilter<>(
-                    BlockingTaskPools.cpu(), pattern, TransactionState::transactionalId)
+                    BlockingTaskThreadPools.cpu(), pattern, TransactionState::transactionalId)
                 .search(
                     listed,
                     matching -> responder.send(successResponse(unknownStates, matching)),

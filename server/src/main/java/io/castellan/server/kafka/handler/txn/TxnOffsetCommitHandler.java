@@ -7,20 +7,20 @@ import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.CommitOffsetsRequest;
 import io.castellan.server.kafka.group.CommittedOffset;
+import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.group.OffsetsTopic;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
-import io.castellan.server.kafka.handler.RequestTopicRef;
-import io.castellan.server.kafka.handler.TxnErrors;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
+import io.castellan.server.kafka.handler.LegacyTransactionErrorMapper;
+import io.castellan.server.kafka.handler.TopicNameOrId;
 import io.castellan.server.kafka.handler.group.OffsetCommitHandler;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
-import io.castellan.server.kafka.txn.core.TxnProducer;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -40,7 +40,7 @@ import java.util.function.Supplier;
  * has a separate error for a stale member epoch (KIP-1319).
  */
 public final class TxnOffsetCommitHandler
-    implements ApiHandler<TxnOffsetCommit.Request, TxnOffsetCommit.Response> {
+    implements KafkaApiHandler<TxnOffsetCommit.Request, TxnOffsetCommit.Response> {
   private static final int LOADING_SINCE = 2;
   private static final int ABORTABLE_SINCE = 4;
   private static final int ADDED_SINCE = 5;
@@ -85,7 +85,7 @@ public final class TxnOffsetCommitHandler
     List<ErrorCode> errors = new ArrayList<>();
     List<CommitOffsetsRequest.Offset> offsets = new ArrayList<>();
     for (TxnOffsetCommit.Request.Topic topic : request.topics()) {
-      RequestTopicRef topicRef = RequestTopicRef.of(image, byId, topic.name(), topic.topicId());
+      TopicNameOrId topicRef = TopicNameOrId.of(image, byId, topic.name(), topic.topicId());
       ErrorCode authorizationError = authorize(context, request, topicRef);
       for (TxnOffsetCommit.Request.Partition partition : topic.partitions()) {
         ErrorCode error =
@@ -112,7 +112,7 @@ public final class TxnOffsetCommitHandler
     }
     CommitOffsetsRequest commit =
         new CommitOffsetsRequest(
-            new CommitterIdentity(
+            new OffsetCommitterIdentity(
                 request.memberId(),
                 request.groupInstanceId(),
                 request.generationIdOrMemberEpoch(),
@@ -126,7 +126,7 @@ public final class TxnOffsetCommitHandler
         error ->
             whenCommitted.accept(
                 Collections.nCopies(offsets.size(), toClientError(error, context.version())));
-    TopicImage offsetsTopic = image.topic(OffsetsTopic.NAME);
+    TopicImage offsetsTopic = image.topic(ConsumerOffsetsTopic.NAME);
     if (offsetsTopic == null) {
       // this broker coordinates no group, but another may have newer metadata
       onError.accept(ErrorCode.NOT_COORDINATOR);
@@ -145,7 +145,7 @@ public final class TxnOffsetCommitHandler
                 onError);
           } else {
             onError.accept(
-                TxnErrors.fromCoordinator(
+                LegacyTransactionErrorMapper.fromCoordinator(
                     error,
                     context.version() >= ABORTABLE_SINCE,
                     ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
@@ -161,10 +161,11 @@ public final class TxnOffsetCommitHandler
       Consumer<ErrorCode> callback) {
     TopicPartition partition =
         new TopicPartition(
-            OffsetsTopic.NAME,
+            ConsumerOffsetsTopic.NAME,
             CoordinatorRouter.partitionOf(request.groupId(), offsets.partitions().size()));
-    TxnProducer producer =
-        new TxnProducer(request.transactionalId(), request.producerId(), request.producerEpoch());
+    TransactionalProducerIdentity producer =
+        new TransactionalProducerIdentity(
+            request.transactionalId(), request.producerId(), request.producerEpoch());
     if (version >= ADDED_SINCE) {
       membership.add(producer, partition, callback);
     } else if (verificationEnabled.getAsBoolean()) {
@@ -184,7 +185,7 @@ public final class TxnOffsetCommitHandler
   }
 
   private static ErrorCode authorize(
-      RequestContext context, TxnOffsetCommit.Request request, RequestTopicRef topic) {
+      RequestContext context, TxnOffsetCommit.Request request, TopicNameOrId topic) {
     if (!context.authorizeTransactionalId(KafkaAclOperation.WRITE, request.transactionalId())) {
       return ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     }

@@ -7,13 +7,13 @@ import io.castellan.kafka.protocol.message.WriteTxnMarkers.Request.WritableTxnMa
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnMarkerPartitionResult;
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnMarkerResult;
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnMarkerTopicResult;
-import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.handler.PartitionLookup;
-import io.castellan.server.kafka.handler.ResultCollector;
-import io.castellan.server.kafka.network.ApiHandler;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestedPartitionResolver;
+import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.TxnMarkers;
 import io.castellan.server.kafka.txn.rpc.TxnMarkerAppender;
@@ -31,13 +31,13 @@ import java.util.List;
  * partition.
  */
 public final class WriteTxnMarkersHandler
-    implements ApiHandler<WriteTxnMarkers.Request, WriteTxnMarkers.Response> {
-  private final PartitionLookup partitions;
+    implements KafkaApiHandler<WriteTxnMarkers.Request, WriteTxnMarkers.Response> {
+  private final RequestedPartitionResolver partitions;
   private final TxnMarkerAppender appender;
 
   public WriteTxnMarkersHandler(
-      PartitionTable table, ClusterLookup cluster, TxnMarkerAppender appender) {
-    this.partitions = new PartitionLookup(table, cluster);
+      HostedPartitionRegistry table, ClusterMetadataLookup cluster, TxnMarkerAppender appender) {
+    this.partitions = new RequestedPartitionResolver(table, cluster);
     this.appender = appender;
   }
 
@@ -51,8 +51,9 @@ public final class WriteTxnMarkersHandler
             .flatMap(marker -> marker.topics().stream())
             .mapToInt(topic -> topic.partitionIndexes().size())
             .sum();
-    ResultCollector<Short> outcomes =
-        new ResultCollector<>(count, errors -> responder.send(response(request, errors)));
+    OrderedAsyncResultCollector<Short> outcomes =
+        new OrderedAsyncResultCollector<>(
+            count, errors -> responder.send(response(request, errors)));
     boolean allowed =
         context.authorizeClusterWithoutLogging(KafkaAclOperation.ALTER)
             || context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION);
@@ -74,9 +75,9 @@ public final class WriteTxnMarkersHandler
       WritableTxnMarker marker,
       String topic,
       int partition,
-      ResultCollector<Short> outcomes,
+      OrderedAsyncResultCollector<Short> outcomes,
       int resultIndex) {
-    PartitionLookup.Result found = partitions.findLeader(topic, partition);
+    RequestedPartitionResolver.Result found = partitions.findLeader(topic, partition);
     if (found.partition() == null) {
       outcomes.set(resultIndex, found.error().code());
       return;

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.log.cleaner;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.LogView;
-import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
 import io.castellan.server.storage.StorageException;
 
 /**
@@ -101,7 +101,7 @@ public record CleanableRange(
       return -1;
     }
     try {
-      BatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
+      SegmentBatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
       return cursor.next() ? cursor.maxTimestamp() : -1;
     } catch (InvalidRecordException e) {
       throw StorageException.corrupt(segment.path(), e.position(), String.valueOf(e.getMessage()));

@@ -6,16 +6,16 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.CleanedGroup;
+import io.castellan.server.kafka.log.CompactedSegmentGroup;
 import io.castellan.server.kafka.log.CompactionPass;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.producer.ProducerLastRecord;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.SegmentBatchScanner;
 import io.castellan.server.kafka.log.segment.SegmentFileMissingException;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
-import io.castellan.server.kafka.log.segment.SegmentScanner;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
   private final Path directory;
   private final LogView view;
   private final TopicConfig config;
-  private final CleanerWorkspace workspace;
+  private final LogCleanerThreadResources workspace;
   private final long nowMs;
   private final List<AbortedTxn> retainedAborted = new ArrayList<>();
   private final CleanedTransactionMetadata transactions =
@@ -53,7 +53,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
   private long legacyDeleteHorizonMs;
 
   private LogCompaction(
-      PartitionLog log, TopicConfig config, CleanerWorkspace workspace, long nowMs) {
+      PartitionLog log, TopicConfig config, LogCleanerThreadResources workspace, long nowMs) {
     this.log = log;
     this.topicPartition = log.topicPartition();
     this.directory = log.directory();
@@ -76,7 +76,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
       PartitionLog log,
       TopicConfig config,
       CleanableRange range,
-      CleanerWorkspace workspace,
+      LogCleanerThreadResources workspace,
       long nowMs) {
     LogCompaction compaction = new LogCompaction(log, config, workspace, nowMs);
     boolean started = false;
@@ -112,7 +112,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
     endOffset = map.latestOffset() + 1;
     legacyDeleteHorizonMs = computeLegacyDeleteHorizonMs(cleanable, dirty);
     groups =
-        SegmentGrouper.groupBySize(
+        CompactionSegmentGrouper.groupBySize(
             cleanable.stream().filter(segment -> segment.baseOffset() < endOffset).toList(),
             until,
             config);
@@ -142,8 +142,8 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
   private boolean addSegmentToOffsetMap(
       LogSegment segment, long from, long nextBase, CleanedTransactionMetadata scanTransactions) {
     OffsetMap map = workspace.offsetMap();
-    OffsetMapBuilder keys = new OffsetMapBuilder(Expansion.MAX_BYTES);
-    SegmentScanner scanner = workspace.scanner();
+    CompactionOffsetMapBuilder keys = new CompactionOffsetMapBuilder(Expansion.MAX_BYTES);
+    SegmentBatchScanner scanner = workspace.scanner();
     retainOrAbort(segment);
     try {
       scanner.reset(segment, segment.positionOf(from));
@@ -197,15 +197,15 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
    * @throws LogCleaningAbortedException if the cleaner is stopping or a source segment was deleted
    * @throws StorageException if a segment is corrupt or cannot be read or written
    */
-  public CleanedGroup cleanNext(Map<Long, ProducerLastRecord> producers) {
+  public CompactedSegmentGroup cleanNext(Map<Long, ProducerLastRecord> producers) {
     List<LogSegment> sources = groups.get(nextGroup++);
     LogSegment cleaned =
         LogSegment.create(directory, sources.get(0).baseOffset(), SegmentFiles.CLEANED, nowMs);
     boolean done = false;
     try {
       retainedAborted.clear();
-      BatchCompactor cleaner =
-          new BatchCompactor(
+      RecordBatchCompactor cleaner =
+          new RecordBatchCompactor(
               workspace.offsetMap(),
               transactions,
               producers,
@@ -224,10 +224,10 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
       // Retention uses the modification time if the records have no timestamps.
       cleaned.setLastModifiedMs(sources.get(sources.size() - 1).lastModifiedMs());
       done = true;
-      return new CleanedGroup(cleaned, sources, truncationCount());
+      return new CompactedSegmentGroup(cleaned, sources, truncationCount());
     } finally {
       if (!done) {
-        new CleanedGroup(cleaned, sources, truncationCount()).discard();
+        new CompactedSegmentGroup(cleaned, sources, truncationCount()).discard();
       }
     }
   }
@@ -252,8 +252,8 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
     return all[view.floorIndex(source.baseOffset()) + 1].baseOffset();
   }
 
-  private void cleanInto(LogSegment source, BatchCompactor cleaner, LogSegment target) {
-    SegmentScanner scanner = workspace.scanner();
+  private void cleanInto(LogSegment source, RecordBatchCompactor cleaner, LogSegment target) {
+    SegmentBatchScanner scanner = workspace.scanner();
     ByteBuf out = workspace.writeBuffer();
     LegacyMessageCompactor messages =
         new LegacyMessageCompactor(
@@ -305,7 +305,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
   }
 
   private static StorageException corrupt(
-      LogSegment segment, SegmentScanner scanner, InvalidRecordException e) {
+      LogSegment segment, SegmentBatchScanner scanner, InvalidRecordException e) {
     return StorageException.corrupt(
         segment.path(), scanner.position(), String.valueOf(e.getMessage()));
   }

@@ -2,10 +2,10 @@ package io.castellan.server.kafka.log.dir;
 
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.BootIdFile;
 import io.castellan.server.kafka.log.FileDeletionQueue;
-import io.castellan.server.kafka.log.LogRecovery;
+import io.castellan.server.kafka.log.HostCrashDetector;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.PartitionLogRecovery;
 import io.castellan.server.storage.DirectoryLock;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
@@ -74,8 +74,10 @@ public final class LogDirectory implements AutoCloseable {
         new OffsetCheckpoints(path, names, hasLogs, hadCleanShutdown, this::isInPlace);
     this.hostCrashed =
         !hadCleanShutdown
-            && (BootIdFile.hasRebootedSinceLastUse(path)
-                || (hasLogs && BootIdFile.isBootIdUnavailable() && !BootIdFile.exists(path)));
+            && (HostCrashDetector.hasRebootedSinceLastUse(path)
+                || (hasLogs
+                    && HostCrashDetector.isBootIdUnavailable()
+                    && !HostCrashDetector.exists(path)));
     this.possibleDataLoss = hostCrashed || CleanShutdownFile.hasDataLossFlag(path);
     if (possibleDataLoss) {
       LOG.warn(
@@ -183,7 +185,8 @@ public final class LogDirectory implements AutoCloseable {
    */
   public void clearDataLossFlag() {
     boolean marked =
-        BootIdFile.write(path, checkpoints.unopenedLogs().stream().map(this::directoryOf).toList());
+        HostCrashDetector.write(
+            path, checkpoints.unopenedLogs().stream().map(this::directoryOf).toList());
     possibleDataLoss &= !marked; // if the disk is full, the flag stays set for the next startup
     needsFullRecovery &= !marked;
   }
@@ -196,7 +199,7 @@ public final class LogDirectory implements AutoCloseable {
   public void markPossibleDataLoss() {
     possibleDataLoss = true;
     needsFullRecovery = true;
-    BootIdFile.markPossibleDataLoss(path);
+    HostCrashDetector.markPossibleDataLoss(path);
   }
 
   /**
@@ -208,7 +211,7 @@ public final class LogDirectory implements AutoCloseable {
     if (!possibleDataLoss) {
       // Record the boot id first, so that a process crash right after this is not mistaken for a
       // host crash.
-      BootIdFile.write(path, List.of());
+      HostCrashDetector.write(path, List.of());
     }
     CleanShutdownFile.delete(path);
   }
@@ -329,7 +332,7 @@ public final class LogDirectory implements AutoCloseable {
       TopicConfig config,
       FileDeletionQueue deletions,
       Runnable ownerCheck,
-      LogRecovery.ProgressListener progress,
+      PartitionLogRecovery.ProgressListener progress,
       long nowMs) {
     Path directory = directoryOf(topicPartition);
     if (!Files.isDirectory(directory)) {
@@ -338,7 +341,7 @@ public final class LogDirectory implements AutoCloseable {
       // one fsync per partition.
       createDirectory(directory);
       return new PartitionLog(
-          LogRecovery.ofNewDirectory(topicPartition, directory, nowMs),
+          PartitionLogRecovery.ofNewDirectory(topicPartition, directory, nowMs),
           config,
           deletions,
           ownerCheck);
@@ -346,11 +349,11 @@ public final class LogDirectory implements AutoCloseable {
     checkpoints.markUnopened(topicPartition);
     // A host crash also counts if it was detected by an earlier process that never opened this log.
     boolean logHostCrashed =
-        hostCrashed || (!hadCleanShutdown && BootIdFile.hasRebootedSinceLastUse(directory));
+        hostCrashed || (!hadCleanShutdown && HostCrashDetector.hasRebootedSinceLastUse(directory));
     long cleanerOffset = checkpoints.cleanerOffset(topicPartition);
     PartitionLog log =
         new PartitionLog(
-            LogRecovery.open(
+            PartitionLogRecovery.open(
                 topicPartition,
                 directory,
                 config,
@@ -362,7 +365,7 @@ public final class LogDirectory implements AutoCloseable {
             ownerCheck);
     log.restoreCleanerOffset(cleanerOffset);
     if (logHostCrashed) {
-      BootIdFile.delete(directory);
+      HostCrashDetector.delete(directory);
     }
     checkpoints.markOpened(topicPartition);
     return log;
@@ -387,18 +390,18 @@ public final class LogDirectory implements AutoCloseable {
           path.resolve(PartitionDirectoryName.future(topicPartition, UUID.randomUUID()));
       createDirectory(directory);
       return new PartitionLog(
-          LogRecovery.ofNewDirectory(topicPartition, directory, nowMs),
+          PartitionLogRecovery.ofNewDirectory(topicPartition, directory, nowMs),
           config,
           deletions,
           ownerCheck);
     }
     return new PartitionLog(
-        LogRecovery.open(
+        PartitionLogRecovery.open(
             topicPartition,
             existingDirectory,
             config,
-            LogRecovery.CheckpointState.FUTURE_LOG,
-            LogRecovery.ProgressListener.NONE,
+            PartitionLogRecovery.CheckpointState.FUTURE_LOG,
+            PartitionLogRecovery.ProgressListener.NONE,
             nowMs),
         config,
         deletions,
@@ -431,12 +434,13 @@ public final class LogDirectory implements AutoCloseable {
     // The old log's cleaner offset does not apply, because the future log may have been copied
     // before that compaction. It is compacted from the start.
     return new PartitionLog(
-        LogRecovery.open(
+        PartitionLogRecovery.open(
             topicPartition,
             directoryOf(topicPartition),
             config,
-            new LogRecovery.CheckpointState(true, false, end, logStartOffset, highWatermark, -1),
-            LogRecovery.ProgressListener.NONE,
+            new PartitionLogRecovery.CheckpointState(
+                true, false, end, logStartOffset, highWatermark, -1),
+            PartitionLogRecovery.ProgressListener.NONE,
             nowMs),
         config,
         deletions,
@@ -532,7 +536,7 @@ public final class LogDirectory implements AutoCloseable {
     if (!possibleDataLoss) {
       // All data is fsynced, so a reboot can no longer lose records. The boot id is also removed
       // because the next process may be Apache Kafka, which would leave it stale.
-      BootIdFile.delete(path);
+      HostCrashDetector.delete(path);
     }
     if (checkpoints.unopenedLogs().isEmpty()) {
       CleanShutdownFile.write(path, possibleDataLoss);

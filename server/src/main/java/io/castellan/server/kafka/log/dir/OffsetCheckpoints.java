@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.log.dir;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.CheckpointOffsets;
-import io.castellan.server.kafka.log.LogRecovery;
+import io.castellan.server.kafka.log.LogCheckpointOffsets;
+import io.castellan.server.kafka.log.PartitionLogRecovery;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Files;
@@ -113,8 +113,8 @@ public final class OffsetCheckpoints {
   }
 
   /** Returns the state from which to recover a log. */
-  LogRecovery.CheckpointState stateOf(TopicPartition topicPartition, boolean hostCrashed) {
-    return new LogRecovery.CheckpointState(
+  PartitionLogRecovery.CheckpointState stateOf(TopicPartition topicPartition, boolean hostCrashed) {
+    return new PartitionLogRecovery.CheckpointState(
         hadCleanShutdown,
         hostCrashed,
         recoveryPoints.getOrDefault(topicPartition, -1L),
@@ -167,10 +167,10 @@ public final class OffsetCheckpoints {
   }
 
   /** Durably replaces the recovery point and log start offset checkpoints. */
-  public void writeRecoveryPointsAndStartOffsets(Collection<CheckpointOffsets> logs) {
+  public void writeRecoveryPointsAndStartOffsets(Collection<LogCheckpointOffsets> logs) {
     Map<TopicPartition, Long> points = new HashMap<>();
     Map<TopicPartition, Long> starts = new HashMap<>();
-    for (CheckpointOffsets log : logs) {
+    for (LogCheckpointOffsets log : logs) {
       points.put(log.topicPartition(), log.recoveryPoint());
       if (log.logStartOffset() >= 0) {
         starts.put(log.topicPartition(), log.logStartOffset());
@@ -183,9 +183,9 @@ public final class OffsetCheckpoints {
   }
 
   /** Durably replaces the cleaner offset checkpoint if it has changed. */
-  public void writeCleanerOffsets(Collection<CheckpointOffsets> logs) {
+  public void writeCleanerOffsets(Collection<LogCheckpointOffsets> logs) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (CheckpointOffsets log : logs) {
+    for (LogCheckpointOffsets log : logs) {
       if (log.cleanerOffset() >= 0) {
         offsets.put(log.topicPartition(), log.cleanerOffset());
       }
@@ -201,9 +201,9 @@ public final class OffsetCheckpoints {
   }
 
   /** Durably replaces the high watermark checkpoint. */
-  public void writeHighWatermarks(Collection<CheckpointOffsets> logs) {
+  public void writeHighWatermarks(Collection<LogCheckpointOffsets> logs) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (CheckpointOffsets log : logs) {
+    for (LogCheckpointOffsets log : logs) {
       offsets.put(log.topicPartition(), log.highWatermark());
     }
     preserveUnopenedEntries(highWatermarks, offsets);

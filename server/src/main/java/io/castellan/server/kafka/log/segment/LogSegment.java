@@ -3,10 +3,10 @@ package io.castellan.server.kafka.log.segment;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.config.TopicConfig;
-import io.castellan.server.kafka.log.LogRecovery;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.storage.AppendFile;
+import io.castellan.server.kafka.log.PartitionLogRecovery;
+import io.castellan.server.storage.AppendOnlyFile;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
@@ -40,7 +40,7 @@ public final class LogSegment {
 
   private final long baseOffset;
   private final SegmentIndexes indexes;
-  private final AtomicReference<@Nullable AppendFile> file = new AtomicReference<>();
+  private final AtomicReference<@Nullable AppendOnlyFile> file = new AtomicReference<>();
   private final PageCacheEstimator pageCache = new PageCacheEstimator(System::nanoTime);
   private final AtomicBoolean hasOpenFiles = new AtomicBoolean();
   private final SegmentRefCount refCount = new SegmentRefCount();
@@ -56,7 +56,7 @@ public final class LogSegment {
   private volatile boolean filesNotCreated;
 
   /** The pending CRC check of the batches that recovery skipped, or null. */
-  private volatile @Nullable DeferredCrcCheck verification;
+  private volatile @Nullable PostRecoverySegmentCrcCheck verification;
 
   private boolean sealed;
 
@@ -136,7 +136,8 @@ public final class LogSegment {
    * Loads and sanity-checks the indexes.
    *
    * @param endOffset an exclusive upper bound on the segment's offsets
-   * @return false if an index is missing or corrupt, so that {@link LogRecovery} must rebuild them
+   * @return false if an index is missing or corrupt, so that {@link PartitionLogRecovery} must
+   *     rebuild them
    */
   public boolean loadIndexes(long endOffset) {
     boolean valid =
@@ -158,7 +159,7 @@ public final class LogSegment {
     if (indexedMax > 0 || size == 0) {
       return false;
     }
-    BatchHeaderCursor cursor = cursor(0, size);
+    SegmentBatchHeaderCursor cursor = cursor(0, size);
     try {
       return cursor.next() && cursor.maxTimestamp() > indexedMax;
     } catch (InvalidRecordException e) {
@@ -208,9 +209,9 @@ public final class LogSegment {
     return !filesNotCreated && indexes.isFileMissing();
   }
 
-  /** Returns true if the {@link DeferredCrcCheck} has found a corrupt batch. */
+  /** Returns true if the {@link PostRecoverySegmentCrcCheck} has found a corrupt batch. */
   public boolean isDamaged() {
-    DeferredCrcCheck pending = verification();
+    PostRecoverySegmentCrcCheck pending = verification();
     return pending != null && pending.isDamaged();
   }
 
@@ -223,15 +224,16 @@ public final class LogSegment {
    * Returns the pending CRC check of the batches that recovery skipped, or null once all are
    * verified.
    */
-  public @Nullable DeferredCrcCheck verification() {
-    DeferredCrcCheck pending = verification;
+  public @Nullable PostRecoverySegmentCrcCheck verification() {
+    PostRecoverySegmentCrcCheck pending = verification;
     return pending == null || pending.isDone() ? null : pending;
   }
 
   /** Schedules a CRC check of the batches between two offsets, which recovery skipped. */
   public void scheduleVerification(long fromOffset, long endOffset, int endPosition) {
     verification =
-        new DeferredCrcCheck(this, fromOffset, endOffset, positionOf(fromOffset), endPosition);
+        new PostRecoverySegmentCrcCheck(
+            this, fromOffset, endOffset, positionOf(fromOffset), endPosition);
   }
 
   /** Returns the indexes. Only the owning lane may modify them. */
@@ -344,7 +346,7 @@ public final class LogSegment {
    * @return false if they are in use
    */
   public boolean closeFiles() {
-    AppendFile open = file.get();
+    AppendOnlyFile open = file.get();
     if (open != null && !sealed && isLogMissing()) {
       requestRepair(); // the open file is the only copy of acknowledged records
       return false;
@@ -363,7 +365,7 @@ public final class LogSegment {
   }
 
   private void closeAll() {
-    AppendFile open = file.getAndSet(null);
+    AppendOnlyFile open = file.getAndSet(null);
     if (open != null) {
       open.close();
     }
@@ -377,17 +379,17 @@ public final class LogSegment {
   }
 
   /** Returns the log file, opening it if necessary. The caller must hold a reference. */
-  private AppendFile file() {
+  private AppendOnlyFile file() {
     recentlyUsed = true;
-    AppendFile open = file.get();
+    AppendOnlyFile open = file.get();
     return open != null ? open : openFile();
   }
 
-  private AppendFile openFile() {
+  private AppendOnlyFile openFile() {
     Path attemptedPath = path;
-    AppendFile opened;
+    AppendOnlyFile opened;
     try {
-      opened = AppendFile.open(attemptedPath, size);
+      opened = AppendOnlyFile.open(attemptedPath, size);
     } catch (StorageException e) {
       if (!(e.getCause() instanceof NoSuchFileException)) {
         throw e;
@@ -397,7 +399,7 @@ public final class LogSegment {
       throw new SegmentFileMissingException(attemptedPath);
     }
     // If two threads race to open the file, the loser uses the winner's.
-    AppendFile existing = file.compareAndExchange(null, opened);
+    AppendOnlyFile existing = file.compareAndExchange(null, opened);
     if (existing != null) {
       opened.close();
       return existing;
@@ -471,7 +473,7 @@ public final class LogSegment {
 
   /** Writes the staged batches with one system call. */
   public void write() {
-    AppendFile open = file.get();
+    AppendOnlyFile open = file.get();
     if (open != null) { // a closed file has no staged batches
       open.write();
     }
@@ -543,7 +545,7 @@ public final class LogSegment {
   }
 
   private long readFirstTimestamp() {
-    BatchHeaderCursor cursor = cursor(0, size);
+    SegmentBatchHeaderCursor cursor = cursor(0, size);
     try {
       return cursor.next() ? cursor.maxTimestamp() : -1;
     } catch (InvalidRecordException e) {
@@ -600,14 +602,14 @@ public final class LogSegment {
   }
 
   /** Returns the calling thread's cursor over the batches between two positions. */
-  public BatchHeaderCursor cursor(int from, int endPosition) {
-    return BatchHeaderCursor.threadLocal().reset(path, channel(), from, endPosition);
+  public SegmentBatchHeaderCursor cursor(int from, int endPosition) {
+    return SegmentBatchHeaderCursor.threadLocal().reset(path, channel(), from, endPosition);
   }
 
   /**
    * Returns a cursor from the last index entry at or before an offset to the end of the segment.
    */
-  public BatchHeaderCursor cursorFrom(long offset) {
+  public SegmentBatchHeaderCursor cursorFrom(long offset) {
     return cursor(positionOf(offset), size);
   }
 
@@ -615,7 +617,7 @@ public final class LogSegment {
    * Returns a cursor from the last index entry to the end of the segment, for finding the end
    * offset.
    */
-  public BatchHeaderCursor cursorFromLastEntry() {
+  public SegmentBatchHeaderCursor cursorFromLastEntry() {
     return cursorFrom(baseOffset + Integer.MAX_VALUE);
   }
 
@@ -625,7 +627,7 @@ public final class LogSegment {
    * @param endPosition the end of the visible range
    * @return the calling thread's cursor on that batch, or null if there is none
    */
-  public @Nullable BatchHeaderCursor find(long offset, int endPosition) {
+  public @Nullable SegmentBatchHeaderCursor find(long offset, int endPosition) {
     return findFrom(positionOf(offset), offset, endPosition);
   }
 
@@ -633,11 +635,11 @@ public final class LogSegment {
    * Finds a batch like {@link #find}, scanning from the position of a batch at or before it. If a
    * corrupt index gave a wrong position, the scan restarts from the beginning of the segment.
    */
-  public @Nullable BatchHeaderCursor findFrom(int from, long offset, int endPosition) {
+  public @Nullable SegmentBatchHeaderCursor findFrom(int from, long offset, int endPosition) {
     if (from >= endPosition) {
       return null;
     }
-    BatchHeaderCursor cursor = cursor(from, endPosition);
+    SegmentBatchHeaderCursor cursor = cursor(from, endPosition);
     try {
       while (cursor.next()) {
         if (cursor.lastOffset() >= offset) {
@@ -663,8 +665,8 @@ public final class LogSegment {
 
   /** Truncates the log file at a batch boundary. Must be followed by {@link #truncateIndexes}. */
   public void truncateLog(int position) {
-    AppendFile open = file();
-    DeferredCrcCheck pending = verification;
+    AppendOnlyFile open = file();
+    PostRecoverySegmentCrcCheck pending = verification;
     if (pending != null) {
       pending.truncateTo(position);
     }
@@ -683,7 +685,7 @@ public final class LogSegment {
     if (!filesNotCreated) {
       sealed = false;
       indexes.truncateTo(offset);
-      indexes.setMaxTimestamp(TimestampSearch.findMaxTimestamp(this));
+      indexes.setMaxTimestamp(SegmentTimestampSearch.findMaxTimestamp(this));
     }
   }
 

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.metrics.jmx;
 
 import io.castellan.server.kafka.metrics.GroupCoordinatorCounters;
 import io.castellan.server.kafka.metrics.GroupMetricsSnapshot;
-import io.castellan.server.metrics.SummarySnapshot;
+import io.castellan.server.metrics.SummaryMetricSnapshot;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -22,9 +22,9 @@ import java.util.function.Supplier;
 public record CoordinatorMBeans(
     GroupMetricsSnapshot.Source groups,
     GroupCoordinatorCounters groupCounts,
-    Supplier<SummarySnapshot> groupLoads,
-    Supplier<SummarySnapshot> transactionLoads,
-    Supplier<SummarySnapshot> verifications,
+    Supplier<SummaryMetricSnapshot> groupLoads,
+    Supplier<SummaryMetricSnapshot> transactionLoads,
+    Supplier<SummaryMetricSnapshot> verifications,
     LongSupplier failedVerifications) {
   private static final String GROUPS = "kafka.server:type=group-coordinator-metrics";
   private static final String VERIFICATIONS =
@@ -47,7 +47,8 @@ public record CoordinatorMBeans(
     beans.meter(VERIFICATIONS + "FailureRate", "failures", failedVerifications);
   }
 
-  private static Map<String, Supplier<Object>> loadTimeAttributes(Supplier<SummarySnapshot> loads) {
+  private static Map<String, Supplier<Object>> loadTimeAttributes(
+      Supplier<SummaryMetricSnapshot> loads) {
     Map<String, Supplier<Object>> values = new LinkedHashMap<>();
     values.put("partition-load-time-max", () -> (double) loads.get().max());
     values.put("partition-load-time-avg", () -> loads.get().mean());

@@ -1,18 +1,18 @@
 package io.castellan.server.kafka.metrics.jmx;
 
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.membership.ZkSessionStats;
-import io.castellan.server.kafka.network.ApiHandlerRegistry;
-import io.castellan.server.kafka.network.RequestLatencies;
+import io.castellan.server.kafka.membership.BrokerZkSessionStats;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
+import io.castellan.server.kafka.network.KafkaApiLatencyStats;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.partition.PartitionTable;
-import io.castellan.server.kafka.partition.ReplicationStats;
+import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.CastellanVersion;
-import io.castellan.server.metrics.SummarySnapshot;
-import io.castellan.server.metrics.ThreadIdleTime;
+import io.castellan.server.metrics.SummaryMetricSnapshot;
+import io.castellan.server.metrics.ThreadIdleTimeMeter;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,17 +30,17 @@ import java.util.function.Supplier;
  *     that do not wait
  */
 public record KafkaCompatibleMBeans(
-    ApiHandlerRegistry handlers,
+    KafkaApiHandlerRegistry handlers,
     BrokerTopicStats topicStats,
-    PartitionTable partitions,
+    HostedPartitionRegistry partitions,
     LogDirectories directories,
-    ClusterMetricsView cluster,
-    ReplicationStats replication,
+    ClusterImageGauges cluster,
+    PartitionReplicationStats replication,
     CoordinatorMBeans coordinators,
     ClientQuotaManager quotas,
     IntSupplier lateTransactions,
     long startedMs,
-    ZkSessionStats session,
+    BrokerZkSessionStats session,
     Supplier<List<Long>> eventLoops) {
   private static final String TOPICS = "kafka.server:type=BrokerTopicMetrics,name=";
   private static final String REPLICAS = "kafka.server:type=ReplicaManager,name=";
@@ -106,20 +106,21 @@ public record KafkaCompatibleMBeans(
 
   private void addReplicas(BrokerMBeanManager beans) {
     beans.gauge(REPLICAS + "PartitionCount", () -> (int) partitions.all().count());
-    beans.gauge(REPLICAS + "LeaderCount", () -> countLeaders(ReplicationHealthChecks::isLeader));
+    beans.gauge(
+        REPLICAS + "LeaderCount", () -> countLeaders(PartitionReplicationPredicates::isLeader));
     beans.gauge(REPLICAS + "OfflineReplicaCount", cluster::offlineReplicaCount);
     beans.gauge(
         REPLICAS + "ReassigningPartitions",
-        () -> countLeaders(ReplicationHealthChecks::isReassigning));
+        () -> countLeaders(PartitionReplicationPredicates::isReassigning));
     beans.gauge(
         REPLICAS + "UnderReplicatedPartitions",
-        () -> countLeaders(ReplicationHealthChecks::isUnderReplicated));
+        () -> countLeaders(PartitionReplicationPredicates::isUnderReplicated));
     beans.gauge(
         REPLICAS + "UnderMinIsrPartitionCount",
-        () -> countLeaders(ReplicationHealthChecks::isUnderMinIsr));
+        () -> countLeaders(PartitionReplicationPredicates::isUnderMinIsr));
     beans.gauge(
         REPLICAS + "AtMinIsrPartitionCount",
-        () -> countLeaders(ReplicationHealthChecks::isAtMinIsr));
+        () -> countLeaders(PartitionReplicationPredicates::isAtMinIsr));
     beans.gauge(
         REPLICAS + "PartitionsWithLateTransactionsCount", () -> lateTransactions.getAsInt());
     beans.meter(REPLICAS + "IsrShrinksPerSec", "shrinks", replication::isrShrinks);
@@ -128,10 +129,10 @@ public record KafkaCompatibleMBeans(
     beans.meter(TOPICS + "ReplicationBytesInPerSec", "bytes", replication::bytesIn);
     beans.gauge(
         "kafka.server:type=ReplicaFetcherManager,name=MaxLag,clientId=Replica",
-        () -> partitions.all().mapToLong(PartitionProxy::lag).max().orElse(0));
+        () -> partitions.all().mapToLong(HostedPartitionHandle::lag).max().orElse(0));
   }
 
-  private int countLeaders(Predicate<PartitionProxy> filter) {
+  private int countLeaders(Predicate<HostedPartitionHandle> filter) {
     return (int)
         partitions.all().filter(partition -> partition.role().isLeader()).filter(filter).count();
   }
@@ -172,7 +173,7 @@ public record KafkaCompatibleMBeans(
     beans.add(
         IDLE,
         () -> {
-          EwmaMeter idle = beans.newMeter(IDLE, new ThreadIdleTime(eventLoops.get())::nanos);
+          EwmaMeter idle = beans.newMeter(IDLE, new ThreadIdleTimeMeter(eventLoops.get())::nanos);
           beans.gauge(
               "kafka.network:type=SocketServer,name=NetworkProcessorAvgIdlePercent",
               () -> idle.oneMinuteRate() / KafkaMetricMBean.NANOS_PER_SECOND);
@@ -181,7 +182,7 @@ public record KafkaCompatibleMBeans(
   }
 
   private void addRequests(BrokerMBeanManager beans) {
-    for (ApiHandlerRegistry.ServedApi served : handlers.servedApis()) {
+    for (KafkaApiHandlerRegistry.ServedApi served : handlers.servedApis()) {
       String request = served.api().displayName();
       for (int version = served.minVersion(); version <= served.maxVersion(); version++) {
         if (served.count(version) > 0) {
@@ -195,7 +196,7 @@ public record KafkaCompatibleMBeans(
               () -> served.count(apiVersion));
         }
       }
-      RequestLatencies latencies = served.latencies();
+      KafkaApiLatencyStats latencies = served.latencies();
       addTimes(beans, request, latencies::clientLatency);
       if (request.equals("Fetch")) {
         addTimes(beans, "FetchConsumer", latencies::clientLatency);
@@ -205,7 +206,7 @@ public record KafkaCompatibleMBeans(
   }
 
   private static void addTimes(
-      BrokerMBeanManager beans, String request, Supplier<SummarySnapshot> micros) {
+      BrokerMBeanManager beans, String request, Supplier<SummaryMetricSnapshot> micros) {
     beans.add(
         "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=" + request,
         () -> KafkaMetricMBean.histogramMs(micros));

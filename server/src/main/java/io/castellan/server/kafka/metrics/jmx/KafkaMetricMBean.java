@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.metrics.jmx;
 
-import io.castellan.server.metrics.SummarySnapshot;
+import io.castellan.server.metrics.SummaryMetricSnapshot;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -76,7 +76,7 @@ final class KafkaMetricMBean implements DynamicMBean {
   }
 
   /** Returns a timer with a call rate and a latency histogram in milliseconds. */
-  static KafkaMetricMBean timer(EwmaMeter meter, Supplier<SummarySnapshot> micros) {
+  static KafkaMetricMBean timer(EwmaMeter meter, Supplier<SummaryMetricSnapshot> micros) {
     Map<String, Supplier<Object>> values = new LinkedHashMap<>(histogramMs(micros).attributes);
     values.putAll(meter(meter, "calls").attributes);
     values.put("LatencyUnit", () -> "MILLISECONDS");
@@ -84,7 +84,7 @@ final class KafkaMetricMBean implements DynamicMBean {
   }
 
   /** Returns a histogram in milliseconds for a summary in microseconds. */
-  static KafkaMetricMBean histogramMs(Supplier<SummarySnapshot> micros) {
+  static KafkaMetricMBean histogramMs(Supplier<SummaryMetricSnapshot> micros) {
     Map<String, Supplier<Object>> values = new LinkedHashMap<>();
     values.put("Count", () -> micros.get().count());
     values.put("Min", () -> micros.get().min() / MICROS_PER_MILLI);
@@ -99,7 +99,7 @@ final class KafkaMetricMBean implements DynamicMBean {
     return new KafkaMetricMBean(values);
   }
 
-  private static Double percentile(Supplier<SummarySnapshot> micros, double quantile) {
+  private static Double percentile(Supplier<SummaryMetricSnapshot> micros, double quantile) {
     return micros.get().percentile(quantile) / MICROS_PER_MILLI;
   }
 

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.metrics.jmx;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -19,25 +19,25 @@ import java.util.stream.Collectors;
 final class PartitionMBeans {
   private static final String TOPIC = "kafka.server:type=BrokerTopicMetrics,name=";
   private static final List<String> TOPIC_METERS = List.of("MessagesInPerSec", "BytesInPerSec");
-  private static final Map<String, Function<PartitionProxy, Object>> GAUGES = gauges();
+  private static final Map<String, Function<HostedPartitionHandle, Object>> GAUGES = gauges();
 
-  private final Map<TopicPartition, PartitionProxy> registered = new HashMap<>();
+  private final Map<TopicPartition, HostedPartitionHandle> registered = new HashMap<>();
   private final TopicTrafficSampler traffic = new TopicTrafficSampler();
 
-  private static Map<String, Function<PartitionProxy, Object>> gauges() {
+  private static Map<String, Function<HostedPartitionHandle, Object>> gauges() {
     String log = "kafka.log:type=Log,name=";
     String partition = "kafka.cluster:type=Partition,name=";
-    Map<String, Function<PartitionProxy, Object>> gauges = new LinkedHashMap<>();
+    Map<String, Function<HostedPartitionHandle, Object>> gauges = new LinkedHashMap<>();
     gauges.put(log + "Size", proxy -> proxy.view().sizeInBytes());
     gauges.put(log + "NumLogSegments", proxy -> proxy.view().segmentCount());
     gauges.put(log + "LogStartOffset", proxy -> proxy.view().logStartOffset());
     gauges.put(log + "LogEndOffset", proxy -> proxy.view().logEndOffset());
     gauges.put(
         partition + "UnderReplicated",
-        proxy -> flag(proxy, ReplicationHealthChecks.isUnderReplicated(proxy)));
+        proxy -> flag(proxy, PartitionReplicationPredicates.isUnderReplicated(proxy)));
     gauges.put(
         partition + "UnderMinIsr",
-        proxy -> flag(proxy, ReplicationHealthChecks.isUnderMinIsr(proxy)));
+        proxy -> flag(proxy, PartitionReplicationPredicates.isUnderMinIsr(proxy)));
     gauges.put(
         partition + "InSyncReplicasCount",
         proxy -> proxy.role().isLeader() ? proxy.role().isr().size() : 0);
@@ -50,16 +50,16 @@ final class PartitionMBeans {
     return gauges;
   }
 
-  private static int flag(PartitionProxy partition, boolean condition) {
+  private static int flag(HostedPartitionHandle partition, boolean condition) {
     return partition.role().isLeader() && condition ? 1 : 0;
   }
 
   /** Adds and removes MBeans to match the partitions on this broker. */
-  void update(BrokerMBeanManager beans, PartitionTable partitions) {
-    Map<TopicPartition, PartitionProxy> current =
+  void update(BrokerMBeanManager beans, HostedPartitionRegistry partitions) {
+    Map<TopicPartition, HostedPartitionHandle> current =
         partitions
             .all()
-            .collect(Collectors.toMap(PartitionProxy::topicPartition, Function.identity()));
+            .collect(Collectors.toMap(HostedPartitionHandle::topicPartition, Function.identity()));
     for (var before : List.copyOf(registered.entrySet())) {
       if (current.get(before.getKey()) != before.getValue()) {
         registered.remove(before.getKey());
@@ -81,7 +81,7 @@ final class PartitionMBeans {
     return ",topic=" + topicPartition.topic() + ",partition=" + topicPartition.partition();
   }
 
-  private void updateTopics(BrokerMBeanManager beans, PartitionTable partitions) {
+  private void updateTopics(BrokerMBeanManager beans, HostedPartitionRegistry partitions) {
     Set<String> removedTopics = new HashSet<>(traffic.topics().keySet());
     traffic.sample(partitions);
     registered.keySet().forEach(topicPartition -> removedTopics.remove(topicPartition.topic()));

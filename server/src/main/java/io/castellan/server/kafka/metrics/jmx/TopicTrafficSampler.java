@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.metrics.jmx;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -22,7 +22,7 @@ final class TopicTrafficSampler {
   private Map<TopicPartition, LogPosition> lastPositions = new HashMap<>();
 
   /** Samples the leader logs and adds their growth to the counts. */
-  void sample(PartitionTable partitions) {
+  void sample(HostedPartitionRegistry partitions) {
     Map<TopicPartition, LogPosition> positions = new HashMap<>();
     partitions
         .all()
@@ -31,7 +31,7 @@ final class TopicTrafficSampler {
     lastPositions = positions;
   }
 
-  private void sample(PartitionProxy partition, Map<TopicPartition, LogPosition> positions) {
+  private void sample(HostedPartitionHandle partition, Map<TopicPartition, LogPosition> positions) {
     TopicPartition topicPartition = partition.topicPartition();
     LogPosition current =
         new LogPosition(partition.view().logEndOffset(), partition.readableBytes());

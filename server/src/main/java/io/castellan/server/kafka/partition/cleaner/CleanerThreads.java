@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.partition.cleaner;
 
-import io.castellan.server.kafka.log.cleaner.CleanerWorkspace;
+import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
 import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogManager;
-import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.partition.Throttler;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
@@ -36,7 +36,7 @@ final class CleanerThreads implements AutoCloseable {
   CleanerThreads(
       LogCleaner.Config config,
       LogManager logManager,
-      PartitionTable table,
+      HostedPartitionRegistry table,
       LaneGroup lanes,
       Consumer<LogDirectory> onCleaned,
       LogCleanerStats stats) {
@@ -54,8 +54,8 @@ final class CleanerThreads implements AutoCloseable {
     for (Lane lane : lanes.all()) {
       Throttler throttler = new Throttler(() -> rate, lane.clock()::nanoTime);
       throttlers.add(throttler);
-      CleanerWorkspace workspace =
-          new CleanerWorkspace(
+      LogCleanerThreadResources workspace =
+          new LogCleanerThreadResources(
               config.limits(), count -> onBytes(throttler, count), throttler::isStopped);
       managerLane.execute(() -> findWork(lane, workspace, throttler));
     }
@@ -66,7 +66,7 @@ final class CleanerThreads implements AutoCloseable {
    * Assigns the dirtiest log to a cleaner lane, or retries after the backoff. Runs on the manager's
    * lane.
    */
-  private void findWork(Lane lane, CleanerWorkspace workspace, Throttler throttler) {
+  private void findWork(Lane lane, LogCleanerThreadResources workspace, Throttler throttler) {
     if (throttler.isStopped()) {
       return;
     }
@@ -91,7 +91,7 @@ final class CleanerThreads implements AutoCloseable {
       LogCleanerManager.LogToClean logToClean,
       CompactionTask.Outcome outcome,
       Lane lane,
-      CleanerWorkspace workspace,
+      LogCleanerThreadResources workspace,
       Throttler throttler) {
     managerLane.execute(
         () -> {

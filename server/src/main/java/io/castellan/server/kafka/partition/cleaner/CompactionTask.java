@@ -1,14 +1,14 @@
 package io.castellan.server.kafka.partition.cleaner;
 
-import io.castellan.server.kafka.log.CleanedGroup;
+import io.castellan.server.kafka.log.CompactedSegmentGroup;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.SegmentFlushTask;
-import io.castellan.server.kafka.log.cleaner.CleanerWorkspace;
+import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
 import io.castellan.server.kafka.log.cleaner.LogCleaningAbortedException;
 import io.castellan.server.kafka.log.cleaner.LogCompaction;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.producer.ProducerLastRecord;
-import io.castellan.server.kafka.partition.LogMaintenance;
+import io.castellan.server.kafka.partition.LogMaintenanceScheduler;
 import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.kafka.partition.Partition;
 import io.castellan.server.lane.Lane;
@@ -50,7 +50,7 @@ public final class CompactionTask {
    */
   private final PartitionLog source;
 
-  private final CleanerWorkspace workspace;
+  private final LogCleanerThreadResources workspace;
   private final LogManager logManager;
   private final Consumer<Outcome> onFinished;
   private @Nullable LogCompaction compaction;
@@ -70,7 +70,7 @@ public final class CompactionTask {
   public CompactionTask(
       Lane lane,
       LogCleanerManager.LogToClean logToClean,
-      CleanerWorkspace workspace,
+      LogCleanerThreadResources workspace,
       LogManager logManager,
       Consumer<Outcome> onFinished) {
     this.lane = lane;
@@ -94,7 +94,7 @@ public final class CompactionTask {
    */
   private void flush(@Nullable SegmentFlushTask task) {
     if (task != null) {
-      LogMaintenance.flush(partition, source, task);
+      LogMaintenanceScheduler.flush(partition, source, task);
     }
     runOnLogLane(PartitionLog::recoveryPoint, this::checkpoint);
   }
@@ -141,7 +141,7 @@ public final class CompactionTask {
                 clean -> onCleanerOffsetUpdated(Boolean.TRUE.equals(clean)));
             return;
           }
-          CleanedGroup cleaned = running.cleanNext(producers);
+          CompactedSegmentGroup cleaned = running.cleanNext(producers);
           swapState = SwapState.NOT_STARTED;
           runOnLogLane(
               partitionLog -> replace(partitionLog, cleaned),
@@ -154,7 +154,7 @@ public final class CompactionTask {
    * the log has changed or is being moved.
    */
   private @Nullable Map<Long, ProducerLastRecord> replace(
-      PartitionLog partitionLog, CleanedGroup cleaned) {
+      PartitionLog partitionLog, CompactedSegmentGroup cleaned) {
     swapState = SwapState.STARTED;
     if (partition.isMoving()
         || !partitionLog.replaceSegments(cleaned, partition.lane().clock().wallClockMs())) {
@@ -166,7 +166,7 @@ public final class CompactionTask {
 
   private void onReplaced(
       LogCompaction running,
-      CleanedGroup cleaned,
+      CompactedSegmentGroup cleaned,
       @Nullable Map<Long, ProducerLastRecord> producers) {
     runStep(
         () -> {

@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.partition.cleaner;
 
-import io.castellan.server.kafka.log.cleaner.CleanerWorkspace;
+import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
 import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogManager;
-import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import java.util.function.Consumer;
@@ -31,10 +31,13 @@ public final class LogCleaner implements AutoCloseable {
    * @param bytesPerSecond {@code log.cleaner.io.max.bytes.per.second}, shared by all threads
    */
   public record Config(
-      int threads, long backoffMs, CleanerWorkspace.Limits limits, double bytesPerSecond) {}
+      int threads,
+      long backoffMs,
+      LogCleanerThreadResources.Limits limits,
+      double bytesPerSecond) {}
 
   private final LogManager logManager;
-  private final PartitionTable table;
+  private final HostedPartitionRegistry table;
   private final Lane lane;
   private final IntFunction<LaneGroup> laneFactory;
   private final Consumer<LogDirectory> onCleaned;
@@ -52,7 +55,7 @@ public final class LogCleaner implements AutoCloseable {
    */
   public LogCleaner(
       LogManager logManager,
-      PartitionTable table,
+      HostedPartitionRegistry table,
       Lane lane,
       IntFunction<LaneGroup> laneFactory,
       Consumer<LogDirectory> onCleaned) {

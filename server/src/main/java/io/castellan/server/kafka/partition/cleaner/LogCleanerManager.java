@@ -2,9 +2,9 @@ package io.castellan.server.kafka.partition.cleaner;
 
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.cleaner.CleanableRange;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.Partition;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.util.HashMap;
@@ -27,7 +27,7 @@ public final class LogCleanerManager {
   public record LogToClean(Partition partition, CleanableRange range) {}
 
   private final Lane lane;
-  private final PartitionTable table;
+  private final HostedPartitionRegistry table;
   private final Set<TopicPartition> inProgress = new HashSet<>();
 
   /** The time until which each log with an aborted compaction is skipped. */
@@ -39,7 +39,7 @@ public final class LogCleanerManager {
    */
   private final Map<Partition, String> uncleanable = new WeakHashMap<>();
 
-  LogCleanerManager(Lane lane, PartitionTable table) {
+  LogCleanerManager(Lane lane, HostedPartitionRegistry table) {
     this.lane = lane;
     this.table = table;
   }
@@ -52,7 +52,7 @@ public final class LogCleanerManager {
     lane.assertOwner();
     backoffUntilMs.values().removeIf(until -> until <= lane.clock().monotonicMs());
     LogToClean dirtiest = null;
-    for (PartitionProxy proxy : (Iterable<PartitionProxy>) table.all()::iterator) {
+    for (HostedPartitionHandle proxy : (Iterable<HostedPartitionHandle>) table.all()::iterator) {
       LogToClean candidate = toCandidate(proxy.partition(), nowMs);
       if (candidate != null
           && (dirtiest == null || candidate.range.dirtyRatio() > dirtiest.range.dirtyRatio())) {

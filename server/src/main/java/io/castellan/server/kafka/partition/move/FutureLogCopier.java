@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.partition.move;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.log.AppendResult;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
+import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.LogReadResult;
-import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
@@ -82,7 +82,7 @@ public final class FutureLogCopier {
       offset = future.logEndOffset();
     }
     LogReadResult read = source.read(offset, CHUNK_BYTES, FetchIsolation.LOG_END, true);
-    LogSlice slice = read.slice();
+    LogSegmentSlice slice = read.slice();
     if (read.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER && !move.partition().log().isClosed()) {
       throw StorageException.invalidState(
           move.partition().log().directory(),
@@ -95,7 +95,7 @@ public final class FutureLogCopier {
     ByteBuf bytes = PooledByteBufAllocator.DEFAULT.directBuffer(slice.sizeInBytes());
     try {
       read(slice, bytes);
-      AppendResult result = future.append(bytes, -1, nowMs, AppendOrigin.REPLICATION);
+      LogAppendResult result = future.append(bytes, -1, nowMs, AppendOrigin.REPLICATION);
       if (result.error() != ErrorCode.NONE) {
         throw StorageException.corrupt(
             slice.path(),
@@ -133,7 +133,7 @@ public final class FutureLogCopier {
     return future;
   }
 
-  private static void read(LogSlice slice, ByteBuf into) {
+  private static void read(LogSegmentSlice slice, ByteBuf into) {
     try {
       slice.readInto(into, 0, slice.sizeInBytes());
     } catch (IOException e) {

@@ -6,12 +6,12 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirMove;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.kafka.partition.Partition;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.partition.PartitionTable;
 import io.castellan.server.kafka.partition.ReplicaManager;
 import io.castellan.server.kafka.partition.Throttler;
 import io.castellan.server.lane.Lane;
@@ -47,7 +47,7 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
   private static final long THROTTLE_RECHECK_MS = 1000;
 
   private final LogManager logManager;
-  private final PartitionTable table;
+  private final HostedPartitionRegistry table;
   private final Lane lane;
   private final FutureLogCopier copier = new FutureLogCopier();
   private final Throttler throttler;
@@ -63,7 +63,10 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
    *     Long#MAX_VALUE} for none
    */
   public ReplicaAlterLogDirsManager(
-      LogManager logManager, PartitionTable table, Lane lane, LongSupplier bytesPerSecond) {
+      LogManager logManager,
+      HostedPartitionRegistry table,
+      Lane lane,
+      LongSupplier bytesPerSecond) {
     this.logManager = logManager;
     this.table = table;
     this.lane = lane;
@@ -97,7 +100,7 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
     if (target == null) {
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
-    PartitionProxy proxy = table.find(topicPartition);
+    HostedPartitionHandle proxy = table.find(topicPartition);
     if (proxy == null) {
       directories.setPreferredDirectory(topicPartition, target);
       return ErrorCode.REPLICA_NOT_AVAILABLE;

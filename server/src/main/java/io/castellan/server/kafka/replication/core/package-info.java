@@ -3,9 +3,9 @@
  * and ISR changes; the follower side truncates its log to a prefix of the leader's. Both are pure:
  * they use no clock, disk or network.
  *
- * <p>{@link io.castellan.server.kafka.replication.core.ReplicaTracker} is the leader side and
- * {@link io.castellan.server.kafka.replication.core.FollowerSyncState} the follower side. Each
- * instance belongs to one partition and is owned by its storage lane.
+ * <p>{@link io.castellan.server.kafka.replication.core.IsrAndHighWatermarkTracker} is the leader
+ * side and {@link io.castellan.server.kafka.replication.core.FollowerFetchStateMachine} the
+ * follower side. Each instance belongs to one partition and is owned by its storage lane.
  *
  * <p>The high watermark uses the maximal ISR (KIP-497): a follower being added counts before the
  * controller has confirmed it, and one being removed counts until then. The controller may have

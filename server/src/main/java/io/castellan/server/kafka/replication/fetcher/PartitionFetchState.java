@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.replication.fetcher;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.partition.FollowerAction;
-import io.castellan.server.kafka.partition.FollowerPartitionProxy;
-import io.castellan.server.kafka.replication.core.FollowerSyncState;
+import io.castellan.server.kafka.partition.ReplicaFetcherAction;
+import io.castellan.server.kafka.partition.ReplicaFetcherPartitionHandle;
+import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
 final class PartitionFetchState {
   private static final long UNKNOWN = -1;
 
-  private final FollowerPartitionProxy partition;
-  private FollowerAction.@Nullable SendRequest pendingRequest;
+  private final ReplicaFetcherPartitionHandle partition;
+  private ReplicaFetcherAction.@Nullable SendRequest pendingRequest;
   private int firstFetchNumber;
   private boolean outOfRange;
   private long leaderEndOffset = UNKNOWN;
   private ErrorCode lastError = ErrorCode.NONE;
 
-  PartitionFetchState(FollowerPartitionProxy partition) {
+  PartitionFetchState(ReplicaFetcherPartitionHandle partition) {
     this.partition = partition;
   }
 
-  FollowerPartitionProxy partition() {
+  ReplicaFetcherPartitionHandle partition() {
     return partition;
   }
 
@@ -32,7 +32,7 @@ final class PartitionFetchState {
    * Returns the request to send to the leader, or null while the partition is processing a response
    * or backing off.
    */
-  FollowerAction.@Nullable SendRequest pendingRequest() {
+  ReplicaFetcherAction.@Nullable SendRequest pendingRequest() {
     return pendingRequest;
   }
 
@@ -41,7 +41,7 @@ final class PartitionFetchState {
    *
    * @param fetch the sequence number of the first Fetch that can include it
    */
-  void setPendingRequest(FollowerAction.SendRequest next, int fetch) {
+  void setPendingRequest(ReplicaFetcherAction.SendRequest next, int fetch) {
     clearPendingRequest();
     pendingRequest = next;
     firstFetchNumber = fetch;
@@ -92,18 +92,18 @@ final class PartitionFetchState {
   }
 
   /** Returns the pending fetch, or null if the partition needs another kind of request first. */
-  FollowerSyncState.@Nullable Fetch pendingFetch() {
+  FollowerFetchStateMachine.@Nullable Fetch pendingFetch() {
     return !outOfRange
             && pendingRequest != null
-            && pendingRequest.step() instanceof FollowerSyncState.Fetch fetch
+            && pendingRequest.step() instanceof FollowerFetchStateMachine.Fetch fetch
         ? fetch
         : null;
   }
 
   /** Returns the pending OffsetForLeaderEpoch lookup, or null if there is none. */
-  FollowerSyncState.@Nullable FetchEpochEndOffset pendingEpochLookup() {
+  FollowerFetchStateMachine.@Nullable FetchEpochEndOffset pendingEpochLookup() {
     return pendingRequest != null
-            && pendingRequest.step() instanceof FollowerSyncState.FetchEpochEndOffset end
+            && pendingRequest.step() instanceof FollowerFetchStateMachine.FetchEpochEndOffset end
         ? end
         : null;
   }

@@ -10,9 +10,9 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.BrokerApiVersions;
 import io.castellan.server.kafka.interbroker.InterBrokerCallback;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.interbroker.ReplicaFetcherVersions;
-import io.castellan.server.kafka.partition.FollowerAction;
-import io.castellan.server.kafka.partition.FollowerPartitionProxy;
+import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
+import io.castellan.server.kafka.partition.ReplicaFetcherAction;
+import io.castellan.server.kafka.partition.ReplicaFetcherPartitionHandle;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.util.HashMap;
@@ -43,8 +43,9 @@ final class ReplicaFetcher {
   private final EventLoop loop;
   private final ReplicaFetcherConfig config;
   private final Supplier<@Nullable InterBrokerClient> linkFactory;
-  private final LeaderRequestBuilder requests;
-  private final LeaderResponseHandler responseHandler = new LeaderResponseHandler(this);
+  private final ReplicaFetcherRequestBuilder requests;
+  private final ReplicaFetcherResponseHandler responseHandler =
+      new ReplicaFetcherResponseHandler(this);
   private final Map<TopicPartition, PartitionFetchState> partitions = new HashMap<>();
 
   /**
@@ -67,7 +68,7 @@ final class ReplicaFetcher {
   private @Nullable InterBrokerClient link;
 
   /** The request versions negotiated on this link; null until the ApiVersions response arrives. */
-  private @Nullable ReplicaFetcherVersions versions;
+  private @Nullable ReplicaFetcherApiVersions versions;
 
   /**
    * The number of partitions still processing a response. No request is sent until it is zero and
@@ -96,14 +97,14 @@ final class ReplicaFetcher {
     this.loop = loop;
     this.config = config;
     this.linkFactory = linkFactory;
-    this.requests = new LeaderRequestBuilder(config, brokerEpoch);
+    this.requests = new ReplicaFetcherRequestBuilder(config, brokerEpoch);
   }
 
   /**
    * Adds a partition, replacing any earlier state for it. Thread-safe. A stale proxy is ignored,
    * because a transferred partition may arrive after its successor from a newer epoch.
    */
-  void add(FollowerPartitionProxy partition) {
+  void add(ReplicaFetcherPartitionHandle partition) {
     loop.execute(
         () -> {
           if (closed || !partition.isCurrent()) {
@@ -134,7 +135,7 @@ final class ReplicaFetcher {
    * @param consumer receives each removed partition and resumes it from its log end offset
    */
   void transferPartitions(
-      Predicate<TopicPartition> filter, Consumer<FollowerPartitionProxy> consumer) {
+      Predicate<TopicPartition> filter, Consumer<ReplicaFetcherPartitionHandle> consumer) {
     loop.execute(
         () -> {
           List<PartitionFetchState> moved =
@@ -177,7 +178,8 @@ final class ReplicaFetcher {
    * Runs a step on the partition's lane, and holds back the next request until the step reports the
    * partition's next action.
    */
-  void runOnPartition(PartitionFetchState fetchState, Consumer<Consumer<FollowerAction>> step) {
+  void runOnPartition(
+      PartitionFetchState fetchState, Consumer<Consumer<ReplicaFetcherAction>> step) {
     fetchState.clearPendingRequest();
     needOffsetLookup.remove(fetchState);
     partitionsInProgress++;
@@ -191,7 +193,7 @@ final class ReplicaFetcher {
         });
   }
 
-  private void onPartitionReady(PartitionFetchState fetchState, FollowerAction next) {
+  private void onPartitionReady(PartitionFetchState fetchState, ReplicaFetcherAction next) {
     partitionsInProgress--;
     if (partitions.get(fetchState.partition().topicPartition()) == fetchState) {
       // otherwise it was replaced or removed
@@ -200,15 +202,15 @@ final class ReplicaFetcher {
     maybeSendRequest();
   }
 
-  private void applyNextAction(PartitionFetchState fetchState, FollowerAction next) {
-    if (next instanceof FollowerAction.SendRequest request) {
+  private void applyNextAction(PartitionFetchState fetchState, ReplicaFetcherAction next) {
+    if (next instanceof ReplicaFetcherAction.SendRequest request) {
       fetchState.setPendingRequest(request, fetchCount + 1);
       if (fetchState.pendingFetch() != null) {
         addToSession(fetchState);
       } else {
         queueOffsetLookup(fetchState);
       }
-    } else if (next instanceof FollowerAction.BackOff) {
+    } else if (next instanceof ReplicaFetcherAction.BackOff) {
       backOffPartition(fetchState);
     } else {
       partitions.remove(fetchState.partition().topicPartition());
@@ -292,7 +294,7 @@ final class ReplicaFetcher {
       disconnect();
       return;
     }
-    ReplicaFetcherVersions supported = versions;
+    ReplicaFetcherApiVersions supported = versions;
     if (supported == null) {
       negotiateVersions();
       return;
@@ -399,7 +401,7 @@ final class ReplicaFetcher {
   }
 
   private void listOffsets(
-      ReplicaFetcherVersions supported, List<PartitionFetchState> outOfRange, boolean latest) {
+      ReplicaFetcherApiVersions supported, List<PartitionFetchState> outOfRange, boolean latest) {
     send(
         ApiKey.LIST_OFFSETS,
         supported.listOffsets(),
@@ -408,7 +410,7 @@ final class ReplicaFetcher {
         response -> responseHandler.handle(response, outOfRange, latest));
   }
 
-  private void fetch(ReplicaFetcherVersions supported) {
+  private void fetch(ReplicaFetcherApiVersions supported) {
     int number = ++fetchCount;
     FollowerFetchSession.RequestData sessionRequest = session.next(supported.fetchesById());
     send(

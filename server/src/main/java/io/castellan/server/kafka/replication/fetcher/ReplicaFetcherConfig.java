@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.replication.fetcher;
 
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
-import io.castellan.server.kafka.interbroker.ReplicaFetcherVersions;
+import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
 
 /**
  * The config of the replica fetchers.
@@ -26,6 +26,6 @@ public record ReplicaFetcherConfig(
     int maxPartitionBytes,
     int maxResponseBytes,
     int backoffMs,
-    ReplicaFetcherVersions versions,
+    ReplicaFetcherApiVersions versions,
     InterBrokerClientConfig link,
     ReplicationThrottle throttle) {}

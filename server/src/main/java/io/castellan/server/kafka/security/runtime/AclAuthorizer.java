@@ -3,7 +3,7 @@ package io.castellan.server.kafka.security.runtime;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.config.AuthorizerSettings;
 import io.castellan.server.kafka.network.Authorizer;
-import io.castellan.server.kafka.network.ConnectionIdentity;
+import io.castellan.server.kafka.network.KafkaConnectionIdentity;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.KafkaAclSnapshot;
 import io.castellan.server.kafka.security.ResourceType;
@@ -47,7 +47,7 @@ public final class AclAuthorizer implements Authorizer {
 
   @Override
   public boolean authorize(
-      ConnectionIdentity identity,
+      KafkaConnectionIdentity identity,
       ApiKey api,
       KafkaAclOperation operation,
       ResourceType type,
@@ -77,7 +77,10 @@ public final class AclAuthorizer implements Authorizer {
 
   @Override
   public boolean authorizeWithoutLogging(
-      ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type, String name) {
+      KafkaConnectionIdentity identity,
+      KafkaAclOperation operation,
+      ResourceType type,
+      String name) {
     String principal = identity.principal().toString();
     if (settings.superUsers().contains(principal)) {
       return true;
@@ -91,7 +94,7 @@ public final class AclAuthorizer implements Authorizer {
 
   @Override
   public boolean authorizeByResourceType(
-      ConnectionIdentity identity, KafkaAclOperation operation, ResourceType type) {
+      KafkaConnectionIdentity identity, KafkaAclOperation operation, ResourceType type) {
     String principal = identity.principal().toString();
     KafkaAclSnapshot table = aclTable.get();
     if (settings.superUsers().contains(principal)) {

@@ -7,8 +7,8 @@ import io.castellan.server.auth.JaasSection;
 import io.castellan.server.auth.KerberosName;
 import io.castellan.server.auth.KerberosShortNamer;
 import io.castellan.server.auth.PlainSaslMechanism;
-import io.castellan.server.auth.SaslLogin;
-import io.castellan.server.auth.SaslMechanism;
+import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.auth.SaslServerMechanism;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.auth.ScramSaslMechanism;
 import io.castellan.server.auth.SslPrincipalMapper;
@@ -20,9 +20,9 @@ import io.castellan.server.kafka.interbroker.InterBrokerChannelSecurity;
 import io.castellan.server.kafka.interbroker.InterBrokerLoginFactory;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.network.ListenerSaslConfig;
-import io.castellan.server.net.ChannelSecurity;
+import io.castellan.server.net.ChannelSecurityInitializer;
+import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
-import io.castellan.server.tls.TlsPort;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -75,7 +75,7 @@ public final class ListenerSecurityFactory {
     }
     ListenerSecurity.Sasl sasl = security.sasl();
     return new ListenerAuthConfig(
-        security.tls() == null ? null : new TlsPort(TlsContext.open(security.tls()), false),
+        security.tls() == null ? null : new ListenerTlsMode(TlsContext.open(security.tls()), false),
         subjects,
         sasl == null ? null : createSaslMechanisms(name, sasl));
   }
@@ -86,7 +86,7 @@ public final class ListenerSecurityFactory {
    *
    * @throws ConfigException if the config is invalid; the message names the key
    */
-  static ChannelSecurity forInterBrokerLink(
+  static ChannelSecurityInitializer forInterBrokerLink(
       ListenerSettings listeners, String listener, Codecs codecs) throws IOException {
     ListenerSecurity security = listeners.security(listener);
     TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
@@ -100,7 +100,7 @@ public final class ListenerSecurityFactory {
             codecs);
   }
 
-  private static @Nullable SaslLogin login(String listener, ListenerSecurity.Sasl sasl)
+  private static @Nullable SaslClientLogin login(String listener, ListenerSecurity.Sasl sasl)
       throws IOException {
     String mechanism = sasl.ofBrokers();
     if (!sasl.mechanisms().contains(mechanism)) {
@@ -110,7 +110,7 @@ public final class ListenerSecurityFactory {
               + ", but must be one of sasl.enabled.mechanisms "
               + sasl.mechanisms());
     }
-    SaslLogin login =
+    SaslClientLogin login =
         InterBrokerLoginFactory.create(
             mechanism, loadJaasSection(listener, mechanism, sasl), sasl.kerberosService());
     if (login == null) {
@@ -125,7 +125,7 @@ public final class ListenerSecurityFactory {
 
   private ListenerSaslConfig createSaslMechanisms(String listener, ListenerSecurity.Sasl sasl)
       throws IOException {
-    List<SaslMechanism> mechanisms = new ArrayList<>();
+    List<SaslServerMechanism> mechanisms = new ArrayList<>();
     for (String mechanism : sasl.mechanisms()) {
       mechanisms.add(createMechanism(listener, mechanism, sasl));
     }
@@ -133,7 +133,7 @@ public final class ListenerSecurityFactory {
         mechanisms, sasl.maxSessionMs(), sasl.failureDelayMs(), sasl.maxTokenBytes());
   }
 
-  private SaslMechanism createMechanism(
+  private SaslServerMechanism createMechanism(
       String listener, String mechanism, ListenerSecurity.Sasl sasl) throws IOException {
     ScramHash hash = ScramHash.forMechanismName(mechanism);
     if (hash != null) {
@@ -156,7 +156,8 @@ public final class ListenerSecurityFactory {
     };
   }
 
-  private static SaslMechanism createUnsecuredOAuthBearer(String listener, JaasSection section) {
+  private static SaslServerMechanism createUnsecuredOAuthBearer(
+      String listener, JaasSection section) {
     log.warn(
         "OAUTHBEARER accepts unsigned tokens, so clients of listener {} can claim any principal",
         listener);

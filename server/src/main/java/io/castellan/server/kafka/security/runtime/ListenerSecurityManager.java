@@ -12,14 +12,14 @@ import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.TlsStore;
 import io.castellan.server.config.dynamic.AllowedCertificateChanges;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
-import io.castellan.server.config.dynamic.DynamicConfigPasswords;
+import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
 import io.castellan.server.config.dynamic.DynamicListenerConfig;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
-import io.castellan.server.net.ChannelSecurity;
+import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.tls.KeystoreUpdateValidator;
+import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
-import io.castellan.server.tls.TlsPort;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -45,11 +45,11 @@ public final class ListenerSecurityManager {
   private static final Logger log = LoggerFactory.getLogger(ListenerSecurityManager.class);
 
   private final Settings staticConfig;
-  private final DynamicConfigPasswords passwords;
+  private final DynamicConfigPasswordCipher passwords;
   private final ListenerSecurityFactory securityFactory;
   private final Codecs codecs;
   private final Map<String, ListenerAuthConfig> listenerGuards = new ConcurrentHashMap<>();
-  private final Map<String, ChannelSecurity> linkSecurity = new ConcurrentHashMap<>();
+  private final Map<String, ChannelSecurityInitializer> linkSecurity = new ConcurrentHashMap<>();
   private volatile ListenerSettings settings;
   private boolean initialized;
 
@@ -63,7 +63,7 @@ public final class ListenerSecurityManager {
       BrokerConfig config, ListenerSecurityFactory securityFactory, Codecs codecs)
       throws IOException {
     this.staticConfig = config.settings();
-    this.passwords = DynamicConfigPasswords.of(staticConfig);
+    this.passwords = DynamicConfigPasswordCipher.of(staticConfig);
     this.securityFactory = securityFactory;
     this.codecs = codecs;
     this.settings = config.listeners();
@@ -181,7 +181,7 @@ public final class ListenerSecurityManager {
   private void reloadKeyStore(String name, ListenerSettings updated) throws IOException {
     TlsSettings tls = updated.security(name).tls();
     if (tls != null && !tls.equals(settings.security(name).tls())) {
-      TlsPort port = new TlsPort(TlsContext.open(tls), false);
+      ListenerTlsMode port = new ListenerTlsMode(TlsContext.open(tls), false);
       listenerGuards.computeIfPresent(name, (same, guard) -> guard.withTls(port));
       if (linkSecurity.containsKey(name)) {
         linkSecurity.put(name, ListenerSecurityFactory.forInterBrokerLink(updated, name, codecs));
@@ -243,8 +243,8 @@ public final class ListenerSecurityManager {
    * Returns the security for outgoing connections to the listener of the same name on other
    * brokers.
    */
-  public ChannelSecurity linkSecurity(String listener) {
-    return new ChannelSecurity() {
+  public ChannelSecurityInitializer linkSecurity(String listener) {
+    return new ChannelSecurityInitializer() {
       @Override
       public void onAccepted(Channel channel) {}
 

@@ -5,9 +5,9 @@ import io.castellan.kafka.protocol.message.ShareStateRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
 import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
-import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
-import io.castellan.server.kafka.share.partition.ShareStateWrite;
+import io.castellan.server.kafka.share.partition.SharePartitionStateUpdate;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShareCoordinatorShard implements CoordinatorShard {
   private final int updatesPerSnapshot;
-  private final Map<SharePartitionKey, ShareCoordinatorEntry> entries = new HashMap<>();
+  private final Map<SharePartitionKey, ShareCoordinatorPartitionEntry> entries = new HashMap<>();
 
   /**
    * Creates an empty shard.
@@ -37,8 +37,8 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
 
   // ---- requests ----
 
-  private ShareCoordinatorEntry entry(SharePartitionKey key) {
-    return entries.computeIfAbsent(key, ShareCoordinatorEntry::new);
+  private ShareCoordinatorPartitionEntry entry(SharePartitionKey key) {
+    return entries.computeIfAbsent(key, ShareCoordinatorPartitionEntry::new);
   }
 
   /**
@@ -56,10 +56,10 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       Consumer<ErrorCode> callback,
       long nowMs,
       CoordinatorEffects out) {
-    ShareCoordinatorEntry entry = entry(key);
+    ShareCoordinatorPartitionEntry entry = entry(key);
     entry.submit(
         (now, next) -> {
-          SharePartitionProgress before = entry.progress;
+          ShareCoordinatorPartitionState before = entry.progress;
           if (before != null && before.stateEpoch() > stateEpoch) {
             next.respond(callback, ErrorCode.FENCED_STATE_EPOCH);
           } else if (before != null && before.stateEpoch() == stateEpoch) {
@@ -94,10 +94,10 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   public void read(
       SharePartitionKey key,
       int leaderEpoch,
-      BiConsumer<ErrorCode, @Nullable PersistedShareState> callback,
+      BiConsumer<ErrorCode, @Nullable PersistedSharePartitionState> callback,
       long nowMs,
       CoordinatorEffects out) {
-    ShareCoordinatorEntry entry = entries.get(key);
+    ShareCoordinatorPartitionEntry entry = entries.get(key);
     Consumer<ErrorCode> onError = error -> callback.accept(error, null);
     if (entry == null) {
       out.respond(onError, ErrorCode.INVALID_REQUEST);
@@ -105,16 +105,16 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
     }
     entry.submit(
         (now, next) -> {
-          SharePartitionProgress before = entry.progress;
+          ShareCoordinatorPartitionState before = entry.progress;
           if (before == null) {
             next.respond(onError, ErrorCode.INVALID_REQUEST);
           } else if (leaderEpoch >= 0 && before.leaderEpoch() > leaderEpoch) {
             next.respond(onError, ErrorCode.FENCED_LEADER_EPOCH);
           } else if (leaderEpoch < 0 || before.leaderEpoch() == leaderEpoch) {
-            PersistedShareState state = before.toPersistedState();
+            PersistedSharePartitionState state = before.toPersistedState();
             next.respond(error -> callback.accept(error, state), ErrorCode.NONE);
           } else {
-            PersistedShareState state = before.toPersistedState();
+            PersistedSharePartitionState state = before.toPersistedState();
             entry.update(
                 before,
                 new ShareStateRecord.Update(
@@ -142,15 +142,18 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
    *     FENCED_STATE_EPOCH} for a stale epoch
    */
   public void write(
-      ShareStateWrite write, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
-    ShareCoordinatorEntry entry = entries.get(write.key());
+      SharePartitionStateUpdate write,
+      Consumer<ErrorCode> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    ShareCoordinatorPartitionEntry entry = entries.get(write.key());
     if (entry == null) {
       out.respond(callback, ErrorCode.INVALID_REQUEST);
       return;
     }
     entry.submit(
         (now, next) -> {
-          SharePartitionProgress before = entry.progress;
+          ShareCoordinatorPartitionState before = entry.progress;
           if (before == null) {
             next.respond(callback, ErrorCode.INVALID_REQUEST);
           } else if (before.leaderEpoch() > write.leaderEpoch()) {
@@ -190,7 +193,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   /** Deletes a share partition's state. Succeeds if there is none. */
   public void delete(
       SharePartitionKey key, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
-    ShareCoordinatorEntry entry = entries.get(key);
+    ShareCoordinatorPartitionEntry entry = entries.get(key);
     if (entry == null) {
       out.respond(callback, ErrorCode.NONE);
       return;
@@ -209,12 +212,12 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   }
 
   /** Returns the summary of a share partition's state. */
-  public ShareStateSummary summary(SharePartitionKey key) {
-    ShareCoordinatorEntry entry = entries.get(key);
-    SharePartitionProgress progress = entry == null ? null : entry.progress;
+  public SharePartitionStateSummary summary(SharePartitionKey key) {
+    ShareCoordinatorPartitionEntry entry = entries.get(key);
+    ShareCoordinatorPartitionState progress = entry == null ? null : entry.progress;
     return progress == null
-        ? ShareStateSummary.NONE
-        : new ShareStateSummary(
+        ? SharePartitionStateSummary.NONE
+        : new SharePartitionStateSummary(
             progress.stateEpoch(),
             progress.leaderEpoch(),
             progress.startOffset(),
@@ -227,12 +230,12 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
    * @param callback receives {@code NONE} once all snapshots are written, or the first error
    */
   public void snapshotAll(Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
-    entries.values().removeIf(ShareCoordinatorEntry::isUnused);
+    entries.values().removeIf(ShareCoordinatorPartitionEntry::isUnused);
     ResultAggregator aggregator = new ResultAggregator(entries.size() + 1, callback);
-    for (ShareCoordinatorEntry entry : entries.values()) {
+    for (ShareCoordinatorPartitionEntry entry : entries.values()) {
       entry.submit(
           (now, next) -> {
-            SharePartitionProgress before = entry.progress;
+            ShareCoordinatorPartitionState before = entry.progress;
             if (before == null) {
               next.respond(aggregator, ErrorCode.NONE);
             } else {
@@ -270,17 +273,18 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
-    ShareStateRecords.Key recordKey = ShareStateRecords.readKey(key);
+    ShareGroupStateRecordSerde.Key recordKey = ShareGroupStateRecordSerde.readKey(key);
     if (value == null) {
       entries.remove(recordKey.shareKey());
     } else if (recordKey.isSnapshot()) {
-      SharePartitionProgress progress =
-          new SharePartitionProgress(
-              ShareStateRecords.read(ShareStateRecord.Snapshot.class, value));
+      ShareCoordinatorPartitionState progress =
+          new ShareCoordinatorPartitionState(
+              ShareGroupStateRecordSerde.read(ShareStateRecord.Snapshot.class, value));
       entry(recordKey.shareKey()).progress = progress;
     } else {
-      ShareCoordinatorEntry entry = entries.get(recordKey.shareKey());
-      ShareStateRecord.Update update = ShareStateRecords.read(ShareStateRecord.Update.class, value);
+      ShareCoordinatorPartitionEntry entry = entries.get(recordKey.shareKey());
+      ShareStateRecord.Update update =
+          ShareGroupStateRecordSerde.read(ShareStateRecord.Update.class, value);
       if (entry != null && entry.progress != null) {
         // an update whose snapshot has been deleted is obsolete
         entry.progress.apply(update);

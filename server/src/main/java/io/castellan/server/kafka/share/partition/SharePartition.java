@@ -16,9 +16,9 @@ import java.util.function.Supplier;
  */
 public final class SharePartition {
   private final Supplier<SharePartitionConfig> config;
-  private final InFlightWindow window;
-  private final ShareStateWriteQueue stateWriteQueue;
-  private final ArchivingRecordTracker archiving;
+  private final SharePartitionInFlightRecords window;
+  private final SharePartitionStateWriteQueue stateWriteQueue;
+  private final PendingDeadLetterTracker archiving;
   private long nextLockExpiryMs = Long.MAX_VALUE;
   private boolean fenced;
 
@@ -34,13 +34,13 @@ public final class SharePartition {
       SharePartitionKey key,
       Supplier<SharePartitionConfig> config,
       int leaderEpoch,
-      PersistedShareState state,
-      ShareStateWriter writer) {
+      PersistedSharePartitionState state,
+      SharePartitionStateWriter writer) {
     this.config = config;
-    this.window = new InFlightWindow(state.startOffset(), state.batches());
+    this.window = new SharePartitionInFlightRecords(state.startOffset(), state.batches());
     this.stateWriteQueue =
-        new ShareStateWriteQueue(key, state.stateEpoch(), leaderEpoch, window, writer);
-    this.archiving = new ArchivingRecordTracker(window);
+        new SharePartitionStateWriteQueue(key, state.stateEpoch(), leaderEpoch, window, writer);
+    this.archiving = new PendingDeadLetterTracker(window);
   }
 
   /**
@@ -90,10 +90,14 @@ public final class SharePartition {
    *     batches
    */
   public List<AcquiredRecords> acquire(
-      AcquireRequest request, long fetchOffset, List<FetchedBatch> batches, long nowMs) {
+      ShareFetchAcquireParams request,
+      long fetchOffset,
+      List<ShareFetchBatchRange> batches,
+      long nowMs) {
     SharePartitionConfig currentConfig = config.get();
     List<AcquiredRecords> acquired =
-        new RecordAcquirer(window, request, currentConfig, nowMs).acquire(fetchOffset, batches);
+        new ShareFetchRecordAcquirer(window, request, currentConfig, nowMs)
+            .acquire(fetchOffset, batches);
     if (!acquired.isEmpty()) {
       nextLockExpiryMs = Math.min(nextLockExpiryMs, nowMs + currentConfig.lockDurationMs());
     }
@@ -124,7 +128,7 @@ public final class SharePartition {
         return;
       }
     }
-    List<ShareStateBatch> stateBatches = new ArrayList<>();
+    List<SharePartitionStateBatch> stateBatches = new ArrayList<>();
     for (AcknowledgementBatch batch : batches) {
       long next = Math.max(batch.firstOffset(), window.start());
       while (next <= batch.lastOffset()) {
@@ -161,7 +165,7 @@ public final class SharePartition {
       long last,
       SharePartitionConfig currentConfig,
       long nowMs,
-      List<ShareStateBatch> stateBatches) {
+      List<SharePartitionStateBatch> stateBatches) {
     if (type == AcknowledgementBatch.RENEW) {
       window.update(
           first, last, before -> before.lockedUntil(nowMs + currentConfig.lockDurationMs()));
@@ -201,14 +205,14 @@ public final class SharePartition {
    * Returns the records to write to the dead-letter topic, each only once. Call it after the state
    * is read and after each state write.
    */
-  public List<DeadLetterRange> pollDeadLetters() {
+  public List<DeadLetterOffsetRange> pollDeadLetters() {
     return archiving.pollNew();
   }
 
   /** Archives records whose dead-letter write has succeeded or has been abandoned. */
-  public void onDeadLettersWritten(DeadLetterRange records, long nowMs) {
+  public void onDeadLettersWritten(DeadLetterOffsetRange records, long nowMs) {
     archiving.onFinished(records);
-    List<ShareStateBatch> done = new ArrayList<>();
+    List<SharePartitionStateBatch> done = new ArrayList<>();
     for (OffsetRangeMap.Range<InFlightState> run :
         window.between(records.firstOffset(), records.lastOffset())) {
       if (run.value().isArchiving()) {
@@ -219,10 +223,10 @@ public final class SharePartition {
     stateWriteQueue.send(nowMs);
   }
 
-  private ShareStateBatch startTransition(
+  private SharePartitionStateBatch startTransition(
       OffsetRangeMap.Range<InFlightState> run, RecordState next) {
     window.update(run.first(), run.last(), before -> before.withPendingState(next));
-    return new ShareStateBatch(run.first(), run.last(), next, run.value().deliveryCount());
+    return new SharePartitionStateBatch(run.first(), run.last(), next, run.value().deliveryCount());
   }
 
   /** Releases all records acquired by a member that has left. */
@@ -232,7 +236,7 @@ public final class SharePartition {
 
   private void releaseMatching(java.util.function.Predicate<InFlightState> filter, long nowMs) {
     SharePartitionConfig currentConfig = config.get();
-    List<ShareStateBatch> released = new ArrayList<>();
+    List<SharePartitionStateBatch> released = new ArrayList<>();
     for (OffsetRangeMap.Range<InFlightState> run : List.copyOf(window.all())) {
       if (filter.test(run.value())) {
         released.add(startTransition(run, stateAfterRelease(run.value(), currentConfig)));
@@ -243,7 +247,7 @@ public final class SharePartition {
   }
 
   /**
-   * Handles the result of a {@linkplain ShareStateWriter state write}.
+   * Handles the result of a {@linkplain SharePartitionStateWriter state write}.
    *
    * @return true if the write is complete, false if it will be retried
    */

@@ -10,9 +10,9 @@ import io.castellan.kafka.protocol.record.RecordReader;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.FetchIsolation;
-import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
-import io.castellan.server.kafka.share.partition.DeadLetterRange;
+import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -46,7 +46,7 @@ final class DeadLetterBatchBuilder {
 
   private final String groupId;
   private final TopicPartition source;
-  private final DeadLetterRange records;
+  private final DeadLetterOffsetRange records;
   private final int maxBytes;
   private final Map<Long, Content> contents = new HashMap<>();
   private long contentBytes;
@@ -58,7 +58,7 @@ final class DeadLetterBatchBuilder {
    * @param maxBytes the maximum batch size of the dead-letter topic
    */
   DeadLetterBatchBuilder(
-      String groupId, TopicPartition source, DeadLetterRange records, int maxBytes) {
+      String groupId, TopicPartition source, DeadLetterOffsetRange records, int maxBytes) {
     this.groupId = groupId;
     this.source = source;
     this.records = records;
@@ -72,7 +72,8 @@ final class DeadLetterBatchBuilder {
    * @return the offset after the last record examined
    */
   long read(LogView view, long first) throws IOException, InvalidRecordException {
-    LogSlice slice = view.read(first, MAX_READ_BYTES, FetchIsolation.HIGH_WATERMARK, true).slice();
+    LogSegmentSlice slice =
+        view.read(first, MAX_READ_BYTES, FetchIsolation.HIGH_WATERMARK, true).slice();
     if (slice == null) {
       return records.lastOffset() + 1; // the source records have been deleted
     }

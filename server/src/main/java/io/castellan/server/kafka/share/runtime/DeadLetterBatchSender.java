@@ -12,9 +12,9 @@ import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.partition.AppendRequest;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.function.Consumer;
@@ -29,7 +29,7 @@ public final class DeadLetterBatchSender {
   private static final int TIMEOUT_MS = 10_000;
 
   private final Supplier<ClusterImage> cluster;
-  private final PartitionTable partitions;
+  private final HostedPartitionRegistry partitions;
   private final PerBrokerClientCache<InterBrokerClient> clients;
 
   /**
@@ -40,7 +40,7 @@ public final class DeadLetterBatchSender {
    */
   public DeadLetterBatchSender(
       Supplier<ClusterImage> cluster,
-      PartitionTable partitions,
+      HostedPartitionRegistry partitions,
       PerBrokerClientCache<InterBrokerClient> clients) {
     this.cluster = cluster;
     this.partitions = partitions;
@@ -54,13 +54,13 @@ public final class DeadLetterBatchSender {
    * @param outcome receives the error text, or an empty string on success
    */
   void send(TopicImage topic, int partitionIndex, ByteBuf out, Consumer<String> outcome) {
-    PartitionProxy hosted = partitions.find(topic.name(), partitionIndex);
+    HostedPartitionHandle hosted = partitions.find(topic.name(), partitionIndex);
     if (hosted != null && hosted.role().isLeader()) {
       hosted.append(
-          new AppendRequest(
+          new PartitionAppendRequest(
               out,
               AppendOrigin.CLIENT,
-              AppendRequest.ACKS_ALL,
+              PartitionAppendRequest.ACKS_ALL,
               TIMEOUT_MS,
               result -> {
                 out.release();
@@ -81,7 +81,7 @@ public final class DeadLetterBatchSender {
         PRODUCE_VERSION,
         new Produce.Request(
             null,
-            AppendRequest.ACKS_ALL,
+            PartitionAppendRequest.ACKS_ALL,
             TIMEOUT_MS,
             List.of(
                 new Produce.Request.TopicProduceData(

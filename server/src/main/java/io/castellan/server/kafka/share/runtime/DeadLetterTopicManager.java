@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.share.runtime;
 
-import io.castellan.server.config.DeadLetterSettings;
+import io.castellan.server.config.ShareGroupDeadLetterSettings;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.Set;
@@ -28,7 +28,7 @@ public final class DeadLetterTopicManager {
     void loadConfig(String name, Runnable callback);
   }
 
-  private final Supplier<DeadLetterSettings> brokerConfig;
+  private final Supplier<ShareGroupDeadLetterSettings> brokerConfig;
   private final Supplier<ClusterImage> cluster;
   private final TopicOperations operations;
 
@@ -41,7 +41,7 @@ public final class DeadLetterTopicManager {
    * @param brokerConfig supplies the current broker config
    */
   public DeadLetterTopicManager(
-      Supplier<DeadLetterSettings> brokerConfig,
+      Supplier<ShareGroupDeadLetterSettings> brokerConfig,
       Supplier<ClusterImage> cluster,
       TopicOperations operations) {
     this.brokerConfig = brokerConfig;
@@ -56,7 +56,7 @@ public final class DeadLetterTopicManager {
 
   /** Returns the reason why the topic cannot be used; null if it can, or if it can be created. */
   @Nullable String validate(String name, @Nullable TopicImage topic) {
-    DeadLetterSettings config = brokerConfig.get();
+    ShareGroupDeadLetterSettings config = brokerConfig.get();
     if (!name.startsWith(config.prefix())) {
       return "the topic name does not start with the required prefix " + config.prefix();
     }

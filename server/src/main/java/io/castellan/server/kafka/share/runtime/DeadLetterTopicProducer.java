@@ -2,8 +2,8 @@ package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.share.partition.DeadLetterRange;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
@@ -65,15 +65,18 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
 
   @Override
   public void write(
-      SharePartitionKey key, PartitionProxy source, DeadLetterRange records, Runnable onComplete) {
+      SharePartitionKey key,
+      HostedPartitionHandle source,
+      DeadLetterOffsetRange records,
+      Runnable onComplete) {
     new WriteTask(key, source, records, onComplete).run(WriteTask::writeNext);
   }
 
   /** Writes one range of records to the dead-letter topic, a batch at a time. */
   private final class WriteTask {
     private final SharePartitionKey key;
-    private final PartitionProxy source;
-    private final DeadLetterRange records;
+    private final HostedPartitionHandle source;
+    private final DeadLetterOffsetRange records;
     private final Runnable onComplete;
     private long next;
     private int attempts;
@@ -81,8 +84,8 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
 
     WriteTask(
         SharePartitionKey key,
-        PartitionProxy source,
-        DeadLetterRange records,
+        HostedPartitionHandle source,
+        DeadLetterOffsetRange records,
         Runnable onComplete) {
       this.key = key;
       this.source = source;

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.share.runtime;
 
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.share.partition.DeadLetterRange;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 
 /** Writes share group records to the group's dead-letter topic, if it has one. Thread-safe. */
@@ -14,5 +14,8 @@ public interface DeadLetterWriter {
    *     abandoned
    */
   void write(
-      SharePartitionKey key, PartitionProxy source, DeadLetterRange records, Runnable onComplete);
+      SharePartitionKey key,
+      HostedPartitionHandle source,
+      DeadLetterOffsetRange records,
+      Runnable onComplete);
 }

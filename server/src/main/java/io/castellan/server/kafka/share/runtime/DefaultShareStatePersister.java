@@ -7,11 +7,11 @@ import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
-import io.castellan.server.kafka.share.coordinator.ShareStateSummary;
-import io.castellan.server.kafka.share.coordinator.ShareStateTopic;
-import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.coordinator.ShareGroupStateTopic;
+import io.castellan.server.kafka.share.coordinator.SharePartitionStateSummary;
+import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
-import io.castellan.server.kafka.share.partition.ShareStateWrite;
+import io.castellan.server.kafka.share.partition.SharePartitionStateUpdate;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
@@ -26,7 +26,7 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
   private final CoordinatorRouter<ShareCoordinatorShard> shards;
   private final Supplier<ClusterImage> cluster;
   private final IntSupplier brokerId;
-  private final PerBrokerClientCache<RemoteShareCoordinator> peers;
+  private final PerBrokerClientCache<RemoteShareCoordinatorClient> peers;
   private final Runnable createTopic;
 
   /**
@@ -41,7 +41,7 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
       CoordinatorRouter<ShareCoordinatorShard> shards,
       Supplier<ClusterImage> cluster,
       IntSupplier brokerId,
-      PerBrokerClientCache<RemoteShareCoordinator> peers,
+      PerBrokerClientCache<RemoteShareCoordinatorClient> peers,
       Runnable createTopic) {
     this.shards = shards;
     this.cluster = cluster;
@@ -54,10 +54,10 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
   private void route(
       SharePartitionKey key,
       LocalOperation local,
-      Consumer<RemoteShareCoordinator> remote,
+      Consumer<RemoteShareCoordinatorClient> remote,
       Consumer<ErrorCode> onError) {
     ClusterImage image = cluster.get();
-    TopicImage topic = image.topic(ShareStateTopic.NAME);
+    TopicImage topic = image.topic(ShareGroupStateTopic.NAME);
     if (topic == null) {
       createTopic.run();
       onError.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
@@ -71,7 +71,7 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
     } else if (partition.leader() == brokerId.getAsInt()) {
       shards.submit(key.asCoordinatorKey(), local::run, onError);
     } else {
-      RemoteShareCoordinator peer = peers.forBroker(image.broker(partition.leader()));
+      RemoteShareCoordinatorClient peer = peers.forBroker(image.broker(partition.leader()));
       if (peer == null) {
         onError.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
       } else {
@@ -91,7 +91,7 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
   public void read(
       SharePartitionKey key,
       int leaderEpoch,
-      BiConsumer<ErrorCode, @Nullable PersistedShareState> callback) {
+      BiConsumer<ErrorCode, @Nullable PersistedSharePartitionState> callback) {
     route(
         key,
         (shard, nowMs, out) -> shard.read(key, leaderEpoch, callback, nowMs, out),
@@ -100,7 +100,7 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
   }
 
   @Override
-  public void write(ShareStateWrite write, Consumer<ErrorCode> callback) {
+  public void write(SharePartitionStateUpdate write, Consumer<ErrorCode> callback) {
     route(
         write.key(),
         (shard, nowMs, out) -> shard.write(write, callback, nowMs, out),
@@ -128,12 +128,13 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
   }
 
   @Override
-  public void summary(SharePartitionKey key, BiConsumer<ErrorCode, ShareStateSummary> callback) {
+  public void summary(
+      SharePartitionKey key, BiConsumer<ErrorCode, SharePartitionStateSummary> callback) {
     route(
         key,
         (shard, nowMs, out) ->
             out.respond(error -> callback.accept(error, shard.summary(key)), ErrorCode.NONE),
         peer -> peer.summary(key, callback),
-        error -> callback.accept(error, ShareStateSummary.NONE));
+        error -> callback.accept(error, SharePartitionStateSummary.NONE));
   }
 }

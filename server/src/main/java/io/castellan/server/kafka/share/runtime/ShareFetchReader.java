@@ -4,14 +4,14 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogReadResult;
-import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.log.LogSegmentSlice;
+import io.castellan.server.kafka.log.LogSliceBatchHeader;
 import io.castellan.server.kafka.log.LogView;
-import io.castellan.server.kafka.log.SliceBatchHeader;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
-import io.castellan.server.kafka.share.partition.AcquireRequest;
 import io.castellan.server.kafka.share.partition.AcquiredRecords;
-import io.castellan.server.kafka.share.partition.FetchedBatch;
+import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
+import io.castellan.server.kafka.share.partition.ShareFetchBatchRange;
 import io.castellan.server.kafka.share.partition.SharePartition;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig;
 import java.util.ArrayList;
@@ -60,7 +60,7 @@ final class ShareFetchReader {
     }
     LogReadResult read =
         view.read(sharePartition.fetchOffset(), wantedBytes, isolation(settings), true);
-    LogSlice slice = read.slice();
+    LogSegmentSlice slice = read.slice();
     if (slice == null) {
       return read.error() == ErrorCode.NONE ? 0 : wantedBytes;
     }
@@ -74,14 +74,14 @@ final class ShareFetchReader {
       SharePartition sharePartition,
       LogView view,
       SharePartitionConfig settings,
-      AcquireRequest request,
+      ShareFetchAcquireParams request,
       int maxBytes,
       long nowMs) {
     sharePartition.onLogStartOffset(view.logStartOffset());
     for (int reads = 0; reads < MAX_READS && sharePartition.canAcquire(); reads++) {
       long offset = sharePartition.fetchOffset();
       LogReadResult read = view.read(offset, maxBytes, isolation(settings), true);
-      LogSlice slice = read.slice();
+      LogSegmentSlice slice = read.slice();
       if (slice == null) {
         // An offset beyond the log end means that the log lost records; wait until it grows back.
         return SharePartitionFetchResult.empty(
@@ -89,7 +89,7 @@ final class ShareFetchReader {
       }
       boolean sliceHandedOff = false;
       try {
-        List<SliceBatchHeader> batches = slice.batches(offset + request.maxRecords());
+        List<LogSliceBatchHeader> batches = slice.batches(offset + request.maxRecords());
         List<AcquiredRecords> acquired =
             sharePartition.acquire(
                 request, offset, markSkippedBatches(batches, view, settings, offset, slice), nowMs);
@@ -114,39 +114,39 @@ final class ShareFetchReader {
   }
 
   /** Converts the batches, marking control batches and those of aborted transactions as skipped. */
-  private static List<FetchedBatch> markSkippedBatches(
-      List<SliceBatchHeader> batches,
+  private static List<ShareFetchBatchRange> markSkippedBatches(
+      List<LogSliceBatchHeader> batches,
       LogView view,
       SharePartitionConfig settings,
       long offset,
-      LogSlice slice) {
+      LogSegmentSlice slice) {
     List<AbortedTxn> aborted =
         settings.readCommitted() ? view.abortedTxns(offset, slice) : List.of();
-    List<FetchedBatch> fetched = new ArrayList<>(batches.size());
-    for (SliceBatchHeader batch : batches) {
+    List<ShareFetchBatchRange> fetched = new ArrayList<>(batches.size());
+    for (LogSliceBatchHeader batch : batches) {
       boolean skipped =
           batch.isControl()
               || (batch.txnProducerId() != RecordBatch.NO_PRODUCER_ID
                   && aborted.stream().anyMatch(txn -> belongsTo(txn, batch)));
-      fetched.add(new FetchedBatch(batch.firstOffset(), batch.lastOffset(), skipped));
+      fetched.add(new ShareFetchBatchRange(batch.firstOffset(), batch.lastOffset(), skipped));
     }
     return fetched;
   }
 
-  private static boolean belongsTo(AbortedTxn txn, SliceBatchHeader batch) {
+  private static boolean belongsTo(AbortedTxn txn, LogSliceBatchHeader batch) {
     return txn.producerId() == batch.txnProducerId()
         && txn.firstOffset() <= batch.firstOffset()
         && txn.lastOffset() >= batch.lastOffset();
   }
 
   /** Trims the slice to the batches that span the acquired records. */
-  private static LogSlice trimToAcquired(
-      LogSlice slice, List<SliceBatchHeader> batches, List<AcquiredRecords> acquired) {
+  private static LogSegmentSlice trimToAcquired(
+      LogSegmentSlice slice, List<LogSliceBatchHeader> batches, List<AcquiredRecords> acquired) {
     long first = acquired.get(0).firstOffset();
     long last = acquired.get(acquired.size() - 1).lastOffset();
     int from = -1;
     int until = 0;
-    for (SliceBatchHeader batch : batches) {
+    for (LogSliceBatchHeader batch : batches) {
       if (batch.lastOffset() >= first && batch.firstOffset() <= last) {
         from = from < 0 ? batch.position() : from;
         until = batch.position() + batch.sizeInBytes();

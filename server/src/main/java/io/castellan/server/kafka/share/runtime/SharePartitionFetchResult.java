@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.share.partition.AcquiredRecords;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  * @param lockDurationMs the acquisition lock duration
  */
 public record SharePartitionFetchResult(
-    ErrorCode error, @Nullable LogSlice slice, List<AcquiredRecords> acquired, int lockDurationMs) {
+    ErrorCode error,
+    @Nullable LogSegmentSlice slice,
+    List<AcquiredRecords> acquired,
+    int lockDurationMs) {
 
   /** Returns a result without records. */
   public static SharePartitionFetchResult empty(ErrorCode error) {

@@ -1,15 +1,15 @@
 package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.partition.PartitionRole;
-import io.castellan.server.kafka.share.partition.DeadLetterRange;
-import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
+import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.SharePartition;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.Timer;
+import io.castellan.server.lane.ScheduledTaskHandle;
 import io.castellan.server.storage.StorageException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class SharePartitionHolder {
   private final Consumer<SharePartitionHolder> onUnused;
   private final List<QueuedTask> waiting = new ArrayList<>();
   private final ArrayDeque<ShareFetchWaiter> fetchWaiters = new ArrayDeque<>();
-  private @Nullable PartitionProxy partition;
+  private @Nullable HostedPartitionHandle partition;
   private @Nullable SharePartition sharePartition;
   private int leaderEpoch = -1;
   private boolean loading;
@@ -57,7 +57,7 @@ final class SharePartitionHolder {
 
   private boolean recheckScheduled;
 
-  private @Nullable Timer timer;
+  private @Nullable ScheduledTaskHandle timer;
   private long timerDeadlineMs = Long.MAX_VALUE;
   private long lastUsedMs;
 
@@ -66,7 +66,7 @@ final class SharePartitionHolder {
     /** Runs the operation on the lane. */
     void run(
         SharePartition sharePartition,
-        PartitionProxy partition,
+        HostedPartitionHandle partition,
         SharePartitionConfig settings,
         long nowMs);
   }
@@ -102,7 +102,7 @@ final class SharePartitionHolder {
    *
    * @param onError called instead if the task cannot run
    */
-  void run(PartitionProxy proxy, Task task, Consumer<ErrorCode> onError) {
+  void run(HostedPartitionHandle proxy, Task task, Consumer<ErrorCode> onError) {
     lastUsedMs = now();
     evictionRequested = false;
     PartitionRole role = proxy.role();
@@ -130,7 +130,8 @@ final class SharePartitionHolder {
    * read again. Writes keep using the epoch of the read, which is lower than that of any later
    * leader.
    */
-  private boolean stillLeads(PartitionProxy proxy, PartitionRole role, SharePartition current) {
+  private boolean stillLeads(
+      HostedPartitionHandle proxy, PartitionRole role, SharePartition current) {
     if (!role.isLeader() || !proxy.equals(partition) || current.isFenced()) {
       return false;
     }
@@ -148,14 +149,17 @@ final class SharePartitionHolder {
     }
   }
 
-  private void load(PartitionProxy proxy, int epoch) {
+  private void load(HostedPartitionHandle proxy, int epoch) {
     loading = true;
     persister.read(
         key, epoch, (error, state) -> lane.execute(() -> onRead(proxy, epoch, error, state)));
   }
 
   private void onRead(
-      PartitionProxy proxy, int epoch, ErrorCode error, @Nullable PersistedShareState state) {
+      HostedPartitionHandle proxy,
+      int epoch,
+      ErrorCode error,
+      @Nullable PersistedSharePartitionState state) {
     loading = false;
     List<QueuedTask> all = List.copyOf(waiting);
     waiting.clear();
@@ -167,8 +171,8 @@ final class SharePartitionHolder {
       reject(all, error);
       return;
     }
-    boolean needsStartOffset = state.startOffset() == PersistedShareState.NO_OFFSET;
-    PersistedShareState initialState;
+    boolean needsStartOffset = state.startOffset() == PersistedSharePartitionState.NO_OFFSET;
+    PersistedSharePartitionState initialState;
     try {
       initialState = needsStartOffset ? state.withStartOffset(initialStartOffset(proxy)) : state;
     } catch (StorageException e) {
@@ -202,7 +206,7 @@ final class SharePartitionHolder {
     all.forEach(queued -> run(proxy, queued.task, queued.onError));
   }
 
-  private long initialStartOffset(PartitionProxy proxy) {
+  private long initialStartOffset(HostedPartitionHandle proxy) {
     return ShareFetchReader.initialStartOffset(
         proxy.view(), settings.get(), lane.clock().wallClockMs());
   }
@@ -225,7 +229,7 @@ final class SharePartitionHolder {
           error);
       unload(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     } else if (completed) {
-      PartitionProxy source = partition;
+      HostedPartitionHandle source = partition;
       if (source != null) {
         writeDeadLetters(writer, source);
       }
@@ -239,14 +243,14 @@ final class SharePartitionHolder {
     scheduleTimer();
   }
 
-  private void writeDeadLetters(SharePartition from, PartitionProxy source) {
-    for (DeadLetterRange records : from.pollDeadLetters()) {
+  private void writeDeadLetters(SharePartition from, HostedPartitionHandle source) {
+    for (DeadLetterOffsetRange records : from.pollDeadLetters()) {
       deadLetters.write(
           key, source, records, () -> lane.execute(() -> onDeadLettersWritten(from, records)));
     }
   }
 
-  private void onDeadLettersWritten(SharePartition from, DeadLetterRange records) {
+  private void onDeadLettersWritten(SharePartition from, DeadLetterOffsetRange records) {
     if (from.equals(sharePartition)) {
       from.onDeadLettersWritten(records, now());
       scheduleTimer();
@@ -279,7 +283,7 @@ final class SharePartitionHolder {
    * availability is checked again shortly afterwards.
    */
   private void wakeForRecords(SharePartition current, long recheckDelayMs) {
-    PartitionProxy source = partition;
+    HostedPartitionHandle source = partition;
     if (source == null) {
       return;
     }
@@ -363,7 +367,7 @@ final class SharePartitionHolder {
     timer = null;
     timerDeadlineMs = Long.MAX_VALUE;
     SharePartition current = sharePartition;
-    PartitionProxy proxy = partition;
+    HostedPartitionHandle proxy = partition;
     if (current == null || proxy == null) {
       return;
     }

@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
-import io.castellan.server.kafka.share.partition.AcquireRequest;
+import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.lane.Lane;
@@ -92,8 +92,8 @@ public final class SharePartitionManager implements AutoCloseable {
    */
   public void fetch(
       SharePartitionKey key,
-      PartitionProxy partition,
-      AcquireRequest request,
+      HostedPartitionHandle partition,
+      ShareFetchAcquireParams request,
       int maxBytes,
       ShareFetchWaiter waiter,
       Consumer<SharePartitionFetchResult> callback) {
@@ -128,7 +128,7 @@ public final class SharePartitionManager implements AutoCloseable {
    * counts as enough bytes, so that the fetch reports it.
    */
   public void readyBytes(
-      SharePartitionKey key, PartitionProxy partition, int wantedBytes, IntConsumer ready) {
+      SharePartitionKey key, HostedPartitionHandle partition, int wantedBytes, IntConsumer ready) {
     withHolder(
         key,
         holder ->
@@ -166,7 +166,7 @@ public final class SharePartitionManager implements AutoCloseable {
    */
   public void acknowledge(
       SharePartitionKey key,
-      PartitionProxy partition,
+      HostedPartitionHandle partition,
       String memberId,
       List<AcknowledgementBatch> batches,
       Consumer<ErrorCode> callback) {

@@ -2,10 +2,10 @@ package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
-import io.castellan.server.kafka.share.coordinator.ShareStateSummary;
-import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.coordinator.SharePartitionStateSummary;
+import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
-import io.castellan.server.kafka.share.partition.ShareStateWrite;
+import io.castellan.server.kafka.share.partition.SharePartitionStateUpdate;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -21,10 +21,10 @@ public interface ShareStatePersister {
   void read(
       SharePartitionKey key,
       int leaderEpoch,
-      BiConsumer<ErrorCode, @Nullable PersistedShareState> callback);
+      BiConsumer<ErrorCode, @Nullable PersistedSharePartitionState> callback);
 
   /** Writes state changes; see {@link ShareCoordinatorShard#write}. */
-  void write(ShareStateWrite write, Consumer<ErrorCode> callback);
+  void write(SharePartitionStateUpdate write, Consumer<ErrorCode> callback);
 
   /** Initializes a share partition; see {@link ShareCoordinatorShard#initialize}. */
   void initialize(
@@ -34,5 +34,5 @@ public interface ShareStatePersister {
   void delete(SharePartitionKey key, Consumer<ErrorCode> callback);
 
   /** Reads a state summary; see {@link ShareCoordinatorShard#summary}. */
-  void summary(SharePartitionKey key, BiConsumer<ErrorCode, ShareStateSummary> callback);
+  void summary(SharePartitionKey key, BiConsumer<ErrorCode, SharePartitionStateSummary> callback);
 }

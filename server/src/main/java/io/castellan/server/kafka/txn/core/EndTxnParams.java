@@ -10,10 +10,14 @@ import io.castellan.kafka.protocol.record.RecordBatch;
  * @param spareProducerId an unused producer id, needed if the epoch is exhausted; -1 for none
  */
 public record EndTxnParams(
-    TxnProducer producer, boolean committed, boolean bumpsEpoch, long spareProducerId) {
+    TransactionalProducerIdentity producer,
+    boolean committed,
+    boolean bumpsEpoch,
+    long spareProducerId) {
 
   /** Creates a request without a spare producer id, which is rarely needed. */
-  public EndTxnParams(TxnProducer producer, boolean committed, boolean bumpsEpoch) {
+  public EndTxnParams(
+      TransactionalProducerIdentity producer, boolean committed, boolean bumpsEpoch) {
     this(producer, committed, bumpsEpoch, RecordBatch.NO_PRODUCER_ID);
   }
 

@@ -35,16 +35,17 @@ final class EndTxnProcessor {
 
   /** Handles an EndTxn request, or its retry, from the current producer. */
   void end(
-      TransactionalIdEntry entry,
+      TransactionalIdCoordinatorState entry,
       TransactionMetadata current,
       EndTxnParams request,
-      Consumer<ProducerEpochResult> callback,
+      Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
       CoordinatorEffects out) {
     switch (current.state()) {
       case ONGOING -> prepare(entry, current, request, callback, nowMs, out);
       case PREPARE_COMMIT, PREPARE_ABORT ->
-          out.respond(callback, ProducerEpochResult.forError(ErrorCode.CONCURRENT_TRANSACTIONS));
+          out.respond(
+              callback, ProducerIdAndEpochResult.forError(ErrorCode.CONCURRENT_TRANSACTIONS));
       case EMPTY, COMPLETE_COMMIT, COMPLETE_ABORT -> {
         if (request.bumpsEpoch() && !request.committed()) {
           // KIP-890: no partition was added, but a produce request may be in flight. The epoch bump
@@ -53,27 +54,28 @@ final class EndTxnProcessor {
         } else if (current.state().isComplete()
             && !request.bumpsEpoch()
             && current.state().isCommit() == request.committed()) {
-          out.respond(callback, ProducerEpochResult.of(current)); // a retry after a lost response
+          out.respond(
+              callback, ProducerIdAndEpochResult.of(current)); // a retry after a lost response
         } else {
-          out.respond(callback, ProducerEpochResult.forError(ErrorCode.INVALID_TXN_STATE));
+          out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.INVALID_TXN_STATE));
         }
       }
       case DEAD, PREPARE_EPOCH_FENCE ->
-          out.respond(callback, ProducerEpochResult.forError(ErrorCode.INVALID_TXN_STATE));
+          out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.INVALID_TXN_STATE));
     }
   }
 
   private void prepare(
-      TransactionalIdEntry entry,
+      TransactionalIdCoordinatorState entry,
       TransactionMetadata current,
       EndTxnParams request,
-      Consumer<ProducerEpochResult> callback,
+      Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
       CoordinatorEffects out) {
     if (request.bumpsEpoch()
         && TransactionMetadata.isEpochExhausted(current.epoch())
         && request.spareProducerId() == RecordBatch.NO_PRODUCER_ID) {
-      out.respond(callback, ProducerEpochResult.NEEDS_PRODUCER_ID);
+      out.respond(callback, ProducerIdAndEpochResult.NEEDS_PRODUCER_ID);
       return;
     }
     TransactionMetadata prepared =
@@ -91,20 +93,20 @@ final class EndTxnProcessor {
           next.respond(
               callback,
               error == ErrorCode.NONE
-                  ? ProducerEpochResult.of(prepared)
-                  : ProducerEpochResult.forError(error));
+                  ? ProducerIdAndEpochResult.of(prepared)
+                  : ProducerIdAndEpochResult.forError(error));
         },
         out);
   }
 
   /** Aborts an open transaction and fences its producer. */
   void fence(
-      TransactionalIdEntry entry,
-      TransactionalIdEntry.WriteCallback onPrepared,
+      TransactionalIdCoordinatorState entry,
+      TransactionalIdCoordinatorState.WriteCallback onPrepared,
       long nowMs,
       CoordinatorEffects out) {
     TransactionMetadata current = entry.current;
-    if (current == null || current.state() != TxnState.ONGOING) {
+    if (current == null || current.state() != KafkaTransactionState.ONGOING) {
       throw new IllegalStateException(
           "Cannot fence transactional id " + entry.id + " because it has no ongoing transaction");
     }
@@ -121,9 +123,9 @@ final class EndTxnProcessor {
   }
 
   private void prepare(
-      TransactionalIdEntry entry,
+      TransactionalIdCoordinatorState entry,
       TransactionMetadata prepared,
-      TransactionalIdEntry.WriteCallback onPrepared,
+      TransactionalIdCoordinatorState.WriteCallback onPrepared,
       CoordinatorEffects out) {
     entry.write(
         prepared,
@@ -141,7 +143,7 @@ final class EndTxnProcessor {
    * partitions.
    */
   void resume(
-      TransactionalIdEntry entry,
+      TransactionalIdCoordinatorState entry,
       TransactionMetadata prepared,
       long nowMs,
       CoordinatorEffects out) {
@@ -156,7 +158,7 @@ final class EndTxnProcessor {
   }
 
   private void sendMarkers(
-      TransactionalIdEntry entry, TransactionMetadata prepared, CoordinatorEffects out) {
+      TransactionalIdCoordinatorState entry, TransactionMetadata prepared, CoordinatorEffects out) {
     entry.retryAtMs = Long.MAX_VALUE;
     out.respond(
         markerWriter::write,
@@ -172,7 +174,7 @@ final class EndTxnProcessor {
 
   /** Handles marker results: completes the transaction or schedules a retry. */
   void onMarkers(
-      TransactionalIdEntry entry,
+      TransactionalIdCoordinatorState entry,
       TxnMarkers sent,
       Map<TopicPartition, TxnMarkerOutcome> outcomes,
       long nowMs,
@@ -202,7 +204,7 @@ final class EndTxnProcessor {
   }
 
   private void complete(
-      TransactionalIdEntry entry,
+      TransactionalIdCoordinatorState entry,
       TransactionMetadata prepared,
       long nowMs,
       CoordinatorEffects out) {
@@ -217,7 +219,7 @@ final class EndTxnProcessor {
         });
   }
 
-  private void scheduleRetry(TransactionalIdEntry entry, long nowMs) {
+  private void scheduleRetry(TransactionalIdCoordinatorState entry, long nowMs) {
     if (entry.retryAtMs == Long.MAX_VALUE) {
       int backoffMs =
           Math.min(MAX_BACKOFF_MS, INITIAL_BACKOFF_MS << Math.min(entry.failures++, 10));
@@ -231,12 +233,13 @@ final class EndTxnProcessor {
   }
 
   /** Retries the marker writes and complete records that are due. */
-  void onTime(Iterable<TransactionalIdEntry> entries, long nowMs, CoordinatorEffects out) {
+  void onTime(
+      Iterable<TransactionalIdCoordinatorState> entries, long nowMs, CoordinatorEffects out) {
     if (nowMs < wakeAtMs) {
       return;
     }
     wakeAtMs = Long.MAX_VALUE;
-    for (TransactionalIdEntry entry : entries) {
+    for (TransactionalIdCoordinatorState entry : entries) {
       TransactionMetadata prepared = entry.current;
       if (entry.retryAtMs <= nowMs && prepared != null && !entry.writing) {
         if (entry.partitionsAwaitingMarker.isEmpty()) {

@@ -13,16 +13,16 @@ import java.util.function.Function;
  * unless it has been fenced (KIP-360). Owned by its shard.
  */
 final class InitProducerIdProcessor {
-  private final Map<String, TransactionalIdEntry> entries;
+  private final Map<String, TransactionalIdCoordinatorState> entries;
   private final EndTxnProcessor endTxnProcessor;
-  private final DeferredTxnRequests waiters;
-  private final Function<String, TransactionalIdEntry> newEntry;
+  private final DeferredTxnCoordinatorRequests waiters;
+  private final Function<String, TransactionalIdCoordinatorState> newEntry;
 
   InitProducerIdProcessor(
-      Map<String, TransactionalIdEntry> entries,
+      Map<String, TransactionalIdCoordinatorState> entries,
       EndTxnProcessor endTxnProcessor,
-      DeferredTxnRequests waiters,
-      Function<String, TransactionalIdEntry> newEntry) {
+      DeferredTxnCoordinatorRequests waiters,
+      Function<String, TransactionalIdCoordinatorState> newEntry) {
     this.entries = entries;
     this.endTxnProcessor = endTxnProcessor;
     this.waiters = waiters;
@@ -36,11 +36,11 @@ final class InitProducerIdProcessor {
    */
   void init(
       InitProducerIdParams request,
-      Consumer<ProducerEpochResult> callback,
+      Consumer<ProducerIdAndEpochResult> callback,
       long deadlineMs,
       long nowMs,
       CoordinatorEffects out) {
-    TransactionalIdEntry entry = entries.get(request.transactionalId());
+    TransactionalIdCoordinatorState entry = entries.get(request.transactionalId());
     if (entry == null) {
       create(request, callback, nowMs, out);
       return;
@@ -49,11 +49,11 @@ final class InitProducerIdProcessor {
     if (entry.writing || current == null || current.state().isPrepared()) {
       defer(request, entry, callback, deadlineMs, nowMs, out);
     } else if (request.hasProducerId() && !isValidProducerId(request, entry, current)) {
-      out.respond(callback, ProducerEpochResult.forError(ErrorCode.PRODUCER_FENCED));
-    } else if (current.state() == TxnState.ONGOING) {
+      out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
+    } else if (current.state() == KafkaTransactionState.ONGOING) {
       if (request.hasProducerId() && request.epoch() != current.epoch()) {
         // Apache Kafka aborts the other producer's transaction before returning this error.
-        out.respond(callback, ProducerEpochResult.forError(ErrorCode.PRODUCER_FENCED));
+        out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
         return;
       }
       // The fencing epoch is given to no producer. The client gets the next one after the abort.
@@ -63,7 +63,7 @@ final class InitProducerIdProcessor {
             if (error == ErrorCode.NONE) {
               defer(request, entry, callback, deadlineMs, laterMs, next);
             } else {
-              next.respond(callback, ProducerEpochResult.forError(error));
+              next.respond(callback, ProducerIdAndEpochResult.forError(error));
             }
           },
           nowMs,
@@ -75,31 +75,31 @@ final class InitProducerIdProcessor {
 
   private void defer(
       InitProducerIdParams request,
-      TransactionalIdEntry entry,
-      Consumer<ProducerEpochResult> callback,
+      TransactionalIdCoordinatorState entry,
+      Consumer<ProducerIdAndEpochResult> callback,
       long deadlineMs,
       long nowMs,
       CoordinatorEffects out) {
     waiters.defer(
         entry,
-        new DeferredTxnRequests.DeferredRequest(
+        new DeferredTxnCoordinatorRequests.DeferredRequest(
             deadlineMs,
             (until, later, next) -> init(request, callback, until, later, next),
-            error -> callback.accept(ProducerEpochResult.forError(error))),
+            error -> callback.accept(ProducerIdAndEpochResult.forError(error))),
         nowMs,
         out);
   }
 
   private void create(
       InitProducerIdParams request,
-      Consumer<ProducerEpochResult> callback,
+      Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
       CoordinatorEffects out) {
     if (request.spareProducerId() < 0) {
-      out.respond(callback, ProducerEpochResult.NEEDS_PRODUCER_ID);
+      out.respond(callback, ProducerIdAndEpochResult.NEEDS_PRODUCER_ID);
       return;
     }
-    TransactionalIdEntry entry = newEntry.apply(request.transactionalId());
+    TransactionalIdCoordinatorState entry = newEntry.apply(request.transactionalId());
     entries.put(entry.id, entry);
     TransactionMetadata first =
         TransactionMetadata.empty(
@@ -120,7 +120,9 @@ final class InitProducerIdProcessor {
    * exhausted one.
    */
   private static boolean isValidProducerId(
-      InitProducerIdParams request, TransactionalIdEntry entry, TransactionMetadata current) {
+      InitProducerIdParams request,
+      TransactionalIdCoordinatorState entry,
+      TransactionMetadata current) {
     return request.producerId() == current.producerId()
         || (request.producerId() == entry.lastProducerId
             && TransactionMetadata.isEpochExhausted(request.epoch()));
@@ -128,9 +130,9 @@ final class InitProducerIdProcessor {
 
   private void bumpEpoch(
       InitProducerIdParams request,
-      TransactionalIdEntry entry,
+      TransactionalIdCoordinatorState entry,
       TransactionMetadata current,
-      Consumer<ProducerEpochResult> callback,
+      Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
       CoordinatorEffects out) {
     boolean isCurrent = !request.hasProducerId() || request.epoch() == current.epoch();
@@ -139,13 +141,13 @@ final class InitProducerIdProcessor {
       out.respond(
           callback,
           request.epoch() == entry.lastEpoch
-              ? ProducerEpochResult.of(current)
-              : ProducerEpochResult.forError(ErrorCode.PRODUCER_FENCED));
+              ? ProducerIdAndEpochResult.of(current)
+              : ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
       return;
     }
     boolean exhausted = TransactionMetadata.isEpochExhausted(current.epoch());
     if (exhausted && request.spareProducerId() < 0) {
-      out.respond(callback, ProducerEpochResult.NEEDS_PRODUCER_ID);
+      out.respond(callback, ProducerIdAndEpochResult.NEEDS_PRODUCER_ID);
       return;
     }
     TransactionMetadata next =
@@ -168,9 +170,9 @@ final class InitProducerIdProcessor {
         });
   }
 
-  private static ProducerEpochResult resultOf(ErrorCode error, TransactionMetadata metadata) {
+  private static ProducerIdAndEpochResult resultOf(ErrorCode error, TransactionMetadata metadata) {
     return error == ErrorCode.NONE
-        ? ProducerEpochResult.of(metadata)
-        : ProducerEpochResult.forError(error);
+        ? ProducerIdAndEpochResult.of(metadata)
+        : ProducerIdAndEpochResult.forError(error);
   }
 }

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * needs; it completes any transaction that it loads in a prepare state.
  */
 public final class TransactionCoordinatorShard implements CoordinatorShard {
-  private final Map<String, TransactionalIdEntry> entries = new HashMap<>();
-  private final DeferredTxnRequests waiters = new DeferredTxnRequests();
+  private final Map<String, TransactionalIdCoordinatorState> entries = new HashMap<>();
+  private final DeferredTxnCoordinatorRequests waiters = new DeferredTxnCoordinatorRequests();
   private final EndTxnProcessor endTxnProcessor;
   private final InitProducerIdProcessor initProcessor;
   private final TxnExpirationManager expiration;
@@ -45,8 +45,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     this.expiration = new TxnExpirationManager(entries, endTxnProcessor, settings);
   }
 
-  private TransactionalIdEntry newEntry(String id) {
-    return new TransactionalIdEntry(id, waiters, useV1Records);
+  private TransactionalIdCoordinatorState newEntry(String id) {
+    return new TransactionalIdCoordinatorState(id, waiters, useV1Records);
   }
 
   // ---- requests ----
@@ -54,10 +54,11 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   /** Handles an InitProducerId request. */
   public void initProducerId(
       InitProducerIdParams request,
-      Consumer<ProducerEpochResult> callback,
+      Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
       CoordinatorEffects out) {
-    initProcessor.init(request, callback, DeferredTxnRequests.deadlineFrom(nowMs), nowMs, out);
+    initProcessor.init(
+        request, callback, DeferredTxnCoordinatorRequests.deadlineFrom(nowMs), nowMs, out);
     expiration.scheduleChecks(nowMs);
   }
 
@@ -67,7 +68,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
    * @param bumpsEpoch whether the transaction bumps the producer epoch when it ends (KIP-890)
    */
   public void addPartitions(
-      TxnProducer producer,
+      TransactionalProducerIdentity producer,
       Collection<TopicPartition> partitions,
       boolean bumpsEpoch,
       Consumer<ErrorCode> callback,
@@ -78,31 +79,34 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
         partitions,
         bumpsEpoch,
         callback,
-        DeferredTxnRequests.deadlineFrom(nowMs),
+        DeferredTxnCoordinatorRequests.deadlineFrom(nowMs),
         nowMs,
         out);
   }
 
   private void add(
-      TxnProducer producer,
+      TransactionalProducerIdentity producer,
       Collection<TopicPartition> partitions,
       boolean bumpsEpoch,
       Consumer<ErrorCode> callback,
       long deadlineMs,
       long nowMs,
       CoordinatorEffects out) {
-    TransactionalIdEntry entry = entries.get(producer.transactionalId());
+    TransactionalIdCoordinatorState entry = entries.get(producer.transactionalId());
     ErrorCode rejection = validateProducer(entry, producer);
     TransactionMetadata current = entry == null ? null : entry.current;
     if (rejection != ErrorCode.NONE || entry == null || current == null) {
       out.respond(callback, rejection);
     } else if (entry.writing || current.state().isPrepared()) {
-      DeferredTxnRequests.RetriableRequest retry =
+      DeferredTxnCoordinatorRequests.RetriableRequest retry =
           (until, later, next) ->
               add(producer, partitions, bumpsEpoch, callback, until, later, next);
       waiters.defer(
-          entry, new DeferredTxnRequests.DeferredRequest(deadlineMs, retry, callback), nowMs, out);
-    } else if (current.state() == TxnState.ONGOING
+          entry,
+          new DeferredTxnCoordinatorRequests.DeferredRequest(deadlineMs, retry, callback),
+          nowMs,
+          out);
+    } else if (current.state() == KafkaTransactionState.ONGOING
         && current.partitions().containsAll(partitions)) {
       out.respond(callback, ErrorCode.NONE);
     } else {
@@ -122,25 +126,25 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
    */
   public void endTransaction(
       EndTxnParams request,
-      Consumer<ProducerEpochResult> callback,
+      Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
       CoordinatorEffects out) {
-    TxnProducer producer = request.producer();
-    TransactionalIdEntry entry = entries.get(producer.transactionalId());
+    TransactionalProducerIdentity producer = request.producer();
+    TransactionalIdCoordinatorState entry = entries.get(producer.transactionalId());
     TransactionMetadata current = entry == null ? null : entry.current;
     if (current != null && request.bumpsEpoch() && current.isEndTxnRetry(producer)) {
       out.respond(
           callback,
           current.state().isCommit() == request.committed()
-              ? ProducerEpochResult.of(current)
-              : ProducerEpochResult.forError(ErrorCode.INVALID_TXN_STATE));
+              ? ProducerIdAndEpochResult.of(current)
+              : ProducerIdAndEpochResult.forError(ErrorCode.INVALID_TXN_STATE));
       return;
     }
     ErrorCode rejection = validateProducer(entry, producer);
     if (rejection != ErrorCode.NONE || entry == null || current == null) {
-      out.respond(callback, ProducerEpochResult.forError(rejection));
+      out.respond(callback, ProducerIdAndEpochResult.forError(rejection));
     } else if (entry.writing) {
-      out.respond(callback, ProducerEpochResult.forError(ErrorCode.CONCURRENT_TRANSACTIONS));
+      out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.CONCURRENT_TRANSACTIONS));
     } else {
       endTxnProcessor.end(entry, current, request, callback, nowMs, out);
     }
@@ -152,8 +156,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
    * @return {@code NONE} if it is, {@code TRANSACTION_ABORTABLE} if it is not, or another error if
    *     the producer is invalid or its transaction is completing
    */
-  public ErrorCode verify(TxnProducer producer, TopicPartition partition) {
-    TransactionalIdEntry entry = entries.get(producer.transactionalId());
+  public ErrorCode verify(TransactionalProducerIdentity producer, TopicPartition partition) {
+    TransactionalIdCoordinatorState entry = entries.get(producer.transactionalId());
     ErrorCode rejection = validateProducer(entry, producer);
     TransactionMetadata current = entry == null ? null : entry.current;
     if (rejection != ErrorCode.NONE || current == null) {
@@ -168,7 +172,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   private static ErrorCode validateProducer(
-      @Nullable TransactionalIdEntry entry, TxnProducer producer) {
+      @Nullable TransactionalIdCoordinatorState entry, TransactionalProducerIdentity producer) {
     TransactionMetadata current = entry == null ? null : entry.current;
     if (current == null || producer.producerId() != current.clientProducerId()) {
       return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
@@ -180,7 +184,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
 
   /** Returns the metadata of a transactional id, or null if it is unknown. */
   public @Nullable TransactionMetadata transaction(String transactionalId) {
-    TransactionalIdEntry entry = entries.get(transactionalId);
+    TransactionalIdCoordinatorState entry = entries.get(transactionalId);
     return entry == null ? null : entry.current;
   }
 
@@ -195,7 +199,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       Map<TopicPartition, TxnMarkerOutcome> outcomes,
       long nowMs,
       CoordinatorEffects out) {
-    TransactionalIdEntry entry = entries.get(sent.transactionalId());
+    TransactionalIdCoordinatorState entry = entries.get(sent.transactionalId());
     if (entry != null) {
       endTxnProcessor.onMarkers(entry, sent, outcomes, nowMs, out);
     }
@@ -205,12 +209,12 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
-    String id = TransactionLogRecords.readKey(key);
+    String id = TransactionStateRecordSerde.readKey(key);
     if (value == null) {
       entries.remove(id);
     } else {
-      TransactionalIdEntry entry = newEntry(id);
-      entry.current = TransactionLogRecords.readValue(id, value);
+      TransactionalIdCoordinatorState entry = newEntry(id);
+      entry.current = TransactionStateRecordSerde.readValue(id, value);
       entries.put(id, entry);
     }
   }
@@ -237,7 +241,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   public void onLoaded(
       int leaderEpoch, PendingTransactionalKeys pending, long nowMs, CoordinatorEffects out) {
     endTxnProcessor.setCoordinatorEpoch(leaderEpoch);
-    for (TransactionalIdEntry entry : entries.values()) {
+    for (TransactionalIdCoordinatorState entry : entries.values()) {
       TransactionMetadata current = entry.current;
       if (current != null && current.state().isPrepared()) {
         endTxnProcessor.resume(entry, current, nowMs, out);

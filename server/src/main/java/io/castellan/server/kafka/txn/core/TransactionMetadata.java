@@ -24,11 +24,11 @@ public record TransactionMetadata(
     long producerId,
     short epoch,
     int timeoutMs,
-    TxnState state,
+    KafkaTransactionState state,
     Set<TopicPartition> partitions,
     long startMs,
     long updatedMs,
-    EpochBumpState epochBump) {
+    ProducerEpochBumpState epochBump) {
   /** The start time before a producer's first transaction. */
   static final long NO_TIMESTAMP = -1;
 
@@ -51,11 +51,11 @@ public record TransactionMetadata(
         producerId,
         epoch,
         timeoutMs,
-        TxnState.EMPTY,
+        KafkaTransactionState.EMPTY,
         Set.of(),
         NO_TIMESTAMP,
         nowMs,
-        EpochBumpState.NONE);
+        ProducerEpochBumpState.NONE);
   }
 
   /** Returns whether the epoch cannot be bumped for the same producer id. */
@@ -72,14 +72,20 @@ public record TransactionMetadata(
       Collection<TopicPartition> added, boolean bumpsEpoch, long nowMs) {
     TreeSet<TopicPartition> all = new TreeSet<>(partitions);
     all.addAll(added);
-    long start = state == TxnState.ONGOING ? startMs : nowMs;
+    long start = state == KafkaTransactionState.ONGOING ? startMs : nowMs;
     return transitionTo(
-        TxnState.ONGOING, producerId, epoch, all, start, nowMs, EpochBumpState.of(bumpsEpoch));
+        KafkaTransactionState.ONGOING,
+        producerId,
+        epoch,
+        all,
+        start,
+        nowMs,
+        ProducerEpochBumpState.of(bumpsEpoch));
   }
 
   /** Prepares a commit or abort that keeps the producer epoch (transaction V1). */
   TransactionMetadata prepareEnd(boolean committed, long nowMs) {
-    return prepareEnd(committed, epoch, EpochBumpState.NONE, nowMs);
+    return prepareEnd(committed, epoch, ProducerEpochBumpState.NONE, nowMs);
   }
 
   /**
@@ -90,10 +96,10 @@ public record TransactionMetadata(
    * @param spareProducerId the next producer id, used if the epoch is exhausted
    */
   TransactionMetadata prepareEndWithEpochBump(boolean committed, long spareProducerId, long nowMs) {
-    EpochBumpState next =
+    ProducerEpochBumpState next =
         isEpochExhausted(epoch)
-            ? EpochBumpState.withNextProducerId(spareProducerId)
-            : EpochBumpState.BUMP;
+            ? ProducerEpochBumpState.withNextProducerId(spareProducerId)
+            : ProducerEpochBumpState.BUMP;
     return prepareEnd(committed, (short) (epoch + 1), next, nowMs);
   }
 
@@ -110,18 +116,18 @@ public record TransactionMetadata(
     return prepareEnd(
         false,
         (short) Math.min(fencingEpoch, Short.MAX_VALUE),
-        EpochBumpState.of(epochBump.bumpsEpoch()),
+        ProducerEpochBumpState.of(epochBump.bumpsEpoch()),
         nowMs);
   }
 
   private TransactionMetadata prepareEnd(
-      boolean committed, short markerEpoch, EpochBumpState next, long nowMs) {
+      boolean committed, short markerEpoch, ProducerEpochBumpState next, long nowMs) {
     return transitionTo(
-        committed ? TxnState.PREPARE_COMMIT : TxnState.PREPARE_ABORT,
+        committed ? KafkaTransactionState.PREPARE_COMMIT : KafkaTransactionState.PREPARE_ABORT,
         producerId,
         markerEpoch,
         partitions,
-        state == TxnState.ONGOING ? startMs : nowMs,
+        state == KafkaTransactionState.ONGOING ? startMs : nowMs,
         nowMs,
         next);
   }
@@ -129,25 +135,27 @@ public record TransactionMetadata(
   /** Returns the completed state, once all markers are written. */
   TransactionMetadata complete(long nowMs) {
     return transitionTo(
-        state == TxnState.PREPARE_COMMIT ? TxnState.COMPLETE_COMMIT : TxnState.COMPLETE_ABORT,
+        state == KafkaTransactionState.PREPARE_COMMIT
+            ? KafkaTransactionState.COMPLETE_COMMIT
+            : KafkaTransactionState.COMPLETE_ABORT,
         clientProducerId(),
         clientProducerEpoch(),
         Set.of(),
         startMs,
         nowMs,
         epochBump.hasNextProducerId()
-            ? new EpochBumpState(true, producerId, RecordBatch.NO_PRODUCER_ID)
+            ? new ProducerEpochBumpState(true, producerId, RecordBatch.NO_PRODUCER_ID)
             : epochBump);
   }
 
   private TransactionMetadata transitionTo(
-      TxnState nextState,
+      KafkaTransactionState nextState,
       long nextProducerId,
       short nextEpoch,
       Set<TopicPartition> nextPartitions,
       long nextStartMs,
       long nowMs,
-      EpochBumpState next) {
+      ProducerEpochBumpState next) {
     return new TransactionMetadata(
         id,
         nextProducerId,
@@ -178,7 +186,7 @@ public record TransactionMetadata(
    * request is a retry after a lost response. False for a fenced producer (see {@link
    * #prepareFence}), and if a successor with the next epoch ended a V1 transaction.
    */
-  boolean isEndTxnRetry(TxnProducer producer) {
+  boolean isEndTxnRetry(TransactionalProducerIdentity producer) {
     if (!epochBump.bumpsEpoch() || !(state.isPrepared() || state.isComplete())) {
       return false;
     }

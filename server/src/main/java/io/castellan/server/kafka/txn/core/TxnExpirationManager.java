@@ -19,14 +19,14 @@ final class TxnExpirationManager {
    */
   private static final int CHARS_PER_BATCH = 16 * 1024;
 
-  private final Map<String, TransactionalIdEntry> entries;
+  private final Map<String, TransactionalIdCoordinatorState> entries;
   private final EndTxnProcessor endTxnProcessor;
   private final TxnCoordinatorOptions settings;
   private long timeoutCheckAtMs = Long.MAX_VALUE;
   private long expiryCheckAtMs = Long.MAX_VALUE;
 
   TxnExpirationManager(
-      Map<String, TransactionalIdEntry> entries,
+      Map<String, TransactionalIdCoordinatorState> entries,
       EndTxnProcessor endTxnProcessor,
       TxnCoordinatorOptions settings) {
     this.entries = entries;
@@ -67,9 +67,9 @@ final class TxnExpirationManager {
 
   private void abortTimedOut(long nowMs, CoordinatorEffects out) {
     boolean anyOpen = false;
-    for (TransactionalIdEntry entry : entries.values()) {
+    for (TransactionalIdCoordinatorState entry : entries.values()) {
       TransactionMetadata current = entry.current;
-      if (current == null || current.state() != TxnState.ONGOING) {
+      if (current == null || current.state() != KafkaTransactionState.ONGOING) {
         continue;
       }
       anyOpen = true;
@@ -89,9 +89,9 @@ final class TxnExpirationManager {
   }
 
   private void deleteExpiredIds(long nowMs, CoordinatorEffects out) {
-    List<TransactionalIdEntry> batch = new ArrayList<>();
+    List<TransactionalIdCoordinatorState> batch = new ArrayList<>();
     int chars = 0;
-    for (TransactionalIdEntry entry : entries.values()) {
+    for (TransactionalIdCoordinatorState entry : entries.values()) {
       TransactionMetadata current = entry.current;
       if (current != null && !entry.writing && isExpired(current, nowMs)) {
         batch.add(entry);
@@ -116,16 +116,17 @@ final class TxnExpirationManager {
     };
   }
 
-  private void writeTombstones(List<TransactionalIdEntry> expired, CoordinatorEffects out) {
+  private void writeTombstones(
+      List<TransactionalIdCoordinatorState> expired, CoordinatorEffects out) {
     List<CoordinatorRecord> tombstones = new ArrayList<>(expired.size());
-    for (TransactionalIdEntry entry : expired) {
+    for (TransactionalIdCoordinatorState entry : expired) {
       entry.writing = true;
-      tombstones.add(TransactionLogRecords.tombstone(entry.id));
+      tombstones.add(TransactionStateRecordSerde.tombstone(entry.id));
     }
     out.append(
         tombstones,
         (error, nowMs, next) -> {
-          for (TransactionalIdEntry entry : expired) {
+          for (TransactionalIdCoordinatorState entry : expired) {
             entry.writing = false;
             if (error == ErrorCode.NONE) {
               entries.remove(entry.id, entry);

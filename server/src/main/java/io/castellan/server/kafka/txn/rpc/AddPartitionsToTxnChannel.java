@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.txn.core.TxnProducer;
+import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -31,7 +31,7 @@ public final class AddPartitionsToTxnChannel {
   private final BatchingChannel<String, PendingRequest, AddPartitionsToTxn.Response> channel;
 
   private record PendingRequest(
-      AddPartitionsBatcher.BatchKey key,
+      AddPartitionsToTxnBatcher.BatchKey key,
       List<TopicPartition> partitions,
       Consumer<Function<TopicPartition, ErrorCode>> callback) {}
 
@@ -46,7 +46,7 @@ public final class AddPartitionsToTxnChannel {
 
   /** Queues a request. Thread-safe. */
   void submit(
-      AddPartitionsBatcher.BatchKey key,
+      AddPartitionsToTxnBatcher.BatchKey key,
       List<TopicPartition> partitions,
       Consumer<Function<TopicPartition, ErrorCode>> callback) {
     channel.submit(new PendingRequest(key, partitions, callback));
@@ -116,7 +116,7 @@ public final class AddPartitionsToTxnChannel {
   }
 
   private static AddPartitionsToTxn.Request.Transaction encode(PendingRequest pending) {
-    TxnProducer producer = pending.key.producer();
+    TransactionalProducerIdentity producer = pending.key.producer();
     return new AddPartitionsToTxn.Request.Transaction(
         producer.transactionalId(),
         producer.producerId(),

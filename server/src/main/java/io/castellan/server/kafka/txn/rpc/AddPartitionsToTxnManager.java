@@ -9,8 +9,8 @@ import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
 import io.castellan.server.kafka.txn.core.TransactionStateTopic;
+import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
-import io.castellan.server.kafka.txn.core.TxnProducer;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -26,8 +26,8 @@ public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
   private final Supplier<ClusterImage> cluster;
   private final IntSupplier brokerId;
   private final PerBrokerClientCache<AddPartitionsToTxnChannel> peers;
-  private final TxnVerificationMetrics metrics;
-  private final AddPartitionsBatcher batcher = new AddPartitionsBatcher(this::send);
+  private final TxnPartitionVerificationMetrics metrics;
+  private final AddPartitionsToTxnBatcher batcher = new AddPartitionsToTxnBatcher(this::send);
 
   /**
    * Creates a manager.
@@ -42,7 +42,7 @@ public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
       Supplier<ClusterImage> cluster,
       IntSupplier brokerId,
       PerBrokerClientCache<AddPartitionsToTxnChannel> peers,
-      TxnVerificationMetrics metrics) {
+      TxnPartitionVerificationMetrics metrics) {
     this.shards = shards;
     this.cluster = cluster;
     this.brokerId = brokerId;
@@ -51,22 +51,30 @@ public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
   }
 
   @Override
-  public void verify(TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> callback) {
+  public void verify(
+      TransactionalProducerIdentity producer,
+      TopicPartition partition,
+      Consumer<ErrorCode> callback) {
     batcher.submit(
-        new AddPartitionsBatcher.BatchKey(producer, false), partition, metrics.timed(callback));
+        new AddPartitionsToTxnBatcher.BatchKey(producer, false),
+        partition,
+        metrics.timed(callback));
   }
 
   @Override
-  public void add(TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> callback) {
+  public void add(
+      TransactionalProducerIdentity producer,
+      TopicPartition partition,
+      Consumer<ErrorCode> callback) {
     batcher.submit(
-        new AddPartitionsBatcher.BatchKey(producer, true), partition, metrics.timed(callback));
+        new AddPartitionsToTxnBatcher.BatchKey(producer, true), partition, metrics.timed(callback));
   }
 
   private void send(
-      AddPartitionsBatcher.BatchKey key,
+      AddPartitionsToTxnBatcher.BatchKey key,
       List<TopicPartition> partitions,
       Consumer<Function<TopicPartition, ErrorCode>> callback) {
-    TxnProducer producer = key.producer();
+    TransactionalProducerIdentity producer = key.producer();
     ClusterImage image = cluster.get();
     TopicImage topic = image.topic(TransactionStateTopic.NAME);
     PartitionImage coordinatorPartition =

@@ -5,8 +5,8 @@ import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
-import io.castellan.server.kafka.partition.AppendRequest;
-import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.castellan.server.lane.Clock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -62,13 +62,13 @@ public final class TxnMarkerAppender {
    *
    * @param whenDone receives {@code NONE} once the whole ISR has it, or the error
    */
-  public void append(PartitionProxy partition, Marker marker, Consumer<ErrorCode> whenDone) {
+  public void append(HostedPartitionHandle partition, Marker marker, Consumer<ErrorCode> whenDone) {
     ByteBuf batch = batchOf(marker);
     partition.append(
-        new AppendRequest(
+        new PartitionAppendRequest(
             batch,
             marker.bumpsEpoch ? AppendOrigin.EPOCH_BUMPING_COORDINATOR : AppendOrigin.COORDINATOR,
-            AppendRequest.ACKS_ALL,
+            PartitionAppendRequest.ACKS_ALL,
             timeoutMs,
             result -> {
               batch.release();

@@ -5,8 +5,8 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.partition.PartitionTable;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.txn.core.TransactionStateTopic;
 import io.castellan.server.kafka.txn.core.TxnMarkerOutcome;
 import io.castellan.server.kafka.txn.core.TxnMarkerWriter;
@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 
 /** Sends transaction markers to the leaders of their partitions. Thread-safe. */
 public final class TxnMarkerSender implements TxnMarkerWriter {
-  private final PartitionTable partitions;
+  private final HostedPartitionRegistry partitions;
   private final Supplier<ClusterImage> cluster;
   private final TxnMarkerAppender appender;
   private final PerBrokerClientCache<TxnMarkerChannel> peers;
@@ -38,7 +38,7 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
    * @param whenDone receives the outcome for each partition, on any thread
    */
   public TxnMarkerSender(
-      PartitionTable partitions,
+      HostedPartitionRegistry partitions,
       Supplier<ClusterImage> cluster,
       TxnMarkerAppender appender,
       PerBrokerClientCache<TxnMarkerChannel> peers,
@@ -67,7 +67,7 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
     ClusterImage image = cluster.get();
     Map<Integer, List<TopicPartition>> remoteByLeader = new HashMap<>();
     for (TopicPartition partition : markers.partitions()) {
-      PartitionProxy led = partitions.find(partition.topic(), partition.partition());
+      HostedPartitionHandle led = partitions.find(partition.topic(), partition.partition());
       PartitionImage known = image.partition(partition.topic(), partition.partition());
       if (led != null && led.role().isLeader()) {
         appender.append(led, marker, error -> collector.add(partition, outcomeOf(error)));

@@ -64,7 +64,7 @@ public final class AclChangeNotificationZnode {
           ? null
           : new ResourcePattern(
               type, json.text("name"), json.text("patternType").equalsIgnoreCase(PREFIXED));
-    } catch (ZnodeFormatException unreadable) {
+    } catch (MalformedKafkaZnodeException unreadable) {
       return null;
     }
   }

@@ -50,12 +50,12 @@ public record BrokerZnode(
     try {
       return Integer.parseInt(name);
     } catch (NumberFormatException e) {
-      throw new ZnodeFormatException(PARENT + "/" + name, "the name is not a broker ID");
+      throw new MalformedKafkaZnodeException(PARENT + "/" + name, "the name is not a broker ID");
     }
   }
 
   /** Encodes the registration in the version that the format specifies. */
-  public byte[] encode(ZnodeFormat format) {
+  public byte[] encode(KafkaZnodeVersions format) {
     BrokerEndpoint plaintext =
         endpoints.stream()
             .filter(endpoint -> endpoint.securityProtocol().equals(PLAINTEXT))
@@ -106,7 +106,7 @@ public record BrokerZnode(
     ZnodeJsonObject json = ZnodeJsonObject.parse(path, data);
     int version = json.intValue("version");
     if (version < 1) {
-      throw new ZnodeFormatException(path, "version: " + version + "; expected: >= 1");
+      throw new MalformedKafkaZnodeException(path, "version: " + version + "; expected: >= 1");
     }
     List<BrokerEndpoint> endpoints = new ArrayList<>();
     if (version == 1) {
@@ -157,7 +157,8 @@ public record BrokerZnode(
     }
   }
 
-  private static ZnodeFormatException malformed(String path, String uri) {
-    return new ZnodeFormatException(path, "endpoint: " + uri + "; expected: NAME://host:port");
+  private static MalformedKafkaZnodeException malformed(String path, String uri) {
+    return new MalformedKafkaZnodeException(
+        path, "endpoint: " + uri + "; expected: NAME://host:port");
   }
 }

@@ -39,7 +39,7 @@ public final class ConfigChangeNotificationZnode {
     Object value;
     try {
       value = ZnodeJsonObject.parseValue(path, data);
-    } catch (ZnodeFormatException unreadable) {
+    } catch (MalformedKafkaZnodeException unreadable) {
       return null;
     }
     if (value instanceof String topic) {

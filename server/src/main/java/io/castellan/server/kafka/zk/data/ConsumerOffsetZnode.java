@@ -42,14 +42,14 @@ public final class ConsumerOffsetZnode {
    * Parses an offset.
    *
    * @param path used in error messages
-   * @throws ZnodeFormatException if the data is not a number
+   * @throws MalformedKafkaZnodeException if the data is not a number
    */
   public static long decode(String path, byte @Nullable [] data) {
     String text = data == null ? "nothing" : new String(data, StandardCharsets.UTF_8).strip();
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
-      throw new ZnodeFormatException(path, "found " + text + ", expected an offset");
+      throw new MalformedKafkaZnodeException(path, "found " + text + ", expected an offset");
     }
   }
 }

@@ -24,7 +24,7 @@ public final class ControllerEpochZnode {
     try {
       return Integer.parseInt(text);
     } catch (NumberFormatException e) {
-      throw new ZnodeFormatException(PATH, text + "; expected: a number");
+      throw new MalformedKafkaZnodeException(PATH, text + "; expected: a number");
     }
   }
 }

@@ -36,12 +36,13 @@ public final class DelegationTokenZnode {
     return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeNumberField("version", VERSION);
-          json.writeStringField("owner", EntityNameSanitizer.sanitize(token.owner().toString()));
           json.writeStringField(
-              "tokenRequester", EntityNameSanitizer.sanitize(token.requester().toString()));
+              "owner", ConfigEntityNameSanitizer.sanitize(token.owner().toString()));
+          json.writeStringField(
+              "tokenRequester", ConfigEntityNameSanitizer.sanitize(token.requester().toString()));
           json.writeArrayFieldStart("renewers");
           for (Principal renewer : token.renewers()) {
-            json.writeString(EntityNameSanitizer.sanitize(renewer.toString()));
+            json.writeString(ConfigEntityNameSanitizer.sanitize(renewer.toString()));
           }
           json.writeEndArray();
           json.writeNumberField("issueTimestamp", token.issuedMs());
@@ -54,7 +55,7 @@ public final class DelegationTokenZnode {
   /**
    * Parses a token of format version 1 to 3.
    *
-   * @throws ZnodeFormatException if the data is invalid
+   * @throws MalformedKafkaZnodeException if the data is invalid
    */
   public static DelegationToken decode(String path, byte @Nullable [] data) {
     ZnodeJsonObject json = ZnodeJsonObject.parse(path, data);
@@ -71,10 +72,10 @@ public final class DelegationTokenZnode {
   }
 
   private static Principal principal(String path, String sanitized) {
-    String text = EntityNameSanitizer.desanitize(sanitized);
+    String text = ConfigEntityNameSanitizer.desanitize(sanitized);
     int colon = text.indexOf(':');
     if (colon <= 0) {
-      throw new ZnodeFormatException(path, "principal: " + text + "; expected: User:name");
+      throw new MalformedKafkaZnodeException(path, "principal: " + text + "; expected: User:name");
     }
     return new Principal(text.substring(0, colon), text.substring(colon + 1));
   }

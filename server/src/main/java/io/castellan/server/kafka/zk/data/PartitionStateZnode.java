@@ -62,7 +62,7 @@ public record PartitionStateZnode(
     return TopicZnode.PARENT + "/" + topic + "/partitions/" + partition + "/state";
   }
 
-  public byte[] encode(ZnodeFormat format) {
+  public byte[] encode(KafkaZnodeVersions format) {
     return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeNumberField("controller_epoch", controllerEpoch);

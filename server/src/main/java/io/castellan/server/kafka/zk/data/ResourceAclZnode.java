@@ -72,8 +72,8 @@ public final class ResourceAclZnode {
   /**
    * Parses the entries. An empty znode has none.
    *
-   * @throws ZnodeFormatException if any entry is invalid, because skipping a DENY entry could grant
-   *     access
+   * @throws MalformedKafkaZnodeException if any entry is invalid, because skipping a DENY entry
+   *     could grant access
    */
   public static Set<KafkaAclEntry> decode(String path, byte @Nullable [] data) {
     Set<KafkaAclEntry> entries = new LinkedHashSet<>();
@@ -85,7 +85,7 @@ public final class ResourceAclZnode {
       String permission = entry.text("permissionType");
       if (operation == null
           || !(permission.equalsIgnoreCase(ALLOW) || permission.equalsIgnoreCase(DENY))) {
-        throw new ZnodeFormatException(
+        throw new MalformedKafkaZnodeException(
             path,
             "unknown operation or permission type in ACL entry: "
                 + entry.text("operation")

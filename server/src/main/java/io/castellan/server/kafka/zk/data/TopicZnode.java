@@ -95,7 +95,7 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
     for (String partition : assigned.keys()) {
       List<Integer> replicas = assigned.ints(partition);
       if (replicas.isEmpty()) {
-        throw new ZnodeFormatException(
+        throw new MalformedKafkaZnodeException(
             path, "partition " + partition + " has an empty replica list");
       }
       partitions.put(
@@ -111,7 +111,7 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
     try {
       return new TopicZnode(partitions, id == null ? null : Uuid.parse(id));
     } catch (IllegalArgumentException e) {
-      throw new ZnodeFormatException(path, "topic_id: " + id + "; expected: a Base64 UUID");
+      throw new MalformedKafkaZnodeException(path, "topic_id: " + id + "; expected: a Base64 UUID");
     }
   }
 
@@ -119,7 +119,8 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
     try {
       return Integer.parseInt(partition);
     } catch (NumberFormatException e) {
-      throw new ZnodeFormatException(path, "partition: " + partition + "; expected: a number");
+      throw new MalformedKafkaZnodeException(
+          path, "partition: " + partition + "; expected: a number");
     }
   }
 }

@@ -38,22 +38,23 @@ final class ZnodeJsonObject {
     if (value instanceof ZnodeJsonObject object) {
       return object;
     }
-    throw new ZnodeFormatException(path, "expected: a JSON object");
+    throw new MalformedKafkaZnodeException(path, "expected: a JSON object");
   }
 
   /** Parses a znode into an object, list, string, number or boolean. */
   static Object parseValue(String path, byte @Nullable [] data) {
     if (data == null || data.length == 0) {
-      throw new ZnodeFormatException(path, "no data; expected: JSON");
+      throw new MalformedKafkaZnodeException(path, "no data; expected: JSON");
     }
     try (JsonParser parser = FACTORY.createParser(data)) {
       parser.nextToken();
       Object value = value(path, parser);
       return value == null ? false : value;
     } catch (JsonProcessingException e) {
-      throw new ZnodeFormatException(path, "not JSON: " + firstLine(e.getOriginalMessage()));
+      throw new MalformedKafkaZnodeException(
+          path, "not JSON: " + firstLine(e.getOriginalMessage()));
     } catch (IOException e) { // The bytes are not valid text.
-      throw new ZnodeFormatException(path, "not JSON: " + firstLine(e.getMessage()));
+      throw new MalformedKafkaZnodeException(path, "not JSON: " + firstLine(e.getMessage()));
     }
   }
 
@@ -64,7 +65,7 @@ final class ZnodeJsonObject {
   private static @Nullable Object value(String path, JsonParser parser) throws IOException {
     JsonToken token = parser.currentToken();
     if (token == null) {
-      throw new ZnodeFormatException(path, "unexpected end of JSON");
+      throw new MalformedKafkaZnodeException(path, "unexpected end of JSON");
     }
     return switch (token) {
       case START_OBJECT -> {
@@ -95,7 +96,7 @@ final class ZnodeJsonObject {
       case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> parser.getNumberValue();
       case VALUE_STRING -> parser.getText();
       case FIELD_NAME, END_OBJECT, END_ARRAY, VALUE_EMBEDDED_OBJECT, NOT_AVAILABLE ->
-          throw new ZnodeFormatException(path, "not JSON: " + token);
+          throw new MalformedKafkaZnodeException(path, "not JSON: " + token);
     };
   }
 
@@ -199,7 +200,8 @@ final class ZnodeJsonObject {
     throw invalidValue(key, "a list");
   }
 
-  private ZnodeFormatException invalidValue(String key, String expected) {
-    return new ZnodeFormatException(path, key + ": " + values.get(key) + "; expected: " + expected);
+  private MalformedKafkaZnodeException invalidValue(String key, String expected) {
+    return new MalformedKafkaZnodeException(
+        path, key + ": " + values.get(key) + "; expected: " + expected);
   }
 }

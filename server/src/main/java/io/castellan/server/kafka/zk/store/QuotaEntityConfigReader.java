@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.zk.store;
 
 import io.castellan.server.kafka.metadata.ClusterDelta;
-import io.castellan.server.kafka.zk.data.ConfigZnode;
+import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.HashSet;
 import java.util.List;
@@ -20,20 +20,20 @@ public final class QuotaEntityConfigReader {
   private static final String CLIENTS_SUFFIX = "/clients";
 
   private final RetryingZkClient znodes;
-  private final ZkClusterStateReader reader;
+  private final KafkaClusterZnodeReader reader;
 
   /** The paths under {@code /config} of the entities that have a config. */
   private final Set<String> known = new HashSet<>();
 
   public QuotaEntityConfigReader(RetryingZkClient znodes) {
     this.znodes = znodes;
-    this.reader = new ZkClusterStateReader(znodes);
+    this.reader = new KafkaClusterZnodeReader(znodes);
   }
 
   /** Rereads one entity's config. */
   public void read(String entityPath, Consumer<ClusterDelta> publish) {
     reader.configIfReadable(
-        ConfigZnode.ROOT + "/" + entityPath,
+        EntityConfigZnode.ROOT + "/" + entityPath,
         config -> {
           log.info("Quota config changed entity={} keys={}", entityPath, config.keySet());
           ClusterDelta delta = new ClusterDelta();
@@ -70,7 +70,7 @@ public final class QuotaEntityConfigReader {
         parent,
         names ->
             reader.configs(
-                ConfigZnode.ROOT + "/" + parent,
+                EntityConfigZnode.ROOT + "/" + parent,
                 names,
                 (name, config) -> put(delta, parent + "/" + name, config),
                 done));
@@ -78,7 +78,7 @@ public final class QuotaEntityConfigReader {
 
   private void children(String parent, Consumer<List<String>> done) {
     znodes.children(
-        ConfigZnode.ROOT + "/" + parent,
+        EntityConfigZnode.ROOT + "/" + parent,
         false,
         result -> {
           if (result.isOk() || result.error() == KeeperError.NO_NODE) {
@@ -87,7 +87,7 @@ public final class QuotaEntityConfigReader {
             log.error(
                 "Cannot list quotas in ZooKeeper, so the broker cannot register. Check the ACL of"
                     + " the znode and restart the broker path={}/{} error={}",
-                ConfigZnode.ROOT,
+                EntityConfigZnode.ROOT,
                 parent,
                 result.error());
           }

@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.zk.store;
 
-import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.server.zkclient.ZkResult;
-import io.castellan.server.zkclient.ZkWrite;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.Create;
@@ -44,13 +44,13 @@ public final class RetryingZkClient {
   private static final int MAX_MULTI_READS_IN_FLIGHT = 4;
 
   private final ZkClient zk;
-  private final ZnodeAclPolicy aclPolicy;
+  private final BrokerZnodeAclPolicy aclPolicy;
   private boolean closed;
 
   /** Cleared once the server turns out not to support multi-read. */
   private boolean multiReadSupported = true;
 
-  public RetryingZkClient(ZkClient zk, ZnodeAclPolicy aclPolicy) {
+  public RetryingZkClient(ZkClient zk, BrokerZnodeAclPolicy aclPolicy) {
     this.zk = zk;
     this.aclPolicy = aclPolicy;
   }
@@ -219,12 +219,12 @@ public final class RetryingZkClient {
         callback -> zk.delete(path, version, callback), result -> done.accept(result.error()));
   }
 
-  public void multi(List<ZkWrite> writes, Consumer<ZkResult<Multi.Response>> done) {
+  public void multi(List<ZkMultiOperation> writes, Consumer<ZkResult<Multi.Response>> done) {
     retryOnConnectionLoss(callback -> zk.multi(writes, callback), done);
   }
 
-  public ZkWrite createOp(String path, byte @Nullable [] data, CreateMode mode) {
-    return new ZkWrite.CreateNode(path, data, aclPolicy.aclFor(path), mode);
+  public ZkMultiOperation createOp(String path, byte @Nullable [] data, CreateMode mode) {
+    return new ZkMultiOperation.CreateNode(path, data, aclPolicy.aclFor(path), mode);
   }
 
   /**
@@ -267,7 +267,7 @@ public final class RetryingZkClient {
   private static <T> void invokeCallback(ZkResult<T> result, Consumer<ZkResult<T>> done) {
     try {
       done.accept(result);
-    } catch (ZnodeFormatException e) {
+    } catch (MalformedKafkaZnodeException e) {
       log.error("Ignoring a znode that cannot be parsed: {}", e.getMessage());
     }
   }

@@ -2,9 +2,9 @@ package io.castellan.server.kafka.zk.store;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.group.ZooKeeperOffsets;
+import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
 import io.castellan.server.kafka.zk.data.ConsumerOffsetZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.List;
@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Stores consumer offsets in the znodes under {@code /consumers}. Runs on the controller lane. */
-public final class ZkConsumerOffsetStore implements ZooKeeperOffsets {
+public final class ZkConsumerOffsetStore implements LegacyZkOffsetStorage {
   private static final Logger log = LoggerFactory.getLogger(ZkConsumerOffsetStore.class);
   private static final byte[] NO_DATA = {};
   private static final int ANY_VERSION = -1;
@@ -109,7 +109,7 @@ public final class ZkConsumerOffsetStore implements ZooKeeperOffsets {
     long offset;
     try {
       offset = ConsumerOffsetZnode.decode(path, data);
-    } catch (ZnodeFormatException e) {
+    } catch (MalformedKafkaZnodeException e) {
       log.warn("Cannot parse an offset stored in ZooKeeper: {}", e.getMessage());
       done.accept(ErrorCode.UNKNOWN_SERVER_ERROR, -1L);
       return;

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.zk.store;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.security.DelegationToken;
 import io.castellan.server.kafka.zk.data.DelegationTokenZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import java.nio.charset.StandardCharsets;
@@ -35,7 +35,7 @@ public final class ZkDelegationTokenStore {
   private static final long NOTIFICATION_RETENTION_MS = TimeUnit.MINUTES.toMillis(15);
 
   private final RetryingZkClient znodes;
-  private final ZkClusterStateReader reader;
+  private final KafkaClusterZnodeReader reader;
   private final Executor lane;
   private final LongSupplier wallClockMs;
   private long lastSequence = -1;
@@ -44,7 +44,7 @@ public final class ZkDelegationTokenStore {
 
   public ZkDelegationTokenStore(RetryingZkClient znodes, Executor lane, LongSupplier wallClockMs) {
     this.znodes = znodes;
-    this.reader = new ZkClusterStateReader(znodes);
+    this.reader = new KafkaClusterZnodeReader(znodes);
     this.lane = lane;
     this.wallClockMs = wallClockMs;
   }
@@ -126,7 +126,7 @@ public final class ZkDelegationTokenStore {
           if (result.isOk()) {
             try {
               cachePut(DelegationTokenZnode.decode(path, result.get().data()));
-            } catch (ZnodeFormatException e) {
+            } catch (MalformedKafkaZnodeException e) {
               log.error(
                   "Cannot parse a delegation token znode, so the token cannot be used to"
                       + " authenticate: {}",
@@ -243,7 +243,7 @@ public final class ZkDelegationTokenStore {
   private void onWritten(
       KeeperError error, String id, Runnable updateCache, Consumer<ErrorCode> done) {
     if (error != KeeperError.OK) {
-      done.accept(ZkWriteErrors.toErrorCode(error));
+      done.accept(ZkToKafkaErrorMapper.toErrorCode(error));
       return;
     }
     znodes.create(
@@ -252,7 +252,7 @@ public final class ZkDelegationTokenStore {
         CreateMode.PERSISTENT_SEQUENTIAL,
         created -> {
           updateCache.run();
-          done.accept(ZkWriteErrors.toErrorCode(created.error()));
+          done.accept(ZkToKafkaErrorMapper.toErrorCode(created.error()));
         });
   }
 }

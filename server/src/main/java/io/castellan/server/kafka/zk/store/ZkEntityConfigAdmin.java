@@ -2,8 +2,8 @@ package io.castellan.server.kafka.zk.store;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
-import io.castellan.server.kafka.zk.data.ConfigZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormatException;
+import io.castellan.server.kafka.zk.data.EntityConfigZnode;
+import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.Arrays;
@@ -53,7 +53,7 @@ public final class ZkEntityConfigAdmin {
       Runnable onConflict,
       Consumer<ErrorCode> done) {
     String path() {
-      return ConfigZnode.ROOT + "/" + entityPath;
+      return EntityConfigZnode.ROOT + "/" + entityPath;
     }
 
     String type() {
@@ -70,7 +70,7 @@ public final class ZkEntityConfigAdmin {
    *     not overwrite the config
    */
   public void read(String entityPath, BiConsumer<ErrorCode, VersionedConfig> done) {
-    String path = ConfigZnode.ROOT + "/" + entityPath;
+    String path = EntityConfigZnode.ROOT + "/" + entityPath;
     VersionedConfig empty = new VersionedConfig(Map.of(), NO_ZNODE);
     lane.execute(
         () ->
@@ -83,14 +83,14 @@ public final class ZkEntityConfigAdmin {
                     return;
                   }
                   if (!read.isOk()) {
-                    done.accept(ZkWriteErrors.toErrorCode(read.error()), empty);
+                    done.accept(ZkToKafkaErrorMapper.toErrorCode(read.error()), empty);
                     return;
                   }
                   VersionedConfig current;
                   try {
-                    Map<String, String> config = ConfigZnode.decode(path, read.get().data());
+                    Map<String, String> config = EntityConfigZnode.decode(path, read.get().data());
                     current = new VersionedConfig(config, read.get().stat().version());
-                  } catch (ZnodeFormatException e) {
+                  } catch (MalformedKafkaZnodeException e) {
                     log.error(
                         "Cannot alter a config because its znode cannot be parsed. Fix or delete"
                             + " it: {}",
@@ -116,7 +116,7 @@ public final class ZkEntityConfigAdmin {
       Runnable onConflict,
       Consumer<ErrorCode> done) {
     Replacement replacement =
-        new Replacement(entityPath, expected, ConfigZnode.encode(config), onConflict, done);
+        new Replacement(entityPath, expected, EntityConfigZnode.encode(config), onConflict, done);
     boolean keepWhenEmpty = entityPath.startsWith("topics/") || entityPath.startsWith("brokers/");
     lane.execute(
         () -> {
@@ -157,7 +157,7 @@ public final class ZkEntityConfigAdmin {
     switch (error) {
       case OK -> notifyChange(replacement);
       case BAD_VERSION, NODE_EXISTS, NO_NODE -> resolveConflict(replacement);
-      default -> replacement.done.accept(ZkWriteErrors.toErrorCode(error));
+      default -> replacement.done.accept(ZkToKafkaErrorMapper.toErrorCode(error));
     }
   }
 
@@ -189,7 +189,7 @@ public final class ZkEntityConfigAdmin {
           } else if (created.error() == KeeperError.NO_NODE) {
             createParents(parent, () -> createParents(path, onCreated, failed), failed);
           } else {
-            failed.accept(ZkWriteErrors.toErrorCode(created.error()));
+            failed.accept(ZkToKafkaErrorMapper.toErrorCode(created.error()));
           }
         });
   }
@@ -203,7 +203,7 @@ public final class ZkEntityConfigAdmin {
             case NOT_EMPTY -> write(replacement); // The user still has per-client configs.
             case OK, NO_NODE -> removeParents(replacement.path(), () -> notifyChange(replacement));
             case BAD_VERSION -> replacement.onConflict.run();
-            default -> replacement.done.accept(ZkWriteErrors.toErrorCode(error));
+            default -> replacement.done.accept(ZkToKafkaErrorMapper.toErrorCode(error));
           }
         });
   }
@@ -214,7 +214,7 @@ public final class ZkEntityConfigAdmin {
    */
   private void removeParents(String path, Runnable done) {
     int clientsIndex = path.lastIndexOf("/clients/");
-    if (!path.startsWith(ConfigZnode.USERS + "/") || clientsIndex < 0) {
+    if (!path.startsWith(EntityConfigZnode.USERS + "/") || clientsIndex < 0) {
       done.run();
       return;
     }
@@ -245,29 +245,29 @@ public final class ZkEntityConfigAdmin {
 
   private static boolean isEmpty(String path, byte @Nullable [] data) {
     try {
-      return ConfigZnode.decode(path, data).isEmpty();
-    } catch (ZnodeFormatException unparsable) {
+      return EntityConfigZnode.decode(path, data).isEmpty();
+    } catch (MalformedKafkaZnodeException unparsable) {
       return false;
     }
   }
 
   private void notifyChange(Replacement replacement) {
-    if (ConfigZnode.KRAFT_ONLY_TYPES.contains(replacement.type())) {
+    if (EntityConfigZnode.KRAFT_ONLY_TYPES.contains(replacement.type())) {
       znodes.write(
-          ConfigZnode.ROOT + "/" + replacement.type(),
+          EntityConfigZnode.ROOT + "/" + replacement.type(),
           CHANGE_SIGNAL,
           -1,
           signalled ->
               replacement.done.accept(
                   signalled.error() == KeeperError.NO_NODE
                       ? ErrorCode.NONE
-                      : ZkWriteErrors.toErrorCode(signalled.error())));
+                      : ZkToKafkaErrorMapper.toErrorCode(signalled.error())));
     } else {
       znodes.create(
           ConfigChangeNotificationZnode.PREFIX,
           ConfigChangeNotificationZnode.encode(replacement.entityPath),
           CreateMode.PERSISTENT_SEQUENTIAL,
-          created -> replacement.done.accept(ZkWriteErrors.toErrorCode(created.error())));
+          created -> replacement.done.accept(ZkToKafkaErrorMapper.toErrorCode(created.error())));
     }
   }
 }

@@ -6,11 +6,11 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.partition.AlterPartitionResult;
 import io.castellan.server.kafka.partition.IsrChangeSubmitter;
 import io.castellan.server.kafka.replication.core.IsrChange;
-import io.castellan.server.kafka.zk.data.PartitionListZnode;
+import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.PartitionListZnodeFormat;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormat;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.Timer;
+import io.castellan.server.lane.ScheduledTaskHandle;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.ArrayList;
@@ -29,14 +29,14 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
   private static final int NOTIFICATION_DELAY_MS = 1000;
 
   private static final String NOTIFICATION_PREFIX =
-      PartitionListZnode.ISR_CHANGE_PARENT + "/isr_change_";
+      PartitionListZnodeFormat.ISR_CHANGE_PARENT + "/isr_change_";
 
   private final RetryingZkClient znodes;
-  private final ZnodeFormat format;
+  private final KafkaZnodeVersions format;
   private final Lane lane;
   private final List<TopicPartition> changed = new ArrayList<>();
 
-  public ZkIsrUpdater(RetryingZkClient znodes, ZnodeFormat format, Lane lane) {
+  public ZkIsrUpdater(RetryingZkClient znodes, KafkaZnodeVersions format, Lane lane) {
     this.znodes = znodes;
     this.format = format;
     this.lane = lane;
@@ -52,7 +52,7 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
         () -> {
           // Time out, because an operation of an expired session may never complete.
           AtomicBoolean completed = new AtomicBoolean();
-          Timer timeout =
+          ScheduledTaskHandle timeout =
               lane.schedule(
                   TIMEOUT_MS,
                   () -> completeOnce(completed, callback, new AlterPartitionResult.Unknown()));
@@ -138,11 +138,11 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
 
   private void scheduleNotification(TopicPartition topicPartition) {
     if (changed.isEmpty()) {
-      Timer unused =
+      ScheduledTaskHandle unused =
           lane.schedule(
               NOTIFICATION_DELAY_MS,
               () -> {
-                byte[] notification = PartitionListZnode.encode(changed);
+                byte[] notification = PartitionListZnodeFormat.encode(changed);
                 changed.clear();
                 znodes.create(
                     NOTIFICATION_PREFIX,

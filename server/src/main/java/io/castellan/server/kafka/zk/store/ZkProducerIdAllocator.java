@@ -2,8 +2,8 @@ package io.castellan.server.kafka.zk.store;
 
 import io.castellan.server.kafka.txn.core.ProducerIdBlock;
 import io.castellan.server.kafka.txn.core.ProducerIdBlockSource;
+import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.data.ProducerIdBlockZnode;
-import io.castellan.server.kafka.zk.data.ZnodeFormatException;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -52,7 +52,7 @@ public final class ZkProducerIdAllocator implements ProducerIdBlockSource {
             log.error("Cannot allocate producer IDs because all have been used");
             done.accept(null);
             return;
-          } catch (ZnodeFormatException e) {
+          } catch (MalformedKafkaZnodeException e) {
             log.error(
                 "Cannot allocate producer IDs because the block znode cannot be parsed: {}",
                 e.getMessage());

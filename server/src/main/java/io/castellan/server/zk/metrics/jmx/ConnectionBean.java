@@ -5,12 +5,12 @@ import static io.castellan.server.zk.metrics.jmx.ZkMBeanAttribute.ofLong;
 import static io.castellan.server.zk.metrics.jmx.ZkMBeanAttribute.ofString;
 import static io.castellan.server.zk.metrics.jmx.ZkMBeanOperation.voidOperation;
 
-import io.castellan.server.zk.admin.AdminContext;
+import io.castellan.server.zk.admin.ZkAdminCommandContext;
 import io.castellan.server.zk.admin.ZkDateFormat;
-import io.castellan.server.zk.pipeline.WriteCallback;
-import io.castellan.server.zk.request.ConnectionStats;
-import io.castellan.server.zk.request.ZkClientState;
-import io.castellan.server.zk.session.TrackedSession;
+import io.castellan.server.zk.pipeline.ZkWriteCallback;
+import io.castellan.server.zk.request.ZkConnectionStats;
+import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.session.TrackedZkSession;
 import java.util.function.Function;
 
 /** Builds the MBean of a client connection that has a session. */
@@ -18,11 +18,11 @@ final class ConnectionBean {
   private ConnectionBean() {}
 
   static ZkDynamicMBean of(
-      AdminContext context,
-      ZkClientState client,
-      TrackedSession session,
-      BlockingLaneReader laneReader) {
-    ConnectionStats stats = client.stats();
+      ZkAdminCommandContext context,
+      ZkServerConnectionState client,
+      TrackedZkSession session,
+      BlockingJmxAttributeReader laneReader) {
+    ZkConnectionStats stats = client.stats();
     ZkDynamicMBean bean = new ZkDynamicMBean("ZooKeeper client connection", laneReader);
     bean.with(
             ofString(
@@ -61,7 +61,7 @@ final class ConnectionBean {
                 "LastOperation",
                 "Abbreviated name of the last operation",
                 stats,
-                ConnectionStats::lastOperation))
+                ZkConnectionStats::lastOperation))
         .with(
             statsAttribute(
                 "LastCxid", "Client xid of the last request", stats, s -> hex(s.lastXid())))
@@ -83,8 +83,8 @@ final class ConnectionBean {
   private static ZkMBeanAttribute statsAttribute(
       String name,
       String description,
-      ConnectionStats stats,
-      Function<ConnectionStats, Object> value) {
+      ZkConnectionStats stats,
+      Function<ZkConnectionStats, Object> value) {
     return ofString(name, description, () -> value.apply(stats));
   }
 
@@ -92,13 +92,13 @@ final class ConnectionBean {
     return "0x" + Long.toHexString(number);
   }
 
-  private static String[] ephemerals(AdminContext context, TrackedSession session) {
+  private static String[] ephemerals(ZkAdminCommandContext context, TrackedZkSession session) {
     return context.ensemble().tree().ephemerals().of(session.id()).toArray(String[]::new);
   }
 
-  private static void terminate(AdminContext context, TrackedSession session) {
+  private static void terminate(ZkAdminCommandContext context, TrackedZkSession session) {
     if (!session.isClosing()) {
-      context.ensemble().closeSession(session, 0, WriteCallback.NO_OP);
+      context.ensemble().closeSession(session, 0, ZkWriteCallback.NO_OP);
     }
   }
 }

@@ -9,12 +9,12 @@ import static io.castellan.server.zk.metrics.jmx.ZkMBeanOperation.voidOperation;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.metrics.jmx.MBeanRegistry;
-import io.castellan.server.zk.admin.AdminContext;
 import io.castellan.server.zk.admin.EnsembleConfigSummary;
+import io.castellan.server.zk.admin.ZkAdminCommandContext;
 import io.castellan.server.zk.admin.ZkConfigSummary;
 import io.castellan.server.zk.admin.ZkDateFormat;
-import io.castellan.server.zk.pipeline.QuorumPeerView;
-import io.castellan.server.zk.zab.LeaderRole;
+import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
+import io.castellan.server.zk.zab.ZabLeaderRole;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  * connected to it. Owned by the admin lane.
  */
 final class QuorumBeans {
-  private final AdminContext context;
+  private final ZkAdminCommandContext context;
   private final QuorumPeerJmxConfig peerConfig;
-  private final QuorumPeerView peers;
+  private final QuorumPeerMonitoringView peers;
   private final EnsembleConfigSummary summary;
-  private final BlockingLaneReader laneReader;
+  private final BlockingJmxAttributeReader laneReader;
   private final MBeanRegistry registry = new MBeanRegistry();
   private @Nullable EnsembleState registeredState;
 
@@ -43,11 +43,11 @@ final class QuorumBeans {
   record EnsembleState(String mode, Membership membership, List<LearnerConnection> learners) {}
 
   QuorumBeans(
-      AdminContext context,
+      ZkAdminCommandContext context,
       QuorumPeerJmxConfig peerConfig,
-      QuorumPeerView peers,
+      QuorumPeerMonitoringView peers,
       EnsembleConfigSummary summary,
-      BlockingLaneReader laneReader) {
+      BlockingJmxAttributeReader laneReader) {
     this.context = context;
     this.peerConfig = peerConfig;
     this.peers = peers;
@@ -58,7 +58,7 @@ final class QuorumBeans {
   /** Returns the current ensemble state. Call on the ensemble lane. */
   EnsembleState readState() {
     List<LearnerConnection> learners = new ArrayList<>();
-    if (context.ensemble().role() instanceof LeaderRole leading) {
+    if (context.ensemble().role() instanceof ZabLeaderRole leading) {
       leading
           .learners()
           .forEach(

@@ -3,12 +3,12 @@ package io.castellan.server.zk.metrics.jmx;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.jmx.MBeanRegistry;
-import io.castellan.server.zk.admin.AdminContext;
 import io.castellan.server.zk.admin.EnsembleConfigSummary;
-import io.castellan.server.zk.pipeline.QuorumPeerView;
-import io.castellan.server.zk.request.SessionAttachListener;
-import io.castellan.server.zk.request.ZkClientState;
-import io.castellan.server.zk.session.TrackedSession;
+import io.castellan.server.zk.admin.ZkAdminCommandContext;
+import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
+import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkSessionAttachListener;
+import io.castellan.server.zk.session.TrackedZkSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,9 +27,9 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ZkMBeanRegistrar.class);
 
   private final Lane lane;
-  private final AdminContext context;
+  private final ZkAdminCommandContext context;
   private final ZooCfg config;
-  private final BlockingLaneReader laneReader;
+  private final BlockingJmxAttributeReader laneReader;
   private final @Nullable QuorumPeerJmxConfig peerConfig;
   private final @Nullable QuorumBeans quorumBeans;
   private final MBeanRegistry registry = new MBeanRegistry();
@@ -44,13 +44,16 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
    * @param peerConfig the quorum peer's configuration, or null for a standalone server
    */
   public ZkMBeanRegistrar(
-      Lane lane, AdminContext context, ZooCfg config, @Nullable QuorumPeerJmxConfig peerConfig) {
+      Lane lane,
+      ZkAdminCommandContext context,
+      ZooCfg config,
+      @Nullable QuorumPeerJmxConfig peerConfig) {
     this.lane = lane;
     this.context = context;
     this.config = config;
-    this.laneReader = new BlockingLaneReader(context.lane());
+    this.laneReader = new BlockingJmxAttributeReader(context.lane());
     this.peerConfig = peerConfig;
-    QuorumPeerView peers = context.ensemble().peerView();
+    QuorumPeerMonitoringView peers = context.ensemble().peerView();
     EnsembleConfigSummary summary = context.config().ensemble();
     this.quorumBeans =
         peerConfig == null || peers == null || summary == null
@@ -110,9 +113,9 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
   private void registerServer() {
     if (names != null) {
       ZkDynamicMBean server = ZooKeeperServerBean.of(context, config, laneReader);
-      QuorumPeerView peers = context.ensemble().peerView();
+      QuorumPeerMonitoringView peers = context.ensemble().peerView();
       if (peerConfig != null && peers != null) {
-        RoleBeanAttributes.add(server, role, context, peerConfig, peers);
+        QuorumRoleMBeanAttributes.add(server, role, context, peerConfig, peers);
       }
       registry.register(names.server(), server);
       registry.register(names.tree(), DataTreeBean.of(context, laneReader));
@@ -129,20 +132,20 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
     context
         .clients()
         .setAttachListener(
-            new SessionAttachListener() {
+            new ZkSessionAttachListener() {
               @Override
-              public void onAttached(ZkClientState client, TrackedSession session) {
+              public void onAttached(ZkServerConnectionState client, TrackedZkSession session) {
                 lane.execute(() -> registerConnection(client, session));
               }
 
               @Override
-              public void onDetached(ZkClientState client, TrackedSession session) {
+              public void onDetached(ZkServerConnectionState client, TrackedZkSession session) {
                 lane.execute(() -> unregisterConnection(client, session));
               }
             });
   }
 
-  private void registerConnection(ZkClientState client, TrackedSession session) {
+  private void registerConnection(ZkServerConnectionState client, TrackedZkSession session) {
     if (names != null && !closed) {
       registry.register(
           names.connection(client.remoteAddress(), session.id()),
@@ -150,7 +153,7 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
     }
   }
 
-  private void unregisterConnection(ZkClientState client, TrackedSession session) {
+  private void unregisterConnection(ZkServerConnectionState client, TrackedZkSession session) {
     if (names != null) {
       registry.unregister(names.connection(client.remoteAddress(), session.id()));
     }

@@ -12,11 +12,11 @@ import io.castellan.server.config.ZooFlush;
 import io.castellan.server.config.ZooLimits;
 import io.castellan.server.config.ZooThrottle;
 import io.castellan.server.config.ZooTls;
-import io.castellan.server.zk.admin.AdminContext;
+import io.castellan.server.zk.admin.ZkAdminCommandContext;
 import io.castellan.server.zk.admin.ZkConfigSummary;
 import io.castellan.server.zk.admin.ZkDateFormat;
 import io.castellan.server.zk.admin.ZkServerVersion;
-import io.castellan.server.zk.metrics.ResponseSizeStats;
+import io.castellan.server.zk.metrics.ZkResponseSizeStats;
 import io.castellan.server.zk.request.ServerStats;
 import java.util.function.Supplier;
 
@@ -26,7 +26,8 @@ import java.util.function.Supplier;
 final class ZooKeeperServerBean {
   private ZooKeeperServerBean() {}
 
-  static ZkDynamicMBean of(AdminContext context, ZooCfg config, BlockingLaneReader laneReader) {
+  static ZkDynamicMBean of(
+      ZkAdminCommandContext context, ZooCfg config, BlockingJmxAttributeReader laneReader) {
     ZooLimits limits = config.limits();
     ZkDynamicMBean bean = new ZkDynamicMBean("ZooKeeper server", laneReader);
     addIdentity(bean, context, config.tls());
@@ -39,7 +40,7 @@ final class ZooKeeperServerBean {
     return bean;
   }
 
-  private static void addIdentity(ZkDynamicMBean bean, AdminContext context, ZooTls tls) {
+  private static void addIdentity(ZkDynamicMBean bean, ZkAdminCommandContext context, ZooTls tls) {
     String port = tls.port() < 0 ? "" : Integer.toString(tls.port());
     String host = tls.host().isEmpty() ? "0.0.0.0" : tls.host();
     long started = context.wallClockMs(context.startedMs());
@@ -84,9 +85,9 @@ final class ZooKeeperServerBean {
         .with(ofBoolean("ResponseCachingEnabled", "Whether responses are cached", false));
   }
 
-  private static void addTraffic(ZkDynamicMBean bean, AdminContext context) {
+  private static void addTraffic(ZkDynamicMBean bean, ZkAdminCommandContext context) {
     ServerStats stats = context.clients().stats();
-    ResponseSizeStats sizes = context.metrics().connections().responseSizes();
+    ZkResponseSizeStats sizes = context.metrics().connections().responseSizes();
     bean.with(ofLong("PacketsReceived", "Requests", stats::received))
         .with(ofLong("PacketsSent", "Number of responses and watch events sent", stats::sent))
         .with(ofDouble("AvgRequestLatency", "Milliseconds", context::averageLatencyMs))
@@ -122,7 +123,7 @@ final class ZooKeeperServerBean {
         .with(ofInt("MaxClientResponseSize", "Bytes", sizes::max));
   }
 
-  private static void addDisk(ZkDynamicMBean bean, AdminContext context) {
+  private static void addDisk(ZkDynamicMBean bean, ZkAdminCommandContext context) {
     Supplier<Object> snapshotBytes = context.config()::snapshotBytes;
     Supplier<Object> logBytes = context.config()::logBytes;
     bean.with(
@@ -218,7 +219,7 @@ final class ZooKeeperServerBean {
     return ofDouble(name, "Connection throttle ratio, from 0 to 1", () -> value).offLane();
   }
 
-  private static void addOperations(ZkDynamicMBean bean, AdminContext context) {
+  private static void addOperations(ZkDynamicMBean bean, ZkAdminCommandContext context) {
     ServerStats stats = context.clients().stats();
     bean.with(
             voidOperation(

@@ -3,9 +3,9 @@ package io.castellan.server.zk.quorum.election;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.OffloadingDnsResolver;
-import io.castellan.server.net.RebindableListener;
+import io.castellan.server.net.RebindableQuorumListener;
 import io.castellan.zk.protocol.quorum.ElectionHello;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.netty.bootstrap.Bootstrap;
@@ -41,8 +41,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
   private static final int RESPONSE_TIMEOUT_MS = 2000;
 
   private final Lane lane;
-  private final NetworkTransport transport;
-  private final ElectionAddresses addresses;
+  private final NettyTransport transport;
+  private final QuorumElectionAddresses addresses;
   private final Listener listener;
   private final Map<Long, ChannelHandlerContext> connections = new HashMap<>();
   private final Map<Long, ElectionMessage> lastSent = new HashMap<>();
@@ -55,8 +55,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
   private final Map<Long, Long> unansweredSinceMs = new HashMap<>();
 
   private final DuplicateServerIdDetector duplicateIdDetector = new DuplicateServerIdDetector();
-  private final MissingConnectBackDetector connectBackDetector;
-  private final RebindableListener port;
+  private final OneWayElectionConnectionDetector connectBackDetector;
+  private final RebindableQuorumListener port;
   private boolean stopped;
 
   /** Receives election events on the ensemble lane. */
@@ -69,19 +69,21 @@ public final class ElectionConnectionManager implements AutoCloseable {
   }
 
   public ElectionConnectionManager(
-      Lane lane, NetworkTransport transport, ElectionAddresses addresses, Listener listener) {
+      Lane lane, NettyTransport transport, QuorumElectionAddresses addresses, Listener listener) {
     this.lane = lane;
     this.transport = transport;
     this.addresses = addresses;
     this.listener = listener;
-    this.connectBackDetector = new MissingConnectBackDetector(addresses.serverId());
+    this.connectBackDetector = new OneWayElectionConnectionDetector(addresses.serverId());
     this.port =
-        new RebindableListener(
+        new RebindableQuorumListener(
             transport,
             new ChannelInitializer<Channel>() {
               @Override
               protected void initChannel(Channel channel) {
-                channel.pipeline().addLast(ElectionChannel.accepted(new ChannelEvents()));
+                channel
+                    .pipeline()
+                    .addLast(ElectionNotificationChannel.accepted(new ChannelEvents()));
               }
             });
   }
@@ -170,7 +172,7 @@ public final class ElectionConnectionManager implements AutoCloseable {
   }
 
   private static void write(ChannelHandlerContext connection, ElectionMessage message) {
-    ElectionChannel channel = (ElectionChannel) connection.handler();
+    ElectionNotificationChannel channel = (ElectionNotificationChannel) connection.handler();
     connection.executor().execute(() -> channel.send(connection, message));
   }
 
@@ -196,7 +198,9 @@ public final class ElectionConnectionManager implements AutoCloseable {
               @Override
               protected void initChannel(Channel channel) {
                 transport.security().onConnecting(channel, address);
-                channel.pipeline().addLast(ElectionChannel.outbound(new ChannelEvents(), to));
+                channel
+                    .pipeline()
+                    .addLast(ElectionNotificationChannel.outbound(new ChannelEvents(), to));
               }
             })
         .connect(InetSocketAddress.createUnresolved(address.getHostString(), address.getPort()))
@@ -220,12 +224,13 @@ public final class ElectionConnectionManager implements AutoCloseable {
       return;
     }
     Channel channel = future.channel();
-    ChannelHandlerContext context = channel.pipeline().context(ElectionChannel.class);
+    ChannelHandlerContext context = channel.pipeline().context(ElectionNotificationChannel.class);
     if (context == null) {
       lane.execute(() -> connecting.remove(to)); // the channel has already closed
       return;
     }
-    ChannelFuture helloWritten = context.writeAndFlush(ElectionChannel.encode(context, hello()));
+    ChannelFuture helloWritten =
+        context.writeAndFlush(ElectionNotificationChannel.encode(context, hello()));
     if (!keepConnection) {
       // the server with the higher ID connects back
       helloWritten.addListener(ChannelFutureListener.CLOSE);
@@ -283,7 +288,7 @@ public final class ElectionConnectionManager implements AutoCloseable {
   }
 
   /** Forwards connection events from the event loops to the ensemble lane. */
-  private final class ChannelEvents implements ElectionChannel.Listener {
+  private final class ChannelEvents implements ElectionNotificationChannel.Listener {
     @Override
     public @Nullable String onHello(ChannelHandlerContext context, ElectionHello hello) {
       long peer = hello.serverId();

@@ -1,14 +1,14 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ReadHandler;
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.request.ZkReadRequestHandler;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkServerConnectionState;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.AddWatch;
 
 /** Handles addWatch (106), which adds a persistent or persistent recursive watch. */
-final class AddWatchHandler implements ReadHandler<AddWatch.Request> {
+final class AddWatchHandler implements ZkReadRequestHandler<AddWatch.Request> {
   private static final int PERSISTENT = 0;
   private static final int PERSISTENT_RECURSIVE = 1;
 
@@ -23,13 +23,13 @@ final class AddWatchHandler implements ReadHandler<AddWatch.Request> {
   }
 
   @Override
-  public ResponseBody handle(AddWatch.Request request, ZkClientState client) {
+  public ZkResponseBody handle(AddWatch.Request request, ZkServerConnectionState client) {
     switch (request.mode()) {
       case PERSISTENT -> client.watches().addPersistent(request.path(), client);
       case PERSISTENT_RECURSIVE -> client.watches().addRecursive(request.path(), client);
       default -> {
         // Apache ZooKeeper fails to decode an unknown mode, so the error is not BADARGUMENTS.
-        return ResponseBody.error(KeeperError.MARSHALLING_ERROR);
+        return ZkResponseBody.error(KeeperError.MARSHALLING_ERROR);
       }
     }
     return new AddWatch.Response(KeeperError.OK.code())::write;

@@ -1,14 +1,14 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ReadHandler;
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.request.ZkReadRequestHandler;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkServerConnectionState;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.CheckWatches;
 
 /** Handles checkWatches (17), which tests whether the connection has a given watch. */
-final class CheckWatchesHandler implements ReadHandler<CheckWatches.Request> {
+final class CheckWatchesHandler implements ZkReadRequestHandler<CheckWatches.Request> {
   @Override
   public CheckWatches.Request decode(JuteReader reader) {
     CheckWatches.Request request = CheckWatches.Request.read(reader);
@@ -22,9 +22,9 @@ final class CheckWatchesHandler implements ReadHandler<CheckWatches.Request> {
   }
 
   @Override
-  public ResponseBody handle(CheckWatches.Request request, ZkClientState client) {
+  public ZkResponseBody handle(CheckWatches.Request request, ZkServerConnectionState client) {
     return RequestedWatcherType.fromCode(request.type()).isHeld(request.path(), client)
-        ? ResponseBody.EMPTY
-        : ResponseBody.error(KeeperError.NO_WATCHER);
+        ? ZkResponseBody.EMPTY
+        : ZkResponseBody.error(KeeperError.NO_WATCHER);
   }
 }

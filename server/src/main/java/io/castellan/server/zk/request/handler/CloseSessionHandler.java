@@ -1,13 +1,13 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.WriteHandler;
-import io.castellan.server.zk.txn.PlannedTxn;
-import io.castellan.server.zk.txn.WriteRequest.NoBody;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkWriteRequestHandler;
+import io.castellan.server.zk.txn.PreparedZkTxn;
+import io.castellan.server.zk.txn.ZkWriteRequest.NoBody;
 import io.castellan.zk.protocol.jute.JuteReader;
 
 /** Handles closeSession (-11). The connection is closed after the response. */
-final class CloseSessionHandler implements WriteHandler<NoBody> {
+final class CloseSessionHandler implements ZkWriteRequestHandler<NoBody> {
   @Override
   public NoBody decode(JuteReader reader) {
     return NoBody.INSTANCE;
@@ -19,7 +19,7 @@ final class CloseSessionHandler implements WriteHandler<NoBody> {
   }
 
   @Override
-  public ResponseBody buildResponse(NoBody request, PlannedTxn planned) {
-    return ResponseBody.EMPTY;
+  public ZkResponseBody buildResponse(NoBody request, PreparedZkTxn planned) {
+    return ZkResponseBody.EMPTY;
   }
 }

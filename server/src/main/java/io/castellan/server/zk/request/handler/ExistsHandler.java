@@ -1,8 +1,8 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ReadHandler;
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.request.ZkReadRequestHandler;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkServerConnectionState;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
@@ -13,7 +13,7 @@ import io.castellan.zk.protocol.message.Exists;
  * does not exist. Since ZooKeeper 3.9.2 it requires READ permission on an existing znode
  * (ZOOKEEPER-4799).
  */
-final class ExistsHandler implements ReadHandler<Exists.Request> {
+final class ExistsHandler implements ZkReadRequestHandler<Exists.Request> {
   @Override
   public Exists.Request decode(JuteReader reader) {
     return Exists.Request.read(reader);
@@ -25,18 +25,18 @@ final class ExistsHandler implements ReadHandler<Exists.Request> {
   }
 
   @Override
-  public ResponseBody handle(Exists.Request request, ZkClientState client) {
+  public ZkResponseBody handle(Exists.Request request, ZkServerConnectionState client) {
     String path = request.path();
     if (path.indexOf('\0') >= 0) {
-      return ResponseBody.error(KeeperError.BAD_ARGUMENTS);
+      return ZkResponseBody.error(KeeperError.BAD_ARGUMENTS);
     }
     Znode node = client.image().find(path);
     if (node != null && !client.canRead(node)) {
-      return ResponseBody.error(KeeperError.NO_AUTH);
+      return ZkResponseBody.error(KeeperError.NO_AUTH);
     }
-    ReadHandlers.watchData(client, path, request.watch());
+    ZkReadHandlerUtils.watchData(client, path, request.watch());
     if (node == null) {
-      return ResponseBody.error(KeeperError.NO_NODE);
+      return ZkResponseBody.error(KeeperError.NO_NODE);
     }
     client.countRead(path, 0);
     return node::writeStat;

@@ -1,9 +1,9 @@
 package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.auth.DigestAuthScheme;
-import io.castellan.server.zk.request.ReadHandler;
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.request.ZkReadRequestHandler;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkServerConnectionState;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.Permission;
@@ -16,7 +16,7 @@ import io.castellan.zk.protocol.message.GetAcl;
  * Handles getACL (6), which returns a znode's ACL and stat. For a client without ADMIN permission,
  * the hashes in digest entries are masked (ZOOKEEPER-1392).
  */
-final class GetAclHandler implements ReadHandler<GetAcl.Request> {
+final class GetAclHandler implements ZkReadRequestHandler<GetAcl.Request> {
   @Override
   public GetAcl.Request decode(JuteReader reader) {
     return GetAcl.Request.read(reader);
@@ -28,14 +28,14 @@ final class GetAclHandler implements ReadHandler<GetAcl.Request> {
   }
 
   @Override
-  public ResponseBody handle(GetAcl.Request request, ZkClientState client) {
+  public ZkResponseBody handle(GetAcl.Request request, ZkServerConnectionState client) {
     Znode node = client.image().find(request.path());
     if (node == null) {
-      return ResponseBody.error(KeeperError.NO_NODE);
+      return ZkResponseBody.error(KeeperError.NO_NODE);
     }
     boolean admin = client.hasPermission(Permission.ADMIN, node);
     if (!admin && !client.canRead(node)) {
-      return ResponseBody.error(KeeperError.NO_AUTH);
+      return ZkResponseBody.error(KeeperError.NO_AUTH);
     }
     return writer -> {
       Acl.writeList(

@@ -1,9 +1,9 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ReadHandler;
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.ZkClientState;
-import io.castellan.server.zk.tree.TreeImage;
+import io.castellan.server.zk.request.ZkReadRequestHandler;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetAllChildrenNumber;
 
@@ -11,7 +11,8 @@ import io.castellan.zk.protocol.message.GetAllChildrenNumber;
  * Handles getAllChildrenNumber (104), which returns a znode's number of descendants. The data tree
  * maintains that count.
  */
-final class GetAllChildrenNumberHandler implements ReadHandler<GetAllChildrenNumber.Request> {
+final class GetAllChildrenNumberHandler
+    implements ZkReadRequestHandler<GetAllChildrenNumber.Request> {
   @Override
   public GetAllChildrenNumber.Request decode(JuteReader reader) {
     return GetAllChildrenNumber.Request.read(reader);
@@ -23,13 +24,15 @@ final class GetAllChildrenNumberHandler implements ReadHandler<GetAllChildrenNum
   }
 
   @Override
-  public ResponseBody handle(GetAllChildrenNumber.Request request, ZkClientState client) {
+  public ZkResponseBody handle(
+      GetAllChildrenNumber.Request request, ZkServerConnectionState client) {
     // For the path "", Apache ZooKeeper also counts the root itself, because "/" is a path below
     // "".
     int rootAdjustment = request.path().isEmpty() ? 1 : 0;
-    return ReadHandlers.readZnode(
+    return ZkReadHandlerUtils.readZnode(
         client,
         request.path(),
-        node -> writer -> writer.writeInt(TreeImage.descendantCount(node) + rootAdjustment));
+        node ->
+            writer -> writer.writeInt(ImmutableDataTree.descendantCount(node) + rootAdjustment));
   }
 }

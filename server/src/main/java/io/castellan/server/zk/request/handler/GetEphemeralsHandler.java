@@ -1,8 +1,8 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ReadHandler;
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.request.ZkReadRequestHandler;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkServerConnectionState;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetEphemerals;
 import java.util.List;
@@ -11,7 +11,7 @@ import java.util.List;
  * Handles getEphemerals (103), which returns the session's ephemeral znodes whose paths start with
  * a prefix.
  */
-final class GetEphemeralsHandler implements ReadHandler<GetEphemerals.Request> {
+final class GetEphemeralsHandler implements ZkReadRequestHandler<GetEphemerals.Request> {
   @Override
   public GetEphemerals.Request decode(JuteReader reader) {
     return GetEphemerals.Request.read(reader);
@@ -23,7 +23,7 @@ final class GetEphemeralsHandler implements ReadHandler<GetEphemerals.Request> {
   }
 
   @Override
-  public ResponseBody handle(GetEphemerals.Request request, ZkClientState client) {
+  public ZkResponseBody handle(GetEphemerals.Request request, ZkServerConnectionState client) {
     String prefix = request.prefixPath();
     boolean all = prefix == null || prefix.isBlank() || prefix.equals("/");
     List<String> paths =

@@ -1,9 +1,9 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.WriteHandler;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkWriteRequestHandler;
 import io.castellan.server.zk.tree.ZnodeChange;
-import io.castellan.server.zk.txn.PlannedTxn;
+import io.castellan.server.zk.txn.PreparedZkTxn;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.jute.JuteReader;
@@ -23,7 +23,7 @@ import java.util.Iterator;
 import java.util.List;
 
 /** Handles multi (14), which applies several writes atomically. */
-final class MultiHandler implements WriteHandler<Multi.Request> {
+final class MultiHandler implements ZkWriteRequestHandler<Multi.Request> {
   @Override
   public Multi.Request decode(JuteReader reader) {
     return Multi.Request.read(reader);
@@ -35,7 +35,7 @@ final class MultiHandler implements WriteHandler<Multi.Request> {
   }
 
   @Override
-  public ResponseBody buildResponse(Multi.Request request, PlannedTxn planned) {
+  public ZkResponseBody buildResponse(Multi.Request request, PreparedZkTxn planned) {
     List<MultiTxn.Part> txns = ((MultiTxn) planned.txn().txn()).parts();
     boolean failed = txns.stream().anyMatch(part -> part.txn() instanceof ErrorTxn);
     List<MultiResult> results = new ArrayList<>(txns.size());

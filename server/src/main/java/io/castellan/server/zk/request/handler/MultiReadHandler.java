@@ -1,15 +1,15 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.config.ZooRequestLimits;
-import io.castellan.server.zk.request.ReadHandler;
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.config.ZkRequestLimits;
+import io.castellan.server.zk.request.ZkReadRequestHandler;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkServerConnectionState;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.data.Stat;
+import io.castellan.zk.protocol.jute.JuteNullStringMarker;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
-import io.castellan.zk.protocol.jute.NullString;
 import io.castellan.zk.protocol.message.ErrorResult;
 import io.castellan.zk.protocol.message.GetChildren;
 import io.castellan.zk.protocol.message.GetData;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * Handles multiRead (22), a batch of getData and getChildren operations that succeed or fail
  * independently. Their watch flags are ignored, as in Apache ZooKeeper.
  */
-final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
+final class MultiReadHandler implements ZkReadRequestHandler<MultiRead.Request> {
   private static final Logger log = LoggerFactory.getLogger(MultiReadHandler.class);
 
   /** Size of a result's header plus its error code or length field. */
@@ -45,23 +45,23 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
   }
 
   @Override
-  public ResponseBody handle(MultiRead.Request request, ZkClientState client) {
+  public ZkResponseBody handle(MultiRead.Request request, ZkServerConnectionState client) {
     List<MultiReadOp> ops = request.ops();
     if (ops.size() > client.limits().maxMultiOps()) {
-      return reject(client, ZooRequestLimits.MULTI_OPS, client.limits().maxMultiOps(), ops);
+      return reject(client, ZkRequestLimits.MULTI_OPS, client.limits().maxMultiOps(), ops);
     }
     List<Lookup> lookups = new ArrayList<>(ops.size());
     IdentityHashMap<Znode, Long> childListBytes = new IdentityHashMap<>();
     long responseBytes = 0;
     for (MultiReadOp op : ops) {
-      if (NullString.is(pathOf(op))) {
+      if (JuteNullStringMarker.is(pathOf(op))) {
         return new Results(KeeperError.MARSHALLING_ERROR, lookups);
       }
       Lookup lookup = lookUp(op, client);
       responseBytes += lookup.bytes(childListBytes);
       if (responseBytes > client.limits().maxMultiReadBytes()) {
         return reject(
-            client, ZooRequestLimits.MULTI_READ_BYTES, client.limits().maxMultiReadBytes(), ops);
+            client, ZkRequestLimits.MULTI_READ_BYTES, client.limits().maxMultiReadBytes(), ops);
       }
       lookups.add(lookup);
     }
@@ -69,8 +69,8 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
     return new Results(KeeperError.OK, lookups);
   }
 
-  private static ResponseBody reject(
-      ZkClientState client, String property, int limit, List<MultiReadOp> ops) {
+  private static ZkResponseBody reject(
+      ZkServerConnectionState client, String property, int limit, List<MultiReadOp> ops) {
     log.warn(
         "Rejected a multiRead that exceeds a limit; split it or raise -D{} limit={} operations={}"
             + " session=0x{} client={}",
@@ -79,14 +79,14 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
         ops.size(),
         client.sessionIdHex(),
         client.remoteAddress());
-    return ResponseBody.error(KeeperError.BAD_ARGUMENTS);
+    return ZkResponseBody.error(KeeperError.BAD_ARGUMENTS);
   }
 
   private static String pathOf(MultiReadOp op) {
     return op instanceof GetData.Request get ? get.path() : ((GetChildren.Request) op).path();
   }
 
-  private static Lookup lookUp(MultiReadOp op, ZkClientState client) {
+  private static Lookup lookUp(MultiReadOp op, ZkServerConnectionState client) {
     Znode node = client.image().find(pathOf(op));
     if (node == null) {
       return new Lookup(op, null, KeeperError.NO_NODE);
@@ -108,7 +108,7 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
               : childListBytes.computeIfAbsent(node, parent -> parent.children().nameListBytes()));
     }
 
-    void count(ZkClientState client) {
+    void count(ZkServerConnectionState client) {
       if (node != null) {
         client.countRead(pathOf(op), op instanceof GetData.Request ? node.dataBytes() : 0);
       }
@@ -129,7 +129,7 @@ final class MultiReadHandler implements ReadHandler<MultiRead.Request> {
    * but references into the tree. As in Apache ZooKeeper, an error is followed by the results so
    * far.
    */
-  private record Results(KeeperError error, List<Lookup> lookups) implements ResponseBody {
+  private record Results(KeeperError error, List<Lookup> lookups) implements ZkResponseBody {
     @Override
     public void write(JuteWriter writer) {
       MultiResult.writeAll(

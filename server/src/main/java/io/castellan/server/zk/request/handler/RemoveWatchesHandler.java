@@ -1,14 +1,14 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ReadHandler;
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.request.ZkReadRequestHandler;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkServerConnectionState;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.RemoveWatches;
 
 /** Handles removeWatches (18), which removes watches of the connection. */
-final class RemoveWatchesHandler implements ReadHandler<RemoveWatches.Request> {
+final class RemoveWatchesHandler implements ZkReadRequestHandler<RemoveWatches.Request> {
   @Override
   public RemoveWatches.Request decode(JuteReader reader) {
     RemoveWatches.Request request = RemoveWatches.Request.read(reader);
@@ -22,9 +22,9 @@ final class RemoveWatchesHandler implements ReadHandler<RemoveWatches.Request> {
   }
 
   @Override
-  public ResponseBody handle(RemoveWatches.Request request, ZkClientState client) {
+  public ZkResponseBody handle(RemoveWatches.Request request, ZkServerConnectionState client) {
     return RequestedWatcherType.fromCode(request.type()).remove(request.path(), client)
-        ? ResponseBody.EMPTY
-        : ResponseBody.error(KeeperError.NO_WATCHER);
+        ? ZkResponseBody.EMPTY
+        : ZkResponseBody.error(KeeperError.NO_WATCHER);
   }
 }

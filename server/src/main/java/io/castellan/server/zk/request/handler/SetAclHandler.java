@@ -1,13 +1,13 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.WriteHandler;
-import io.castellan.server.zk.txn.PlannedTxn;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkWriteRequestHandler;
+import io.castellan.server.zk.txn.PreparedZkTxn;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.SetAcl;
 
 /** Handles setACL (7), which replaces a znode's ACL and returns its stat. */
-final class SetAclHandler implements WriteHandler<SetAcl.Request> {
+final class SetAclHandler implements ZkWriteRequestHandler<SetAcl.Request> {
   @Override
   public SetAcl.Request decode(JuteReader reader) {
     return SetAcl.Request.read(reader);
@@ -19,7 +19,7 @@ final class SetAclHandler implements WriteHandler<SetAcl.Request> {
   }
 
   @Override
-  public ResponseBody buildResponse(SetAcl.Request request, PlannedTxn planned) {
-    return WriteHandlers.singleChange(planned).node()::writeStat;
+  public ZkResponseBody buildResponse(SetAcl.Request request, PreparedZkTxn planned) {
+    return ZkWriteHandlerUtils.singleChange(planned).node()::writeStat;
   }
 }

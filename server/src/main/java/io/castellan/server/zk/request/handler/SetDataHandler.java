@@ -1,13 +1,13 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.WriteHandler;
-import io.castellan.server.zk.txn.PlannedTxn;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkWriteRequestHandler;
+import io.castellan.server.zk.txn.PreparedZkTxn;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.SetData;
 
 /** Handles setData (5), which replaces a znode's data and returns its stat. */
-final class SetDataHandler implements WriteHandler<SetData.Request> {
+final class SetDataHandler implements ZkWriteRequestHandler<SetData.Request> {
   @Override
   public SetData.Request decode(JuteReader reader) {
     return SetData.Request.read(reader);
@@ -19,7 +19,7 @@ final class SetDataHandler implements WriteHandler<SetData.Request> {
   }
 
   @Override
-  public ResponseBody buildResponse(SetData.Request request, PlannedTxn planned) {
-    return WriteHandlers.singleChange(planned).node()::writeStat;
+  public ZkResponseBody buildResponse(SetData.Request request, PreparedZkTxn planned) {
+    return ZkWriteHandlerUtils.singleChange(planned).node()::writeStat;
   }
 }

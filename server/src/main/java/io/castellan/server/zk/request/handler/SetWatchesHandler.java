@@ -1,11 +1,11 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ReadHandler;
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.request.ZkReadRequestHandler;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkServerConnectionState;
 import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.jute.JuteNullStringMarker;
 import io.castellan.zk.protocol.jute.JuteReader;
-import io.castellan.zk.protocol.jute.NullString;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Apache ZooKeeper processes the request in order and stops with a marshalling error at a null
  * vector or at a null path for a one-time watch. The watches before that point stay set.
  */
-final class SetWatchesHandler implements ReadHandler<SetWatchesHandler.Request> {
+final class SetWatchesHandler implements ZkReadRequestHandler<SetWatchesHandler.Request> {
   /** The vectors of a request, in wire order. */
   enum Vector {
     DATA,
@@ -68,14 +68,14 @@ final class SetWatchesHandler implements ReadHandler<SetWatchesHandler.Request> 
   }
 
   @Override
-  public ResponseBody handle(Request request, ZkClientState client) {
+  public ZkResponseBody handle(Request request, ZkServerConnectionState client) {
     WatchRestorer restorer = new WatchRestorer(client, request.relativeZxid());
     for (Watches watches : request.watches()) {
       List<String> paths = watches.paths();
       if (paths == null) {
-        return ResponseBody.error(KeeperError.MARSHALLING_ERROR);
+        return ZkResponseBody.error(KeeperError.MARSHALLING_ERROR);
       }
-      int firstNull = paths.indexOf(NullString.MARKER);
+      int firstNull = paths.indexOf(JuteNullStringMarker.MARKER);
       List<String> beforeNull = firstNull < 0 ? paths : paths.subList(0, firstNull);
       switch (watches.vector()) {
         case DATA -> restorer.watchData(beforeNull);
@@ -86,9 +86,9 @@ final class SetWatchesHandler implements ReadHandler<SetWatchesHandler.Request> 
             paths.forEach(path -> client.watches().addRecursive(path, client));
       }
       if (firstNull >= 0 && V1.vectors.contains(watches.vector())) {
-        return ResponseBody.error(KeeperError.MARSHALLING_ERROR);
+        return ZkResponseBody.error(KeeperError.MARSHALLING_ERROR);
       }
     }
-    return ResponseBody.EMPTY;
+    return ZkResponseBody.EMPTY;
   }
 }

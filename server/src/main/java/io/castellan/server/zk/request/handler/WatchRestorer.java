@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ZkClientState;
+import io.castellan.server.zk.request.ZkServerConnectionState;
 import io.castellan.server.zk.tree.WatchEvent;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.EventType;
@@ -11,7 +11,7 @@ import java.util.List;
  * Restores the watches of a reconnected client. If the data tree shows that a watched znode changed
  * after {@code relativeZxid}, the event is sent immediately instead.
  */
-record WatchRestorer(ZkClientState client, long relativeZxid) {
+record WatchRestorer(ZkServerConnectionState client, long relativeZxid) {
   /** The zxid of a missed event, which no current transaction triggers. */
   private static final long NO_ZXID = -1;
 

@@ -1,10 +1,10 @@
 package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.auth.DigestAuthScheme;
-import io.castellan.server.zk.request.ReadHandler;
-import io.castellan.server.zk.request.ResponseBody;
-import io.castellan.server.zk.request.ZkClientState;
-import io.castellan.server.zk.txn.WriteRequest.NoBody;
+import io.castellan.server.zk.request.ZkReadRequestHandler;
+import io.castellan.server.zk.request.ZkResponseBody;
+import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.txn.ZkWriteRequest.NoBody;
 import io.castellan.zk.protocol.data.ClientIdentity;
 import io.castellan.zk.protocol.data.Id;
 import io.castellan.zk.protocol.jute.JuteReader;
@@ -12,7 +12,7 @@ import io.castellan.zk.protocol.message.WhoAmI;
 import java.util.List;
 
 /** Handles whoAmI (107), which returns the connection's ids without their password hashes. */
-final class WhoAmIHandler implements ReadHandler<NoBody> {
+final class WhoAmIHandler implements ZkReadRequestHandler<NoBody> {
   @Override
   public NoBody decode(JuteReader reader) {
     return NoBody.INSTANCE;
@@ -24,7 +24,7 @@ final class WhoAmIHandler implements ReadHandler<NoBody> {
   }
 
   @Override
-  public ResponseBody handle(NoBody request, ZkClientState client) {
+  public ZkResponseBody handle(NoBody request, ZkServerConnectionState client) {
     List<ClientIdentity> identities =
         client.identities().stream().map(id -> new ClientIdentity(id.scheme(), user(id))).toList();
     return new WhoAmI.Response(identities)::write;

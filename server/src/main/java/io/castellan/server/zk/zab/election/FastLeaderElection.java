@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Outgoing notifications are returned as values. The driver calls {@link #onTimer} at {@link
  * #deadlineMs}. The driver also compares the configs carried by notifications, and restarts the
- * election with a new {@link ElectionCandidateState} when a newer config lists different servers.
+ * election with a new {@link ZkElectionCandidateState} when a newer config lists different servers.
  */
 public final class FastLeaderElection {
   /** The deadline value when no timer is pending. */
   public static final long NO_DEADLINE = Long.MAX_VALUE;
 
   private final long serverId;
-  private final ElectionTimeouts timeouts;
+  private final FastLeaderElectionTimeouts timeouts;
   private final ReceivedVotes roundVotes = new ReceivedVotes();
 
   /** Votes of servers that are FOLLOWING or LEADING, from any round. */
@@ -49,7 +49,7 @@ public final class FastLeaderElection {
   /** When each voter last sent a LOOKING notification. */
   private final Map<Long, Long> lastLookingMs = new HashMap<>();
 
-  private ElectionCandidateState candidateState;
+  private ZkElectionCandidateState candidateState;
   private Vote ownVote = Vote.NONE;
   private PeerState state = PeerState.LOOKING;
   private Vote vote = Vote.NONE;
@@ -68,7 +68,7 @@ public final class FastLeaderElection {
    * @param candidateState the same state as for the first {@link #lookForLeader}
    */
   public FastLeaderElection(
-      long serverId, ElectionCandidateState candidateState, ElectionTimeouts timeouts) {
+      long serverId, ZkElectionCandidateState candidateState, FastLeaderElectionTimeouts timeouts) {
     this.serverId = serverId;
     this.candidateState = candidateState;
     this.timeouts = timeouts;
@@ -94,7 +94,7 @@ public final class FastLeaderElection {
   }
 
   /** Starts an election. */
-  public ElectionStep lookForLeader(ElectionCandidateState newState, long nowMs) {
+  public FastLeaderElectionOutput lookForLeader(ZkElectionCandidateState newState, long nowMs) {
     candidateState = newState;
     boolean votes = !newState.observer() && newState.quorumVerifier().mayLead(serverId);
     ownVote = votes ? new Vote(serverId, newState.lastZxid(), newState.currentEpoch()) : Vote.NONE;
@@ -106,7 +106,7 @@ public final class FastLeaderElection {
     nonVoting.clear();
     resendMs = timeouts.minResendMs();
     resendAtMs = nowMs + resendMs;
-    List<OutboundNotification> notifications = propose(ownVote);
+    List<OutboundElectionNotification> notifications = propose(ownVote);
     updateFinalizeDeadline(nowMs);
     return step(notifications, null);
   }
@@ -134,7 +134,7 @@ public final class FastLeaderElection {
   /** Updates the quorum verifier and the config sent in notifications after a reconfig. */
   public void onReconfigured(JointQuorumVerifier quorumVerifier, String config) {
     candidateState =
-        new ElectionCandidateState(
+        new ZkElectionCandidateState(
             quorumVerifier,
             candidateState.lastZxid(),
             candidateState.currentEpoch(),
@@ -148,7 +148,7 @@ public final class FastLeaderElection {
    *
    * @param newState this server's current state
    */
-  public ElectionStep designateLeader(ElectionCandidateState newState, long leader) {
+  public FastLeaderElectionOutput designateLeader(ZkElectionCandidateState newState, long leader) {
     candidateState = newState;
     ownVote = Vote.NONE;
     return step(List.of(), finish(new Vote(leader, newState.lastZxid(), newState.currentEpoch())));
@@ -159,14 +159,14 @@ public final class FastLeaderElection {
    *
    * @param from the sender's server ID, as identified by the connection
    */
-  public ElectionStep onMessage(long from, ElectionMessage message, long nowMs) {
+  public FastLeaderElectionOutput onMessage(long from, ElectionMessage message, long nowMs) {
     unreachable.remove(from);
     if (!candidateState.quorumVerifier().isVoter(from)) {
       // An observer or a joining server gets a response, but its vote does not count.
-      OutboundNotification response = notificationTo(from);
+      OutboundElectionNotification response = notificationTo(from);
       return nonVoterThrottle.tryAcquire(response, nowMs)
           ? step(List.of(response), null)
-          : ElectionStep.NONE;
+          : FastLeaderElectionOutput.NONE;
     }
     if (message.state() == PeerState.LOOKING) {
       lastLookingMs.put(from, nowMs);
@@ -177,10 +177,12 @@ public final class FastLeaderElection {
     if (state != PeerState.LOOKING) {
       return message.state() == PeerState.LOOKING
           ? respondToLookingServer(from, message)
-          : ElectionStep.NONE;
+          : FastLeaderElectionOutput.NONE;
     }
     if (!candidateState.quorumVerifier().isVoter(message.leader())) {
-      return message.state() == PeerState.LOOKING ? onNonVoting(from, nowMs) : ElectionStep.NONE;
+      return message.state() == PeerState.LOOKING
+          ? onNonVoting(from, nowMs)
+          : FastLeaderElectionOutput.NONE;
     }
     if (!isBehind(message)) {
       resendAtMs = nowMs + resendMs;
@@ -188,7 +190,7 @@ public final class FastLeaderElection {
     return switch (message.state()) {
       case LOOKING -> onLooking(from, message, nowMs);
       case FOLLOWING, LEADING -> step(List.of(), onDecidedVote(from, message));
-      case OBSERVING -> ElectionStep.NONE;
+      case OBSERVING -> FastLeaderElectionOutput.NONE;
     };
   }
 
@@ -207,27 +209,27 @@ public final class FastLeaderElection {
    * Records that a voter is unreachable and so will not send a better vote. If all voters that do
    * not agree yet are unreachable, the finalize wait is skipped.
    */
-  public ElectionStep onUnreachable(long serverId, long nowMs) {
+  public FastLeaderElectionOutput onUnreachable(long serverId, long nowMs) {
     if (!candidateState.quorumVerifier().isVoter(serverId)) {
-      return ElectionStep.NONE; // a non-voter that has disconnected
+      return FastLeaderElectionOutput.NONE; // a non-voter that has disconnected
     }
     unreachable.add(serverId);
     if (state != PeerState.LOOKING || finalizeAtMs == NO_DEADLINE) {
-      return ElectionStep.NONE;
+      return FastLeaderElectionOutput.NONE;
     }
     finalizeAtMs = Math.min(finalizeAtMs, finalizeDeadlineMs(nowMs));
     return step(List.of(), null);
   }
 
   /** Finalizes the election or resends the vote, whichever is due. */
-  public ElectionStep onTimer(long nowMs) {
+  public FastLeaderElectionOutput onTimer(long nowMs) {
     if (nowMs >= finalizeAtMs) {
       ZabElectionResult result = finish(vote);
       awaitingEstablishment = true;
       return step(List.of(), result);
     }
     if (nowMs < resendAtMs) {
-      return ElectionStep.NONE;
+      return FastLeaderElectionOutput.NONE;
     }
     resendMs = Math.min(2 * resendMs, timeouts.maxResendMs());
     resendAtMs = nowMs + resendMs;
@@ -252,23 +254,23 @@ public final class FastLeaderElection {
   }
 
   /** Sends the election result to a server that is still LOOKING, or LOOKING again. */
-  private ElectionStep respondToLookingServer(long from, ElectionMessage message) {
+  private FastLeaderElectionOutput respondToLookingServer(long from, ElectionMessage message) {
     if (message.round() == round) {
       roundVotes.put(from, message);
     }
     return step(List.of(notificationTo(from)), null);
   }
 
-  private ElectionStep onLooking(long from, ElectionMessage message, long nowMs) {
+  private FastLeaderElectionOutput onLooking(long from, ElectionMessage message, long nowMs) {
     if (message.round() < round) {
       // The sender is in an earlier round, so its vote does not count until it catches up.
       return step(List.of(notificationTo(from)), null);
     }
     if (ownVote.zxid() == -1 || message.zxid() == -1) {
-      return ElectionStep.NONE;
+      return FastLeaderElectionOutput.NONE;
     }
     Vote received = voteOf(message);
-    List<OutboundNotification> notifications = List.of();
+    List<OutboundElectionNotification> notifications = List.of();
     if (message.round() > round) {
       round = message.round();
       roundVotes.clear();
@@ -281,9 +283,9 @@ public final class FastLeaderElection {
     return step(notifications, null);
   }
 
-  private ElectionStep onNonVoting(long from, long nowMs) {
+  private FastLeaderElectionOutput onNonVoting(long from, long nowMs) {
     if (candidateState.quorumVerifier().mayLead(from) || !nonVoting.add(from)) {
-      return ElectionStep.NONE;
+      return FastLeaderElectionOutput.NONE;
     }
     updateFinalizeDeadline(nowMs);
     return step(List.of(), null);
@@ -318,7 +320,7 @@ public final class FastLeaderElection {
   }
 
   /** Adopts a vote and sends it to all voters. */
-  private List<OutboundNotification> propose(Vote proposed) {
+  private List<OutboundElectionNotification> propose(Vote proposed) {
     vote = proposed;
     finalizeAtMs = NO_DEADLINE;
     if (candidateState.quorumVerifier().isVoter(serverId)
@@ -376,8 +378,8 @@ public final class FastLeaderElection {
         && challenger.beats(current);
   }
 
-  private List<OutboundNotification> notifyAllVoters() {
-    List<OutboundNotification> notifications = new ArrayList<>();
+  private List<OutboundElectionNotification> notifyAllVoters() {
+    List<OutboundElectionNotification> notifications = new ArrayList<>();
     for (long voter : candidateState.quorumVerifier().voters()) {
       if (voter != serverId) {
         notifications.add(notificationTo(voter));
@@ -386,8 +388,8 @@ public final class FastLeaderElection {
     return notifications;
   }
 
-  private OutboundNotification notificationTo(long to) {
-    return new OutboundNotification(
+  private OutboundElectionNotification notificationTo(long to) {
+    return new OutboundElectionNotification(
         to,
         new ElectionMessage(
             state,
@@ -399,8 +401,8 @@ public final class FastLeaderElection {
             candidateState.config()));
   }
 
-  private static ElectionStep step(
-      List<OutboundNotification> notifications, @Nullable ZabElectionResult result) {
-    return new ElectionStep(notifications, result);
+  private static FastLeaderElectionOutput step(
+      List<OutboundElectionNotification> notifications, @Nullable ZabElectionResult result) {
+    return new FastLeaderElectionOutput(notifications, result);
   }
 }

@@ -24,7 +24,7 @@ final class NonVoterResponseThrottle {
   private record SentResponse(ElectionMessage message, long atMs) {}
 
   /** Returns whether the response may be sent now, and if so records it as sent. */
-  boolean tryAcquire(OutboundNotification notification, long nowMs) {
+  boolean tryAcquire(OutboundElectionNotification notification, long nowMs) {
     SentResponse last = lastResponses.get(notification.to());
     if (last != null
         && last.message.equals(notification.message())

@@ -7,16 +7,16 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.FreePorts;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.BrokerRequestQueue;
 import io.castellan.server.kafka.controller.core.ControllerOutput;
+import io.castellan.server.kafka.controller.core.ControllerToBrokerQueue;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
-import io.castellan.server.kafka.interbroker.ControlRequestVersions;
+import io.castellan.server.kafka.interbroker.ControllerRpcVersions;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
@@ -54,21 +54,21 @@ class BrokerChannelTest {
   void reportsRecoveryWhenEndpointChanges() throws Exception {
     Lane lane = new Lane("peer", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
     lane.start();
-    try (NetworkTransport transport = NetworkTransport.open("peer-test", 1);
+    try (NettyTransport transport = NettyTransport.open("peer-test", 1);
         ServerSocket newEndpoint =
             new ServerSocket(FreePorts.free(), 5, InetAddress.getLoopbackAddress())) {
       InterBrokerClient unreachable = newClient(transport, FreePorts.free());
       InterBrokerClient moved = newClient(transport, newEndpoint.getLocalPort());
-      ControlRequestBuilder requests =
-          new ControlRequestBuilder(
-              1, 1, ControlRequestVersions.of(InterBrokerVersion.of("3.9")), "PLAINTEXT");
+      ControllerToBrokerRequestBuilder requests =
+          new ControllerToBrokerRequestBuilder(
+              1, 1, ControllerRpcVersions.of(InterBrokerVersion.of("3.9")), "PLAINTEXT");
       CompletableFuture<BrokerChannel> created = new CompletableFuture<>();
       lane.execute(
           () ->
               created.complete(
                   new BrokerChannel(
                       BROKER,
-                      new BrokerRequestQueue(),
+                      new ControllerToBrokerQueue(),
                       unreachable,
                       requests,
                       Map::of,
@@ -84,7 +84,7 @@ class BrokerChannelTest {
     }
   }
 
-  private static InterBrokerClient newClient(NetworkTransport transport, int port) {
+  private static InterBrokerClient newClient(NettyTransport transport, int port) {
     return new InterBrokerClient(
         transport.eventLoops().next(),
         transport,

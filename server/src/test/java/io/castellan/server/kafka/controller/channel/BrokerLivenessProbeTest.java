@@ -9,7 +9,7 @@ import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the liveness probe against a plain server socket. */
 class BrokerLivenessProbeTest {
-  private final NetworkTransport transport = NetworkTransport.open("pulse-test", 1);
+  private final NettyTransport transport = NettyTransport.open("pulse-test", 1);
   private final Lane lane =
       new Lane("pulse", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();

@@ -42,7 +42,7 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     assertNull(requestIsrChange(1, 5, 12, 1, 2));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 5, 1, 2), 12)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 5, 1, 2), 12)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 13);
     assertEquals(List.of(T0), lastOutput.completedWrites());
     assertTrue(lastOutput.leaderAndIsrUpdates().isEmpty());
@@ -75,11 +75,11 @@ final class ControllerIsrAndReassignmentTest {
     controller.start(
         brokers(1, 2),
         List.of(
-            new TopicSnapshot(
+            new TopicZkSnapshot(
                 "t",
                 new TopicZnode(new TreeMap<>(Map.of(0, Assignment.of(List.of(1, 2)))), null),
                 0,
-                Map.of(0, new TopicSnapshot.VersionedState(state(1, 5, 1), 12)))),
+                Map.of(0, new TopicZkSnapshot.VersionedState(state(1, 5, 1), 12)))),
         Set.of());
     assertEquals(ErrorCode.NOT_CONTROLLER, isrChangeError(1, 5, 12, 1, 2));
     controller.onTopicWritten("t", 1);
@@ -105,7 +105,7 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     lastOutput =
         controller.onIsrChangeNotification(
-            T0, new TopicSnapshot.VersionedState(state(1, 5, 1, 2), 13));
+            T0, new TopicZkSnapshot.VersionedState(state(1, 5, 1, 2), 13));
     assertTrue(lastOutput.leaderAndIsrUpdates().isEmpty());
     assertEquals(List.of(1, 2), publishedPartition().isr());
   }
@@ -116,7 +116,7 @@ final class ControllerIsrAndReassignmentTest {
     lastOutput = controller.onControlledShutdown(1);
     assertEquals(List.of(T0), controller.partitionsWithPendingWrite(1));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(2, 6, 2, 3), 12)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2, 3), 12)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 13);
     assertEquals(
         Set.of(1, 2, 3),
@@ -145,7 +145,7 @@ final class ControllerIsrAndReassignmentTest {
     lastOutput =
         controller.onAlterPartition(List.of(request), (submitted, result) -> assertNull(result));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 6, 1), 12)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1), 12)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 13);
     assertEquals(Set.of(1), lastOutput.leaderAndIsrUpdates().keySet());
     assertEquals(List.of(new StopReplica(2, T0, 6, false)), lastOutput.stopReplicas());
@@ -171,10 +171,10 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1, 2));
     controller.onControlledShutdown(1);
     assertEquals(
-        List.of(new ControllerWrite.CreateStates("u", Map.of(0, state(2, 0, 2)))),
+        List.of(new ControllerZnodeWrite.CreateStates("u", Map.of(0, state(2, 0, 2)))),
         controller
             .onNewTopics(
-                List.of(new TopicSnapshot("u", topic(Assignment.of(List.of(1, 2))), 0, Map.of())))
+                List.of(new TopicZkSnapshot("u", topic(Assignment.of(List.of(1, 2))), 0, Map.of())))
             .writes());
   }
 
@@ -195,7 +195,7 @@ final class ControllerIsrAndReassignmentTest {
     assertNull(requestIsrChange(2, 5, 12, 2, 1));
     controller.onStateWritten(T0, 13);
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 6, 2, 1), 13)),
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 2, 1), 13)),
         controller.onElection(ElectionType.PREFERRED, List.of(T0)).writes());
     controller.onStateWritten(T0, 14);
     assertEquals(
@@ -215,7 +215,7 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(2), List.of(1, 2), state(-1, 5, 1));
     assertEquals(
         List.of(
-            new ControllerWrite.SetState(
+            new ControllerZnodeWrite.SetState(
                 T0, new PartitionStateZnode(EPOCH, 2, 6, List.of(2), true), 12)),
         controller.onElection(ElectionType.UNCLEAN, List.of(T0)).writes());
   }
@@ -226,10 +226,11 @@ final class ControllerIsrAndReassignmentTest {
     Assignment reassigning = new Assignment(List.of(3, 2, 1), List.of(3), List.of(1));
     lastOutput = controller.onReassignment(T0, List.of(3, 2));
     assertEquals(
-        List.of(new ControllerWrite.SetTopic("t", topic(reassigning), 0)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetTopic("t", topic(reassigning), 0)),
+        lastOutput.writes());
     lastOutput = controller.onTopicWritten("t", 1);
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 6, 1, 2), 12)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1, 2), 12)), lastOutput.writes());
     assertEquals(Map.of(T0, reassigning), controller.reassignments());
     lastOutput = controller.onStateWritten(T0, 13);
     assertEquals(Set.of(1, 2, 3), lastOutput.leaderAndIsrUpdates().keySet());
@@ -238,7 +239,7 @@ final class ControllerIsrAndReassignmentTest {
     assertNull(requestIsrChange(1, 6, 13, 1, 2, 3));
     lastOutput = controller.onStateWritten(T0, 14);
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(3, 7, 2, 3), 14)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(3, 7, 2, 3), 14)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 15);
     assertEquals(Set.of(2, 3), lastOutput.leaderAndIsrUpdates().keySet());
     assertEquals(
@@ -247,7 +248,7 @@ final class ControllerIsrAndReassignmentTest {
         List.of(new StopReplica(1, T0, 7, false), new StopReplica(1, T0, 7, true)),
         lastOutput.stopReplicas());
     assertEquals(
-        List.of(new ControllerWrite.SetTopic("t", topic(Assignment.of(List.of(3, 2))), 1)),
+        List.of(new ControllerZnodeWrite.SetTopic("t", topic(Assignment.of(List.of(3, 2))), 1)),
         lastOutput.writes());
     assertTrue(controller.onTopicWritten("t", 2).writes().isEmpty());
     assertEquals(Map.of(), controller.reassignments());
@@ -266,7 +267,7 @@ final class ControllerIsrAndReassignmentTest {
             : ErrorCode.UNKNOWN_SERVER_ERROR);
     lastOutput = controller.onReassignment(T0, null);
     assertEquals(
-        List.of(new ControllerWrite.SetTopic("t", topic(Assignment.of(List.of(2, 1))), 1)),
+        List.of(new ControllerZnodeWrite.SetTopic("t", topic(Assignment.of(List.of(2, 1))), 1)),
         lastOutput.writes());
     lastOutput = controller.onTopicWritten("t", 2);
     assertEquals(
@@ -274,7 +275,7 @@ final class ControllerIsrAndReassignmentTest {
         lastOutput.stopReplicas(),
         "the added replica is kept until a new state is stored");
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 7, 1, 2), 13)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 7, 1, 2), 13)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 14);
     assertEquals(
         List.of(new StopReplica(3, T0, 7, false), new StopReplica(3, T0, 7, true)),
@@ -294,14 +295,14 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers(1, 2, 3),
             List.of(
-                new TopicSnapshot(
+                new TopicZkSnapshot(
                     "t",
                     topic(Assignment.of(List.of(1, 2))),
                     3,
-                    Map.of(0, new TopicSnapshot.VersionedState(state(1, 5, 1, 2, 3), 12)))),
+                    Map.of(0, new TopicZkSnapshot.VersionedState(state(1, 5, 1, 2, 3), 12)))),
             Set.of());
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 6, 1, 2), 12)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1, 2), 12)), lastOutput.writes());
     assertEquals(List.of(), lastOutput.stopReplicas());
     lastOutput = controller.onStateWritten(T0, 13);
     assertEquals(
@@ -322,7 +323,7 @@ final class ControllerIsrAndReassignmentTest {
     assertNull(requestIsrChange(1, 6, 13, 1));
     lastOutput = controller.onTopicZnodeTooLarge("t");
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(2, 7, 2), 13)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 7, 2), 13)), lastOutput.writes());
     assertEquals(
         ErrorCode.POLICY_VIOLATION, requireNonNull(controller.reassignmentFailure(T0)).error());
     lastOutput = controller.onStateWritten(T0, 14);
@@ -339,7 +340,7 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(1, 2), List.of(1), state(1, 5, 1));
     controller.onReassignmentZnode(Map.of(T0, List.of(2)));
     lastOutput = controller.onTopicZnodeTooLarge("t");
-    assertEquals(List.of(new ControllerWrite.SetReassignments(Map.of())), lastOutput.writes());
+    assertEquals(List.of(new ControllerZnodeWrite.SetReassignments(Map.of())), lastOutput.writes());
     assertEquals(List.of(T0), lastOutput.completedWrites());
     assertEquals(Map.of(), controller.reassignments());
   }
@@ -347,10 +348,10 @@ final class ControllerIsrAndReassignmentTest {
   @Test
   void rejectsCancellationThatWouldDeleteAllIsrMembers() {
     Assignment reassigning = new Assignment(List.of(3, 2, 1), List.of(3, 2), List.of(1));
-    TopicSnapshot.VersionedState state = new TopicSnapshot.VersionedState(state(3, 5, 3), 12);
+    TopicZkSnapshot.VersionedState state = new TopicZkSnapshot.VersionedState(state(3, 5, 3), 12);
     controller.start(
         brokers(2, 3, 4),
-        List.of(new TopicSnapshot("t", topic(reassigning), 3, Map.of(0, state))),
+        List.of(new TopicZkSnapshot("t", topic(reassigning), 3, Map.of(0, state))),
         Set.of());
     for (@Nullable List<Integer> target : Arrays.asList(null, List.of(4), List.of(2))) {
       assertEquals(
@@ -372,7 +373,7 @@ final class ControllerIsrAndReassignmentTest {
     controller.onBrokersChanged(brokers(1));
     lastOutput = controller.onStateWritten(T0, 14);
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 7, 1), 14)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 7, 1), 14)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 15);
     assertEquals(List.of(), lastOutput.stopReplicas());
     assertEquals(List.of(), lastOutput.writes());
@@ -388,12 +389,12 @@ final class ControllerIsrAndReassignmentTest {
     assertNull(requestIsrChange(1, 6, 13, 1, 2));
     lastOutput = controller.onStateWritten(T0, 14);
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(2, 7, 2), 14)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 7, 2), 14)), lastOutput.writes());
     controller.onBrokersChanged(brokers(1));
     lastOutput = controller.onStateWritten(T0, 15);
     assertEquals(List.of(), lastOutput.stopReplicas());
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(-1, 8, 2), 15)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(-1, 8, 2), 15)), lastOutput.writes());
     controller.onStateWritten(T0, 16);
     controller.onBrokersChanged(brokers(1, 2));
     lastOutput = controller.onStateWritten(T0, 17);
@@ -412,7 +413,7 @@ final class ControllerIsrAndReassignmentTest {
     controller.onStateWritten(T0, 14);
     lastOutput = controller.onReassignment(T0, null);
     assertEquals(
-        List.of(new ControllerWrite.SetTopic("t", topic(Assignment.of(List.of(1))), 1)),
+        List.of(new ControllerZnodeWrite.SetTopic("t", topic(Assignment.of(List.of(1))), 1)),
         lastOutput.writes());
     assertEquals(
         List.of(),
@@ -423,10 +424,10 @@ final class ControllerIsrAndReassignmentTest {
     assertEquals(List.of(), lastOutput.stopReplicas());
     Assignment restored = new Assignment(List.of(1, 4), List.of(), List.of(4));
     assertEquals(
-        List.of(new ControllerWrite.SetTopic("t", topic(restored), 2)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetTopic("t", topic(restored), 2)), lastOutput.writes());
     lastOutput = controller.onTopicWritten("t", 3);
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(4, 7, 4), 14)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(4, 7, 4), 14)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 15);
     assertEquals(
         List.of(new StopReplica(2, T0, 7, false), new StopReplica(2, T0, 7, true)),
@@ -436,7 +437,7 @@ final class ControllerIsrAndReassignmentTest {
     assertNull(requestIsrChange(4, 7, 15, 4, 1));
     lastOutput = controller.onStateWritten(T0, 16);
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 8, 1), 16)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 8, 1), 16)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 17);
     assertEquals(
         List.of(new StopReplica(4, T0, 8, false), new StopReplica(4, T0, 8, true)),
@@ -452,19 +453,20 @@ final class ControllerIsrAndReassignmentTest {
     controller.onReassignment(T0, List.of(4, 2));
     controller.onTopicWritten("t", 1);
     controller.onStateWritten(T0, 13);
-    controller.onIsrChangeNotification(T0, new TopicSnapshot.VersionedState(state(1, 6, 1, 4), 14));
+    controller.onIsrChangeNotification(
+        T0, new TopicZkSnapshot.VersionedState(state(1, 6, 1, 4), 14));
     controller.onElection(ElectionType.PREFERRED, List.of(T0));
     controller.onStateWritten(T0, 15);
     controller.onReassignment(T0, null);
     lastOutput = controller.onTopicWritten("t", 2);
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 8, 1), 15)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 8, 1), 15)), lastOutput.writes());
     lastOutput =
-        controller.onStateConflict(T0, new TopicSnapshot.VersionedState(state(4, 7, 4), 16));
+        controller.onStateConflict(T0, new TopicZkSnapshot.VersionedState(state(4, 7, 4), 16));
     assertEquals(List.of(), lastOutput.stopReplicas());
     assertEquals(
         List.of(
-            new ControllerWrite.SetTopic(
+            new ControllerZnodeWrite.SetTopic(
                 "t", topic(new Assignment(List.of(1, 4), List.of(), List.of(4))), 2)),
         lastOutput.writes());
   }
@@ -477,7 +479,7 @@ final class ControllerIsrAndReassignmentTest {
     controller.start(
         brokers(1, 2),
         List.of(
-            new TopicSnapshot(
+            new TopicZkSnapshot(
                 "t", new TopicZnode(new TreeMap<>(Map.of(0, one, 1, one)), ID), 0, Map.of())),
         Set.of());
     controller.onReassignment(T0, List.of(2));
@@ -488,7 +490,7 @@ final class ControllerIsrAndReassignmentTest {
             .onTopicWritten("t", 1)
             .writes()
             .contains(
-                new ControllerWrite.SetTopic(
+                new ControllerZnodeWrite.SetTopic(
                     "t",
                     new TopicZnode(new TreeMap<>(Map.of(0, reassigning, 1, reassigning)), ID),
                     1)));
@@ -501,14 +503,14 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers(1, 2),
             List.of(
-                new TopicSnapshot(
+                new TopicZkSnapshot(
                     "t",
                     topic(reassigning),
                     3,
-                    Map.of(0, new TopicSnapshot.VersionedState(state(1, 5, 1, 2), 12)))),
+                    Map.of(0, new TopicZkSnapshot.VersionedState(state(1, 5, 1, 2), 12)))),
             Set.of());
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(2, 6, 2), 12)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), lastOutput.writes());
   }
 
   /** A leader that was not notified of the reassignment ignores the added replicas. */
@@ -519,14 +521,14 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers(1, 2),
             List.of(
-                new TopicSnapshot(
+                new TopicZkSnapshot(
                     "t",
                     topic(reassigning),
                     3,
-                    Map.of(0, new TopicSnapshot.VersionedState(state(1, 5, 1), 12)))),
+                    Map.of(0, new TopicZkSnapshot.VersionedState(state(1, 5, 1), 12)))),
             Set.of());
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 6, 1), 12)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1), 12)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 13);
     assertEquals(Set.of(1, 2), lastOutput.leaderAndIsrUpdates().keySet());
     assertTrue(requireNonNull(lastOutput.leaderAndIsrUpdates().get(2)).get(0).isNew());
@@ -557,7 +559,9 @@ final class ControllerIsrAndReassignmentTest {
     Map<TopicPartition, List<Integer>> targets = Map.of(T0, List.of(2), unknown, List.of(2));
     lastOutput = controller.onReassignmentZnode(targets);
     assertTrue(
-        lastOutput.writes().contains(new ControllerWrite.SetReassignments(Map.of(T0, List.of(2)))));
+        lastOutput
+            .writes()
+            .contains(new ControllerZnodeWrite.SetReassignments(Map.of(T0, List.of(2)))));
     assertTrue(controller.onReassignmentZnode(Map.of(T0, List.of(2))).writes().isEmpty());
     controller.onTopicWritten("t", 1);
     controller.onStateWritten(T0, 13);
@@ -565,7 +569,7 @@ final class ControllerIsrAndReassignmentTest {
     controller.onStateWritten(T0, 14);
     controller.onStateWritten(T0, 15);
     assertEquals(
-        List.of(new ControllerWrite.SetReassignments(Map.of())),
+        List.of(new ControllerZnodeWrite.SetReassignments(Map.of())),
         controller.onTopicWritten("t", 2).writes());
   }
 
@@ -576,7 +580,7 @@ final class ControllerIsrAndReassignmentTest {
     assertEquals(Set.of(1), lastOutput.leaderAndIsrUpdates().keySet());
     lastOutput = controller.onLeaderAndIsrResponse(1, Map.of(T0, true));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(2, 6, 2), 12)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), lastOutput.writes());
     assertEquals(List.of(1), publishedPartition().failedReplicas());
   }
 
@@ -586,13 +590,13 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(1), List.of(1), state(1, 5, 1));
     lastOutput = controller.onLeaderAndIsrResponse(1, Map.of(T0, true));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(-1, 6, 1), 12)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(-1, 6, 1), 12)), lastOutput.writes());
     controller.onStateWritten(T0, 13);
     lastOutput = controller.onLogDirEvent(1);
     assertEquals(Set.of(1), lastOutput.leaderAndIsrUpdates().keySet());
     lastOutput = controller.onLeaderAndIsrResponse(1, Map.of(T0, false));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 7, 1), 13)), lastOutput.writes());
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 7, 1), 13)), lastOutput.writes());
   }
 
   private ControllerOutput lastOutput = new ControllerOutput();
@@ -603,11 +607,11 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers,
             List.of(
-                new TopicSnapshot(
+                new TopicZkSnapshot(
                     "t",
                     topic(Assignment.of(replicas)),
                     0,
-                    Map.of(0, new TopicSnapshot.VersionedState(state, 12)))),
+                    Map.of(0, new TopicZkSnapshot.VersionedState(state, 12)))),
             Set.of());
     assertEquals(List.of(), lastOutput.writes());
   }

@@ -51,7 +51,7 @@ final class ControllerStateMachineTest {
     ControllerOutput output =
         applyToImage(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(2, 1, 3))))));
     assertEquals(
-        List.of(new ControllerWrite.CreateStates("t", Map.of(0, state(2, 0, 2, 1)))),
+        List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(0, state(2, 0, 2, 1)))),
         output.writes());
     assertNull(image.topic("t"), "topic must not be visible before it has a leader");
 
@@ -69,11 +69,15 @@ final class ControllerStateMachineTest {
   void reportsBrokerThatBlocksLeaderElectionOrDeletion() {
     start(brokers(1), List.of(topicWithState("t", List.of(2), state(-1, 5, 2), 12)));
     assertEquals(
-        List.of(new StalledOperation(StalledOperation.Kind.NO_LEADER, Set.of(2), List.of(T0))),
+        List.of(
+            new StalledControllerOperation(
+                StalledControllerOperation.Kind.NO_LEADER, Set.of(2), List.of(T0))),
         controller.stalledOperations());
     applyToImage(controller.onDeleteRequests(List.of("t")));
     assertEquals(
-        List.of(new StalledOperation(StalledOperation.Kind.DELETION, Set.of(2), List.of(T0))),
+        List.of(
+            new StalledControllerOperation(
+                StalledControllerOperation.Kind.DELETION, Set.of(2), List.of(T0))),
         controller.stalledOperations());
     applyToImage(controller.onBrokersChanged(brokers(1, 2)));
     assertEquals(List.of(), controller.stalledOperations());
@@ -88,7 +92,9 @@ final class ControllerStateMachineTest {
     assertEquals(List.of(), controller.stalledOperations());
     applyToImage(controller.onBrokersChanged(brokers(1)));
     assertEquals(
-        List.of(new StalledOperation(StalledOperation.Kind.REASSIGNMENT, Set.of(2), List.of(T0))),
+        List.of(
+            new StalledControllerOperation(
+                StalledControllerOperation.Kind.REASSIGNMENT, Set.of(2), List.of(T0))),
         controller.stalledOperations());
   }
 
@@ -100,21 +106,23 @@ final class ControllerStateMachineTest {
             .writes()
             .isEmpty());
     assertEquals(
-        List.of(new ControllerWrite.CreateStates("t", Map.of(0, state(2, 0, 2)))),
+        List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(0, state(2, 0, 2)))),
         applyToImage(controller.onBrokersChanged(brokers(1, 2))).writes());
   }
 
   @Test
   void assignsMissingTopicIdBeforeNotifyingBrokers() {
     start(brokers(1), List.of());
-    TopicSnapshot old = topic("t", null, Map.of(0, List.of(1)));
+    TopicZkSnapshot old = topic("t", null, Map.of(0, List.of(1)));
     ControllerOutput output = applyToImage(controller.onNewTopics(List.of(old)));
     assertEquals(
-        List.of(new ControllerWrite.SetTopic("t", new TopicZnode(old.znode().partitions(), ID), 0)),
+        List.of(
+            new ControllerZnodeWrite.SetTopic(
+                "t", new TopicZnode(old.znode().partitions(), ID), 0)),
         output.writes());
     ControllerOutput afterIdWritten = applyToImage(controller.onTopicWritten("t", 1));
     assertEquals(
-        List.of(new ControllerWrite.CreateStates("t", Map.of(0, state(1, 0, 1)))),
+        List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(0, state(1, 0, 1)))),
         afterIdWritten.writes());
     assertEquals(ID, firstUpdate(applyToImage(controller.onStateWritten(T0, 0)), 1).topicId());
   }
@@ -132,7 +140,7 @@ final class ControllerStateMachineTest {
 
   @Test
   void sendsExistingStateAfterFailoverWithoutWriting() {
-    TopicSnapshot existing = topicWithState("t", List.of(1, 2), state(1, 5, 1, 2), 12);
+    TopicZkSnapshot existing = topicWithState("t", List.of(1, 2), state(1, 5, 1, 2), 12);
     ControllerOutput output = start(brokers(1, 2), List.of(existing));
     assertTrue(output.writes().isEmpty());
     LeaderAndIsrUpdate update = firstUpdate(output, 2);
@@ -146,7 +154,7 @@ final class ControllerStateMachineTest {
   void electsAnotherIsrMemberWhenLeaderFails() {
     start(brokers(1, 2, 3), List.of(topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 3), 12)));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(3, 6, 3), 12)),
+        List.of(new ControllerZnodeWrite.SetState(T0, state(3, 6, 3), 12)),
         applyToImage(controller.onBrokersChanged(brokers(2, 3))).writes());
     assertEquals(1, leader(T0), "new leader must not be published before it is written");
     applyToImage(controller.onStateWritten(T0, 13));
@@ -155,18 +163,18 @@ final class ControllerStateMachineTest {
 
   @Test
   void electsNewLeadersBeforeShrinkingOtherIsrs() {
-    TopicSnapshot topic =
+    TopicZkSnapshot topic =
         topic("t", ID, Map.of(0, List.of(1, 2), 1, List.of(2, 1), 2, List.of(1, 2)));
-    Map<Integer, TopicSnapshot.VersionedState> states = new TreeMap<>();
+    Map<Integer, TopicZkSnapshot.VersionedState> states = new TreeMap<>();
     for (int partition = 0; partition < 3; partition++) {
       PartitionStateZnode state = state(partition == 1 ? 2 : 1, 5, 1, 2);
-      states.put(partition, new TopicSnapshot.VersionedState(state, 12));
+      states.put(partition, new TopicZkSnapshot.VersionedState(state, 12));
     }
-    start(brokers(1, 2), List.of(new TopicSnapshot("t", topic.znode(), 0, states)));
+    start(brokers(1, 2), List.of(new TopicZkSnapshot("t", topic.znode(), 0, states)));
     assertEquals(
         List.of(1, 0, 2),
         applyToImage(controller.onBrokersChanged(brokers(1))).writes().stream()
-            .map(write -> ((ControllerWrite.SetState) write).topicPartition().partition())
+            .map(write -> ((ControllerZnodeWrite.SetState) write).topicPartition().partition())
             .toList());
   }
 
@@ -174,12 +182,12 @@ final class ControllerStateMachineTest {
   void keepsLastIsrMemberAndReelectsItOnReturn() {
     start(brokers(1, 2), List.of(topicWithState("t", List.of(1, 2), state(1, 5, 1), 12)));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(-1, 6, 1), 12)),
+        List.of(new ControllerZnodeWrite.SetState(T0, state(-1, 6, 1), 12)),
         applyToImage(controller.onBrokersChanged(brokers(2))).writes());
     applyToImage(controller.onStateWritten(T0, 13));
     assertEquals(-1, leader(T0));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 7, 1), 13)),
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 7, 1), 13)),
         applyToImage(controller.onBrokersChanged(brokers(1, 2))).writes());
   }
 
@@ -189,7 +197,7 @@ final class ControllerStateMachineTest {
     start(brokers(1, 2), List.of(topicWithState("t", List.of(1, 2), state(1, 5, 1), 12)));
     assertEquals(
         List.of(
-            new ControllerWrite.SetState(
+            new ControllerZnodeWrite.SetState(
                 T0, new PartitionStateZnode(EPOCH, 2, 6, List.of(2), true), 12)),
         applyToImage(controller.onBrokersChanged(brokers(2))).writes());
   }
@@ -201,17 +209,17 @@ final class ControllerStateMachineTest {
     start(
         brokers(1, 2, 3), List.of(topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2, 3), 12)));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 6, 1, 3), 12)),
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1, 3), 12)),
         applyToImage(controller.onBrokersChanged(brokers(1, 3))).writes());
     applyToImage(controller.onStateWritten(T0, 13));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 7, 1).withEligible(List.of(3)), 13)),
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 7, 1).withEligible(List.of(3)), 13)),
         applyToImage(controller.onBrokersChanged(brokers(1))).writes(),
         "only broker 3 is eligible: writes were still acknowledged after broker 2 left");
     applyToImage(controller.onStateWritten(T0, 14));
     minIsr = 1;
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 8, 1), 14)),
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 8, 1), 14)),
         applyToImage(controller.onTopicConfigChanged("t")).writes(),
         "the ELR is cleared because broker 1 can now acknowledge alone");
   }
@@ -230,7 +238,8 @@ final class ControllerStateMachineTest {
     Map<Integer, BrokerImage> afterRestart = brokers(1, 2, 3);
     afterRestart.put(1, new BrokerImage(1, 999, List.of(), null, true, 1));
     ControllerOutput output = applyToImage(controller.onBrokersChanged(afterRestart));
-    assertEquals(List.of(new ControllerWrite.SetState(T0, state(2, 7, 2, 3), 13)), output.writes());
+    assertEquals(
+        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 7, 2, 3), 13)), output.writes());
     assertEquals(List.of(T0), output.skippedLeaderCandidates());
   }
 
@@ -241,12 +250,13 @@ final class ControllerStateMachineTest {
     Map<Integer, BrokerImage> afterRestart = brokers(1, 2);
     afterRestart.put(1, new BrokerImage(1, 999, List.of(), null, true, 1));
     ControllerOutput output = applyToImage(controller.onBrokersChanged(afterRestart));
-    assertEquals(List.of(new ControllerWrite.SetState(T0, state(-1, 6, 3), 12)), output.writes());
+    assertEquals(
+        List.of(new ControllerZnodeWrite.SetState(T0, state(-1, 6, 3), 12)), output.writes());
     assertEquals(List.of(T0), output.skippedLeaderCandidates());
     applyToImage(controller.onStateWritten(T0, 13));
     assertEquals(
         List.of(
-            new ControllerWrite.SetState(
+            new ControllerZnodeWrite.SetState(
                 T0, new PartitionStateZnode(EPOCH, 1, 7, List.of(1), true), 13)),
         applyToImage(controller.onElection(ElectionType.UNCLEAN, List.of(T0))).writes());
   }
@@ -258,7 +268,8 @@ final class ControllerStateMachineTest {
     Map<Integer, BrokerImage> afterRestart = brokers(1, 2);
     afterRestart.put(1, new BrokerImage(1, 999, List.of(), null, true, 1));
     ControllerOutput output = applyToImage(controller.onBrokersChanged(afterRestart));
-    assertEquals(List.of(new ControllerWrite.SetState(T0, state(1, 6, 1), 12)), output.writes());
+    assertEquals(
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1), 12)), output.writes());
     assertEquals(List.of(), output.skippedLeaderCandidates());
   }
 
@@ -271,7 +282,8 @@ final class ControllerStateMachineTest {
     PartitionStateZnode lastIsrMember = state(1, 5, 1).withEligible(List.of(2));
     ControllerOutput output =
         start(brokers, List.of(topicWithState("t", List.of(1, 2), lastIsrMember, 12)));
-    assertEquals(List.of(new ControllerWrite.SetState(T0, state(2, 6, 2), 12)), output.writes());
+    assertEquals(
+        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), output.writes());
   }
 
   /**
@@ -283,7 +295,8 @@ final class ControllerStateMachineTest {
     brokers.put(1, new BrokerImage(1, 101, List.of(), null, true, 1));
     start(brokers, List.of(topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2, 3), 12)));
     ControllerOutput output = conflict(state(1, 5, 1, 2), 13);
-    assertEquals(List.of(new ControllerWrite.SetState(T0, state(2, 6, 2), 13)), output.writes());
+    assertEquals(
+        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 13)), output.writes());
     assertEquals(Map.of(), output.leaderAndIsrUpdates());
   }
 
@@ -294,7 +307,7 @@ final class ControllerStateMachineTest {
     applyToImage(controller.onReassignment(T0, List.of(1, 3)));
     applyToImage(controller.onTopicWritten("t", 1));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 6, 1, 2), 13)),
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1, 2), 13)),
         conflict(state(1, 5, 1, 2), 13).writes());
   }
 
@@ -303,13 +316,13 @@ final class ControllerStateMachineTest {
     start(brokers(1, 2, 3), List.of(topicWithState("t", List.of(1, 2, 3), state(2, 5, 2, 1), 12)));
     applyToImage(controller.onElection(ElectionType.PREFERRED, List.of(T0)));
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(1, 6, 2, 1, 3), 13)),
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 2, 1, 3), 13)),
         conflict(state(2, 5, 2, 1, 3), 13).writes());
   }
 
   private ControllerOutput conflict(PartitionStateZnode found, int version) {
     return applyToImage(
-        controller.onStateConflict(T0, new TopicSnapshot.VersionedState(found, version)));
+        controller.onStateConflict(T0, new TopicZkSnapshot.VersionedState(found, version)));
   }
 
   @Test
@@ -319,7 +332,7 @@ final class ControllerStateMachineTest {
     applyToImage(controller.onBrokersChanged(brokers(2, 3)));
     assertTrue(applyToImage(controller.onBrokersChanged(brokers(3))).writes().isEmpty());
     assertEquals(
-        List.of(new ControllerWrite.SetState(T0, state(3, 7, 3), 13)),
+        List.of(new ControllerZnodeWrite.SetState(T0, state(3, 7, 3), 13)),
         applyToImage(controller.onStateWritten(T0, 13)).writes());
   }
 
@@ -328,7 +341,7 @@ final class ControllerStateMachineTest {
     start(brokers(1, 2), List.of(topicWithState("t", List.of(1, 2), state(1, 5, 1, 2), 12)));
     applyToImage(controller.onBrokersChanged(brokers(2)));
     assertEquals(
-        List.of(new ControllerWrite.CreateStates("t", Map.of(0, state(2, 6, 2)))),
+        List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(0, state(2, 6, 2)))),
         applyToImage(controller.onStateConflict(T0, null)).writes());
     ControllerOutput written = applyToImage(controller.onStateWritten(T0, 0));
     assertEquals(0, firstUpdate(written, 2).partitionEpoch());
@@ -363,7 +376,8 @@ final class ControllerStateMachineTest {
   void sendsNewBrokerPartitionsThatHaveAPendingElection() {
     start(brokers(1), List.of(topicWithState("t", List.of(2), state(-1, 5, 2), 12)));
     ControllerOutput output = applyToImage(controller.onBrokersChanged(brokers(1, 2)));
-    assertEquals(List.of(new ControllerWrite.SetState(T0, state(2, 6, 2), 12)), output.writes());
+    assertEquals(
+        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), output.writes());
     assertEquals(-1, firstUpdate(output, 2).state().leader());
     assertEquals(
         2, firstUpdate(applyToImage(controller.onStateWritten(T0, 13)), 2).state().leader());
@@ -375,7 +389,8 @@ final class ControllerStateMachineTest {
     Map<Integer, BrokerImage> restarted = brokers(1, 2);
     restarted.put(2, new BrokerImage(2, 999, List.of(), null));
     ControllerOutput output = applyToImage(controller.onBrokersChanged(restarted));
-    assertEquals(List.of(new ControllerWrite.SetState(T0, state(1, 6, 1), 12)), output.writes());
+    assertEquals(
+        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1), 12)), output.writes());
     assertTrue(output.leaderAndIsrUpdates().isEmpty());
   }
 
@@ -385,7 +400,7 @@ final class ControllerStateMachineTest {
     applyToImage(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(1, 2))))));
     ControllerOutput output =
         applyToImage(
-            controller.onStateConflict(T0, new TopicSnapshot.VersionedState(state(2, 3, 2), 4)));
+            controller.onStateConflict(T0, new TopicZkSnapshot.VersionedState(state(2, 3, 2), 4)));
     assertEquals(4, firstUpdate(output, 1).partitionEpoch());
     assertEquals(2, leader(T0));
     assertTrue(output.writes().isEmpty());
@@ -397,7 +412,8 @@ final class ControllerStateMachineTest {
     TopicZnode grown = topic("t", ID, Map.of(0, List.of(1), 1, List.of(1))).znode();
     ControllerOutput output = applyToImage(controller.onTopicChanged("t", grown, 1));
     assertEquals(
-        List.of(new ControllerWrite.CreateStates("t", Map.of(1, state(1, 0, 1)))), output.writes());
+        List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(1, state(1, 0, 1)))),
+        output.writes());
     assertTrue(output.leaderAndIsrUpdates().isEmpty());
     applyToImage(controller.onStateWritten(new TopicPartition("t", 1), 0));
     assertEquals(2, requireNonNull(image.topic("t")).partitions().size());
@@ -415,7 +431,7 @@ final class ControllerStateMachineTest {
     assertTrue(output.writes().isEmpty());
     assertTrue(applyToImage(controller.onReplicaDeleted(1, T0, true)).writes().isEmpty());
     assertEquals(
-        List.of(new ControllerWrite.DeleteTopic("t", Set.of(0))),
+        List.of(new ControllerZnodeWrite.DeleteTopic("t", Set.of(0))),
         applyToImage(controller.onReplicaDeleted(2, T0, true)).writes());
     applyToImage(controller.onTopicDeleted("t"));
     assertFalse(controller.knowsTopic("t"));
@@ -449,14 +465,14 @@ final class ControllerStateMachineTest {
     assertTrue(afterRestart.leaderAndIsrUpdates().isEmpty());
     assertFalse(controller.isDeletionBlocked("t"));
     assertEquals(
-        List.of(new ControllerWrite.DeleteTopic("t", Set.of(0))),
+        List.of(new ControllerZnodeWrite.DeleteTopic("t", Set.of(0))),
         applyToImage(controller.onReplicaDeleted(3, T0, true)).writes());
   }
 
   /** Otherwise replicas that the previous controller deleted would be recreated empty. */
   @Test
   void newControllerDoesNotPublishPartlyDeletedTopic() {
-    TopicSnapshot partlyDeleted = topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12);
+    TopicZkSnapshot partlyDeleted = topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12);
     ControllerOutput output =
         applyToImage(controller.start(brokers(1, 2), List.of(partlyDeleted), Set.of("t")));
     assertTrue(output.leaderAndIsrUpdates().isEmpty());
@@ -473,7 +489,7 @@ final class ControllerStateMachineTest {
     applyToImage(controller.onDeleteRequests(Set.of("t")));
     applyToImage(controller.onReplicaDeleted(1, T0, true));
     assertEquals(
-        List.of(new ControllerWrite.RemoveDeleteRequest("t")),
+        List.of(new ControllerZnodeWrite.RemoveDeleteRequest("t")),
         applyToImage(controller.onTopicZnodesRemoved(Set.of("t"))).writes());
     assertFalse(controller.isMarkedForDeletion("t"));
     assertFalse(
@@ -500,7 +516,8 @@ final class ControllerStateMachineTest {
     TopicZnode grown = topic("t", ID, Map.of(0, List.of(1, 2), 1, List.of(1))).znode();
     assertEquals(
         List.of(
-            new ControllerWrite.SetTopic("t", topic("t", ID, Map.of(0, List.of(1, 2))).znode(), 5)),
+            new ControllerZnodeWrite.SetTopic(
+                "t", topic("t", ID, Map.of(0, List.of(1, 2))).znode(), 5)),
         applyToImage(controller.onTopicChanged("t", grown, 5)).writes());
   }
 
@@ -508,7 +525,7 @@ final class ControllerStateMachineTest {
   void dropsDeleteRequestForUnknownTopicOrWhenDeletionIsDisabled() {
     start(brokers(1), List.of());
     assertEquals(
-        List.of(new ControllerWrite.RemoveDeleteRequest("unknown")),
+        List.of(new ControllerZnodeWrite.RemoveDeleteRequest("unknown")),
         applyToImage(controller.onDeleteRequests(Set.of("unknown"))).writes());
     ControllerStateMachine deletionDisabled =
         new ControllerStateMachine(
@@ -516,7 +533,7 @@ final class ControllerStateMachineTest {
     ControllerOutput output =
         deletionDisabled.start(
             brokers(1), List.of(topicWithState("t", List.of(1), state(1, 5, 1), 1)), Set.of("t"));
-    assertEquals(List.of(new ControllerWrite.RemoveDeleteRequest("t")), output.writes());
+    assertEquals(List.of(new ControllerZnodeWrite.RemoveDeleteRequest("t")), output.writes());
     assertTrue(output.stopReplicas().isEmpty());
   }
 
@@ -530,7 +547,7 @@ final class ControllerStateMachineTest {
     assertNull(image.topic("t"));
   }
 
-  private ControllerOutput start(Map<Integer, BrokerImage> brokers, List<TopicSnapshot> topics) {
+  private ControllerOutput start(Map<Integer, BrokerImage> brokers, List<TopicZkSnapshot> topics) {
     return applyToImage(controller.start(brokers, topics, Set.of()));
   }
 
@@ -561,17 +578,17 @@ final class ControllerStateMachineTest {
     return new PartitionStateZnode(EPOCH, leader, leaderEpoch, List.of(isr), false);
   }
 
-  private static TopicSnapshot topic(
+  private static TopicZkSnapshot topic(
       String name, @Nullable Uuid id, Map<Integer, List<Integer>> replicas) {
     Map<Integer, TopicZnode.Assignment> partitions = new TreeMap<>();
     replicas.forEach((n, ids) -> partitions.put(n, TopicZnode.Assignment.of(ids)));
-    return new TopicSnapshot(name, new TopicZnode(new TreeMap<>(partitions), id), 0, Map.of());
+    return new TopicZkSnapshot(name, new TopicZnode(new TreeMap<>(partitions), id), 0, Map.of());
   }
 
-  private static TopicSnapshot topicWithState(
+  private static TopicZkSnapshot topicWithState(
       String name, List<Integer> replicas, PartitionStateZnode state, int version) {
-    TopicSnapshot topic = topic(name, ID, Map.of(0, replicas));
-    return new TopicSnapshot(
-        name, topic.znode(), 0, Map.of(0, new TopicSnapshot.VersionedState(state, version)));
+    TopicZkSnapshot topic = topic(name, ID, Map.of(0, replicas));
+    return new TopicZkSnapshot(
+        name, topic.znode(), 0, Map.of(0, new TopicZkSnapshot.VersionedState(state, version)));
   }
 }

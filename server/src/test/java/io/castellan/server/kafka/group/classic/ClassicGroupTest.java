@@ -9,8 +9,8 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +57,8 @@ class ClassicGroupTest {
 
   private ErrorCode validateCommit(String memberId, int generation) {
     return group
-        .validateOffsetCommit(new CommitterIdentity(memberId, null, generation, false, true), nowMs)
+        .validateOffsetCommit(
+            new OffsetCommitterIdentity(memberId, null, generation, false, true), nowMs)
         .validate(new TopicPartition("t", 0));
   }
 
@@ -74,13 +75,13 @@ class ClassicGroupTest {
     }
   }
 
-  private static ClassicJoinRequest request(
+  private static ClassicJoinGroupRequest request(
       String memberId, @Nullable String instanceId, String... protocols) {
     List<JoinGroupProtocol> offered = new ArrayList<>();
     for (String protocol : protocols) {
       offered.add(new JoinGroupProtocol(protocol, bytes(protocol)));
     }
-    return new ClassicJoinRequest(
+    return new ClassicJoinGroupRequest(
         memberId, instanceId, "client", "/127.0.0.1", 100, 300, "consumer", offered, false, true);
   }
 
@@ -88,24 +89,24 @@ class ClassicGroupTest {
     return Bytes.wrap(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  private ResponseHolder<ClassicJoinResult> join(ClassicJoinRequest request) {
-    ResponseHolder<ClassicJoinResult> response = new ResponseHolder<>();
+  private ResponseHolder<ClassicJoinGroupResult> join(ClassicJoinGroupRequest request) {
+    ResponseHolder<ClassicJoinGroupResult> response = new ResponseHolder<>();
     CoordinatorEffects out = new CoordinatorEffects();
     group.join(request, response::set, nowMs, out);
     applyEffects(out);
     return response;
   }
 
-  private ResponseHolder<ClassicJoinResult> join(String memberId) {
+  private ResponseHolder<ClassicJoinGroupResult> join(String memberId) {
     return join(request(memberId, null, "range"));
   }
 
-  private ResponseHolder<ClassicSyncResult> sync(
-      ClassicJoinResult joined, Map<String, Bytes> assignments) {
-    ResponseHolder<ClassicSyncResult> response = new ResponseHolder<>();
+  private ResponseHolder<ClassicSyncGroupResult> sync(
+      ClassicJoinGroupResult joined, Map<String, Bytes> assignments) {
+    ResponseHolder<ClassicSyncGroupResult> response = new ResponseHolder<>();
     CoordinatorEffects out = new CoordinatorEffects();
     group.sync(
-        new ClassicSyncRequest(
+        new ClassicSyncGroupRequest(
             joined.memberId(),
             null,
             joined.generation(),
@@ -129,8 +130,8 @@ class ClassicGroupTest {
   }
 
   /** Creates a stable group with one member and returns its join result. */
-  private ClassicJoinResult stableLeader() {
-    ClassicJoinResult leader = join("").get();
+  private ClassicJoinGroupResult stableLeader() {
+    ClassicJoinGroupResult leader = join("").get();
     sync(leader, Map.of(leader.memberId(), bytes("all")));
     assertEquals(ClassicGroupState.STABLE, group.state());
     return leader;
@@ -138,28 +139,28 @@ class ClassicGroupTest {
 
   @Test
   void firstMemberBecomesLeaderAndReceivesItsAssignment() {
-    ClassicJoinResult joined = join("").get();
+    ClassicJoinGroupResult joined = join("").get();
     assertEquals(ErrorCode.NONE, joined.error());
     assertEquals(1, joined.generation());
     assertEquals(joined.memberId(), joined.leaderId());
     assertEquals(1, joined.members().size());
     assertEquals(ClassicGroupState.COMPLETING_REBALANCE, group.state());
 
-    ClassicSyncResult synced = sync(joined, Map.of(joined.memberId(), bytes("p0"))).get();
+    ClassicSyncGroupResult synced = sync(joined, Map.of(joined.memberId(), bytes("p0"))).get();
     assertEquals(bytes("p0"), synced.assignment());
     assertEquals(ClassicGroupState.STABLE, group.state());
   }
 
   @Test
   void newMemberTriggersRebalanceAndOnlyLeaderGetsMemberList() {
-    ClassicJoinResult leader = stableLeader();
-    ResponseHolder<ClassicJoinResult> second = join("");
+    ClassicJoinGroupResult leader = stableLeader();
+    ResponseHolder<ClassicJoinGroupResult> second = join("");
     assertNull(second.value, "waits for the leader to rejoin");
     assertEquals(
         ErrorCode.REBALANCE_IN_PROGRESS,
         group.heartbeat(leader.memberId(), null, leader.generation(), nowMs));
 
-    ClassicJoinResult again = join(leader.memberId()).get();
+    ClassicJoinGroupResult again = join(leader.memberId()).get();
     assertEquals(2, again.generation());
     assertEquals(2, again.members().size());
     assertEquals(List.of(), second.get().members());
@@ -168,14 +169,14 @@ class ClassicGroupTest {
 
   @Test
   void followerSyncWaitsUntilLeaderAssignmentIsStored() {
-    ClassicJoinResult leader = stableLeader();
-    ResponseHolder<ClassicJoinResult> second = join("");
-    ClassicJoinResult again = join(leader.memberId()).get();
-    ResponseHolder<ClassicSyncResult> follower = sync(second.get(), Map.of());
+    ClassicJoinGroupResult leader = stableLeader();
+    ResponseHolder<ClassicJoinGroupResult> second = join("");
+    ClassicJoinGroupResult again = join(leader.memberId()).get();
+    ResponseHolder<ClassicSyncGroupResult> follower = sync(second.get(), Map.of());
     assertNull(follower.value);
 
     holdStores = true;
-    ResponseHolder<ClassicSyncResult> lead =
+    ResponseHolder<ClassicSyncGroupResult> lead =
         sync(again, Map.of(again.memberId(), bytes("a"), second.get().memberId(), bytes("b")));
     assertNull(lead.value, "no SyncGroup response before the assignment is stored");
     holdStores = false;
@@ -187,17 +188,17 @@ class ClassicGroupTest {
 
   @Test
   void rebalancesAgainWhenTheAssignmentCannotBeStored() {
-    ClassicJoinResult joined = join("").get();
+    ClassicJoinGroupResult joined = join("").get();
     storeResult = ErrorCode.NOT_ENOUGH_REPLICAS;
-    ClassicSyncResult synced = sync(joined, Map.of()).get();
+    ClassicSyncGroupResult synced = sync(joined, Map.of()).get();
     assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, synced.error());
     assertEquals(ClassicGroupState.PREPARING_REBALANCE, group.state());
   }
 
   @Test
   void removesMembersThatMissRebalanceTimeout() {
-    ClassicJoinResult leader = stableLeader();
-    ResponseHolder<ClassicJoinResult> second = join("");
+    ClassicJoinGroupResult leader = stableLeader();
+    ResponseHolder<ClassicJoinGroupResult> second = join("");
     advanceTime(90); // heartbeats keep the leader's session alive
     group.heartbeat(leader.memberId(), null, leader.generation(), nowMs);
     advanceTime(90);
@@ -213,8 +214,8 @@ class ClassicGroupTest {
 
   @Test
   void expiresIdleMembersButNotMembersAwaitingJoin() {
-    ClassicJoinResult leader = stableLeader();
-    ResponseHolder<ClassicJoinResult> second = join("");
+    ClassicJoinGroupResult leader = stableLeader();
+    ResponseHolder<ClassicJoinGroupResult> second = join("");
     advanceTime(101); // the leader's session expires, which completes the new member's join
     assertEquals(ErrorCode.NONE, second.get().error());
     assertEquals(
@@ -224,7 +225,7 @@ class ClassicGroupTest {
 
   @Test
   void storesEmptyGroupWhenLastMemberLeaves() {
-    ClassicJoinResult leader = stableLeader();
+    ClassicJoinGroupResult leader = stableLeader();
     holdStores = true;
     CoordinatorEffects out = new CoordinatorEffects();
     assertEquals(ErrorCode.NONE, group.leave(leader.memberId(), null, nowMs, out));
@@ -236,10 +237,10 @@ class ClassicGroupTest {
 
   @Test
   void followerGetsFullSessionToRejoinAfterLeaderExpires() {
-    ClassicJoinResult leader = stableLeader();
-    ResponseHolder<ClassicJoinResult> second = join("");
+    ClassicJoinGroupResult leader = stableLeader();
+    ResponseHolder<ClassicJoinGroupResult> second = join("");
     join(leader.memberId());
-    ResponseHolder<ClassicSyncResult> held = sync(second.get(), Map.of());
+    ResponseHolder<ClassicSyncGroupResult> held = sync(second.get(), Map.of());
     advanceTime(100);
     assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, held.get().error());
     advanceTime(90);
@@ -249,7 +250,7 @@ class ClassicGroupTest {
   @Test
   void removesFollowerThatHeartbeatsButNeverSyncs() {
     String leader = stableLeader().memberId();
-    ResponseHolder<ClassicJoinResult> second = join("");
+    ResponseHolder<ClassicJoinGroupResult> second = join("");
     sync(join(leader).get(), Map.of());
     String follower = second.get().memberId();
     for (int i = 0; i < 4; i++) {
@@ -264,9 +265,11 @@ class ClassicGroupTest {
   @Test
   void zeroRebalanceTimeoutOfStaticMemberDoesNotSpinTimer() {
     List<JoinGroupProtocol> range = List.of(new JoinGroupProtocol("range", Bytes.EMPTY));
-    ClassicJoinResult other = stableLeader();
-    ResponseHolder<ClassicJoinResult> shortTimeout =
-        join(new ClassicJoinRequest("", "i", "c", "/h", 60_000, 0, "consumer", range, false, true));
+    ClassicJoinGroupResult other = stableLeader();
+    ResponseHolder<ClassicJoinGroupResult> shortTimeout =
+        join(
+            new ClassicJoinGroupRequest(
+                "", "i", "c", "/h", 60_000, 0, "consumer", range, false, true));
     sync(join(other.memberId()).get(), Map.of());
     syncStatic(shortTimeout.get(), "i", Map.of());
     nowMs += 100; // the other member's session expires
@@ -279,26 +282,26 @@ class ClassicGroupTest {
   void parsesSubscriptionThatDeclaresLaterVersionThanItContains() {
     Bytes first = Bytes.wrap(new byte[] {0, 1, 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 0});
     List<JoinGroupProtocol> range = List.of(new JoinGroupProtocol("range", first));
-    ClassicJoinRequest request =
-        new ClassicJoinRequest("", null, "c", "/h", 100, 300, "consumer", range, false, true);
+    ClassicJoinGroupRequest request =
+        new ClassicJoinGroupRequest("", null, "c", "/h", 100, 300, "consumer", range, false, true);
     sync(join(request).get(), Map.of());
-    assertEquals(Set.of("t"), ClassicSubscriptions.topicsOf(group.describe()));
+    assertEquals(Set.of("t"), ClassicGroupSubscriptionParser.topicsOf(group.describe()));
   }
 
   @Test
   void removesMembersThatJoinButNeverSync() {
-    ClassicJoinResult leader = stableLeader();
-    ResponseHolder<ClassicJoinResult> second = join("");
-    ClassicJoinResult again = join(leader.memberId()).get();
+    ClassicJoinGroupResult leader = stableLeader();
+    ResponseHolder<ClassicJoinGroupResult> second = join("");
+    ClassicJoinGroupResult again = join(leader.memberId()).get();
     sync(again, Map.of());
     assertEquals(ClassicGroupState.STABLE, group.state());
 
-    ResponseHolder<ClassicJoinResult> third = join("");
+    ResponseHolder<ClassicJoinGroupResult> third = join("");
     join(leader.memberId());
     group.heartbeat(second.get().memberId(), null, 2, nowMs);
     join(second.get().memberId());
     assertEquals(3, third.get().generation());
-    ResponseHolder<ClassicSyncResult> held = sync(third.get(), Map.of());
+    ResponseHolder<ClassicSyncGroupResult> held = sync(third.get(), Map.of());
     for (int i = 0; i < 4; i++) {
       advanceTime(80);
       group.heartbeat(leader.memberId(), null, 3, nowMs);
@@ -313,9 +316,9 @@ class ClassicGroupTest {
 
   @Test
   void returnsMemberIdRequiredOnFirstJoin() {
-    ClassicJoinRequest baseRequest = request("", null, "range");
-    ClassicJoinRequest idRequired =
-        new ClassicJoinRequest(
+    ClassicJoinGroupRequest baseRequest = request("", null, "range");
+    ClassicJoinGroupRequest idRequired =
+        new ClassicJoinGroupRequest(
             "",
             null,
             "client",
@@ -326,7 +329,7 @@ class ClassicGroupTest {
             baseRequest.protocols(),
             true,
             true);
-    ClassicJoinResult firstResponse = join(idRequired).get();
+    ClassicJoinGroupResult firstResponse = join(idRequired).get();
     assertEquals(ErrorCode.MEMBER_ID_REQUIRED, firstResponse.error());
     assertEquals("client-uuid0", firstResponse.memberId());
     assertEquals(ClassicGroupState.EMPTY, group.state());
@@ -336,9 +339,9 @@ class ClassicGroupTest {
 
   @Test
   void expiresUnusedPendingMemberIds() {
-    ClassicJoinRequest baseRequest = request("", null, "range");
-    ClassicJoinResult firstResponse =
-        join(new ClassicJoinRequest(
+    ClassicJoinGroupRequest baseRequest = request("", null, "range");
+    ClassicJoinGroupResult firstResponse =
+        join(new ClassicJoinGroupRequest(
                 "", null, "c", "/h", 100, 300, "consumer", baseRequest.protocols(), true, true))
             .get();
     advanceTime(100);
@@ -348,13 +351,13 @@ class ClassicGroupTest {
 
   @Test
   void evictsOldestPendingMemberIdsAtLimit() {
-    ClassicJoinRequest baseRequest = request("", null, "range");
+    ClassicJoinGroupRequest baseRequest = request("", null, "range");
     String longName = "c".repeat(32_000);
     String first = "";
     String last = "";
     for (int i = 0; i < 100; i++) {
       last =
-          join(new ClassicJoinRequest(
+          join(new ClassicJoinGroupRequest(
                   "",
                   null,
                   longName,
@@ -370,7 +373,7 @@ class ClassicGroupTest {
       first = i == 0 ? last : first;
     }
     assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, join(first).get().error());
-    ResponseHolder<ClassicJoinResult> joined = join(last);
+    ResponseHolder<ClassicJoinGroupResult> joined = join(last);
     advanceTime(100);
     assertEquals(ErrorCode.NONE, joined.get().error());
     assertFalse(group.hasPendingMembers());
@@ -381,15 +384,16 @@ class ClassicGroupTest {
     stableLeader();
     assertEquals(
         ErrorCode.INCONSISTENT_GROUP_PROTOCOL, join(request("", null, "roundrobin")).get().error());
-    ClassicJoinRequest shortTimeout =
-        new ClassicJoinRequest("", null, "c", "/h", 9, 300, "consumer", List.of(), false, false);
+    ClassicJoinGroupRequest shortTimeout =
+        new ClassicJoinGroupRequest(
+            "", null, "c", "/h", 9, 300, "consumer", List.of(), false, false);
     assertEquals(ErrorCode.INVALID_SESSION_TIMEOUT, join(shortTimeout).get().error());
   }
 
   @Test
   void newMembersDisplaceMembersThatHaveNotRejoinedFullGroup() {
-    ClassicJoinResult first = stableLeader();
-    List<ResponseHolder<ClassicJoinResult>> newcomers = new ArrayList<>();
+    ClassicJoinGroupResult first = stableLeader();
+    List<ResponseHolder<ClassicJoinGroupResult>> newcomers = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       newcomers.add(join(""));
     }
@@ -397,7 +401,7 @@ class ClassicGroupTest {
 
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, join(first.memberId()).get().error());
 
-    for (ResponseHolder<ClassicJoinResult> newcomer : newcomers) {
+    for (ResponseHolder<ClassicJoinGroupResult> newcomer : newcomers) {
       assertEquals(ErrorCode.NONE, newcomer.get().error());
     }
     assertEquals(5, group.describe().members().size());
@@ -407,11 +411,11 @@ class ClassicGroupTest {
 
   @Test
   void rejectsLastMemberToRejoinAfterMaxSizeIsLowered() {
-    ClassicJoinResult first = stableLeader();
-    ResponseHolder<ClassicJoinResult> second = join("");
+    ClassicJoinGroupResult first = stableLeader();
+    ResponseHolder<ClassicJoinGroupResult> second = join("");
     first = join(first.memberId()).get();
     sync(first, Map.of());
-    ClassicGroupSnapshot stored = group.describe();
+    PersistedClassicGroup stored = group.describe();
     GroupCoordinatorOptions smaller = new GroupCoordinatorOptions(10, 60_000, 0, 1, 4096, 1000);
     group = ClassicGroup.restore(stored, smaller, () -> "x", nowMs);
     assertEquals(ClassicGroupState.STABLE, group.state());
@@ -421,16 +425,16 @@ class ClassicGroupTest {
 
     assertEquals(
         ErrorCode.REBALANCE_IN_PROGRESS, group.heartbeat(first.memberId(), null, 2, nowMs));
-    ResponseHolder<ClassicJoinResult> again = join(second.get().memberId());
+    ResponseHolder<ClassicJoinGroupResult> again = join(second.get().memberId());
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, join(first.memberId()).get().error());
     assertEquals(1, again.get().members().size());
   }
 
   @Test
   void selectsMostPreferredProtocolSupportedByAllMembers() {
-    ResponseHolder<ClassicJoinResult> a = join(request("", null, "range", "sticky"));
-    ResponseHolder<ClassicJoinResult> b = join(request("", null, "sticky", "range", "other"));
-    ResponseHolder<ClassicJoinResult> c = join(request("", null, "sticky", "range"));
+    ResponseHolder<ClassicJoinGroupResult> a = join(request("", null, "range", "sticky"));
+    ResponseHolder<ClassicJoinGroupResult> b = join(request("", null, "sticky", "range", "other"));
+    ResponseHolder<ClassicJoinGroupResult> c = join(request("", null, "sticky", "range"));
     join(request(a.get().memberId(), null, "range", "sticky"));
     assertEquals("sticky", c.get().protocolName());
     assertEquals("sticky", b.get().protocolName());
@@ -438,11 +442,11 @@ class ClassicGroupTest {
 
   @Test
   void staticMemberRejoinsWithoutRebalance() {
-    ClassicJoinResult first = join(request("", "i1", "range")).get();
+    ClassicJoinGroupResult first = join(request("", "i1", "range")).get();
     syncStatic(first, "i1", Map.of(first.memberId(), bytes("mine")));
     assertEquals(ClassicGroupState.STABLE, group.state());
 
-    ClassicJoinResult back = join(request("", "i1", "range")).get();
+    ClassicJoinGroupResult back = join(request("", "i1", "range")).get();
 
     assertEquals(1, back.generation(), "no rebalance");
     assertTrue(back.skipAssignment());
@@ -453,11 +457,11 @@ class ClassicGroupTest {
 
   @Test
   void failedStaticRejoinDoesNotBlockOtherMembers() {
-    ClassicJoinResult first = join(request("", "i1", "range")).get();
+    ClassicJoinGroupResult first = join(request("", "i1", "range")).get();
     syncStatic(first, "i1", Map.of());
     holdStores = true;
-    ResponseHolder<ClassicJoinResult> back = join(request("", "i1", "range", "sticky"));
-    ResponseHolder<ClassicJoinResult> newcomer = join(request("", null, "sticky"));
+    ResponseHolder<ClassicJoinGroupResult> back = join(request("", "i1", "range", "sticky"));
+    ResponseHolder<ClassicJoinGroupResult> newcomer = join(request("", null, "sticky"));
     assertNull(newcomer.value, "waits for the static member to rejoin");
 
     storeResult = ErrorCode.NOT_ENOUGH_REPLICAS;
@@ -475,7 +479,7 @@ class ClassicGroupTest {
 
   @Test
   void rejoinUpdatesSupportedProtocols() {
-    ClassicJoinResult leader = join(request("", null, "range", "sticky")).get();
+    ClassicJoinGroupResult leader = join(request("", null, "range", "sticky")).get();
     join(request(leader.memberId(), null, "sticky", "range"));
     assertEquals(ErrorCode.NONE, join(request(leader.memberId(), null, "sticky")).get().error());
     assertEquals(
@@ -483,12 +487,12 @@ class ClassicGroupTest {
     assertNull(join(request("", null, "range", "sticky")).value, "waits for the leader");
   }
 
-  private ResponseHolder<ClassicSyncResult> syncStatic(
-      ClassicJoinResult joined, String instanceId, Map<String, Bytes> assignments) {
-    ResponseHolder<ClassicSyncResult> response = new ResponseHolder<>();
+  private ResponseHolder<ClassicSyncGroupResult> syncStatic(
+      ClassicJoinGroupResult joined, String instanceId, Map<String, Bytes> assignments) {
+    ResponseHolder<ClassicSyncGroupResult> response = new ResponseHolder<>();
     CoordinatorEffects out = new CoordinatorEffects();
     group.sync(
-        new ClassicSyncRequest(
+        new ClassicSyncGroupRequest(
             joined.memberId(), instanceId, joined.generation(), null, null, assignments),
         response::set,
         nowMs,
@@ -500,10 +504,10 @@ class ClassicGroupTest {
   @Test
   void extendsInitialRebalanceDelayWhenNewMemberJoins() {
     group = group(new GroupCoordinatorOptions(10, 60_000, 50, 5, 4096, 1000));
-    ResponseHolder<ClassicJoinResult> first = join("");
+    ResponseHolder<ClassicJoinGroupResult> first = join("");
     assertNull(first.value);
     advanceTime(40);
-    ResponseHolder<ClassicJoinResult> second = join("");
+    ResponseHolder<ClassicJoinGroupResult> second = join("");
     advanceTime(10);
     assertNull(first.value, "a new member extends the initial delay by 50 ms");
     advanceTime(50);
@@ -515,7 +519,7 @@ class ClassicGroupTest {
   @Test
   void acceptsCommitsOnlyFromMembersOfCurrentGeneration() {
     assertEquals(ErrorCode.NONE, validateCommit("", -1));
-    ClassicJoinResult leader = join("").get();
+    ClassicJoinGroupResult leader = join("").get();
     assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, validateCommit(leader.memberId(), 1));
     sync(leader, Map.of());
     assertEquals(ErrorCode.NONE, validateCommit(leader.memberId(), 1));
@@ -525,8 +529,8 @@ class ClassicGroupTest {
 
   @Test
   void restoredMembersGetFullSessionTimeout() {
-    ClassicJoinResult leader = stableLeader();
-    ClassicGroupSnapshot stored = group.describe();
+    ClassicJoinGroupResult leader = stableLeader();
+    PersistedClassicGroup stored = group.describe();
     nowMs += 1_000_000;
     group = ClassicGroup.restore(stored, SETTINGS, () -> "x", nowMs);
     assertEquals(ClassicGroupState.STABLE, group.state());

@@ -19,7 +19,7 @@ class MemberTimeoutsTest {
 
   private final GroupRecordTable<String, String> members =
       new GroupRecordTable<>(
-          new GroupWriteQueue(nowMs -> {}, (nowMs, out) -> {}),
+          new GroupStateWriteQueue(nowMs -> {}, (nowMs, out) -> {}),
           (memberId, row) -> new CoordinatorRecord(new byte[0], null));
   private final MemberTimeouts timeouts = new MemberTimeouts(members);
 
@@ -56,7 +56,7 @@ class MemberTimeoutsTest {
   void expirySkipsMembersThatSentHeartbeatOrLeftWhileItWasQueued() {
     List.of("left", "renewed", "silent").forEach(memberId -> join(memberId, 100));
     List<String> removed = new ArrayList<>();
-    GroupOperation expiry =
+    GroupCoordinatorOperation expiry =
         new MemberExpiryOperation(
             timeouts, timeouts.pollExpired(100), (id, nowMs) -> removed.add(id), () -> {});
     members.load("left", null);

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ConsumerProtocol;
-import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
-import io.castellan.server.kafka.group.classic.ClassicJoinResult;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import java.util.ArrayList;
@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Test;
 /** Tests classic protocol members in a consumer group. */
 class ClassicMemberAdapterTest {
   private final ConsumerGroupSimulator world =
-      new ConsumerGroupSimulator(1, ConsumerGroupInjectedBug.NONE);
+      new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
 
   @Test
   void rejectsClientIdTooLongForMemberId() {
     world.faultsDisabled = true;
-    SimulatedModernConsumer modern = new SimulatedModernConsumer(world, "m", List.of("a"), "");
+    SimulatedKip848Consumer modern = new SimulatedKip848Consumer(world, "m", List.of("a"), "");
     while (modern.ownedPartitions().isEmpty()) {
       modern.step();
       world.step();
@@ -43,7 +43,7 @@ class ClassicMemberAdapterTest {
     world.faultsDisabled = true;
     assertEquals(List.of(ErrorCode.NONE), join("c", 0, 1, 2, 3));
 
-    SimulatedModernConsumer modern = new SimulatedModernConsumer(world, "m", List.of("a"), "");
+    SimulatedKip848Consumer modern = new SimulatedKip848Consumer(world, "m", List.of("a"), "");
     long untilMs = world.nowMs + ConsumerGroupSimulator.SESSION_MS / 2;
     while (world.nowMs < untilMs) {
       modern.step();
@@ -69,8 +69,8 @@ class ClassicMemberAdapterTest {
                     List.of(new ConsumerProtocol.TopicPartitions("a", List.of(owned))),
                     -1,
                     null)));
-    ClassicJoinRequest request =
-        new ClassicJoinRequest(
+    ClassicJoinGroupRequest request =
+        new ClassicJoinGroupRequest(
             "",
             null,
             clientId,
@@ -81,7 +81,7 @@ class ClassicMemberAdapterTest {
             List.of(new JoinGroupProtocol("range", subscription)),
             false,
             false);
-    List<ClassicJoinResult> responses = new ArrayList<>();
+    List<ClassicJoinGroupResult> responses = new ArrayList<>();
     world.withShard(
         (shard, out) ->
             shard
@@ -90,6 +90,6 @@ class ClassicMemberAdapterTest {
     while (!world.isIdle()) {
       world.step();
     }
-    return responses.stream().map(ClassicJoinResult::error).toList();
+    return responses.stream().map(ClassicJoinGroupResult::error).toList();
   }
 }

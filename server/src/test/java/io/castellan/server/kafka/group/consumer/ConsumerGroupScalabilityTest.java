@@ -11,7 +11,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.group.assignor.UniformAssignor;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
-import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
@@ -97,7 +97,7 @@ class ConsumerGroupScalabilityTest {
     int[] joined = {0};
     for (int i = 0; i < LARGE_GROUP_SIZE; i++) {
       group.join(
-          new ClassicJoinRequest(
+          new ClassicJoinGroupRequest(
               "", null, "c" + i, "/h", 60_000, 60_000, "consumer", protocols, false, false),
           response -> joined[0]++,
           1,

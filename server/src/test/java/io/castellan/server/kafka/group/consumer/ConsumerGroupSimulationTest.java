@@ -37,19 +37,19 @@ class ConsumerGroupSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void partitionsNeverHaveTwoOwnersAndAllGetAssigned(long seed) {
-    runSimulation(seed, ConsumerGroupInjectedBug.NONE, false);
+    runSimulation(seed, ConsumerGroupSimulationBug.NONE, false);
   }
 
   /** Members of both protocols join and leave, which upgrades and downgrades the group. */
   @ParameterizedTest
   @MethodSource("mixedSeeds")
   void partitionsNeverHaveTwoOwnersDuringProtocolMigration(long seed) {
-    runSimulation(seed, ConsumerGroupInjectedBug.NONE, true);
+    runSimulation(seed, ConsumerGroupSimulationBug.NONE, true);
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void simulationDetectsInjectedBug(ConsumerGroupInjectedBug mutation) {
+  void simulationDetectsInjectedBug(ConsumerGroupSimulationBug mutation) {
     assertThrows(
         AssertionError.class,
         () -> {
@@ -59,7 +59,7 @@ class ConsumerGroupSimulationTest {
         });
   }
 
-  private static void runSimulation(long seed, ConsumerGroupInjectedBug mutation, boolean mixed) {
+  private static void runSimulation(long seed, ConsumerGroupSimulationBug mutation, boolean mixed) {
     ConsumerGroupSimulator world = new ConsumerGroupSimulator(seed, mutation);
     List<SimulatedGroupConsumer> members = new ArrayList<>();
     int number = 0;
@@ -94,9 +94,9 @@ class ConsumerGroupSimulationTest {
 
   private static SimulatedGroupConsumer member(ConsumerGroupSimulator world, String id) {
     return switch (world.random.nextInt(4)) {
-      case 0 -> new SimulatedModernConsumer(world, id, List.of("a"), "");
-      case 1 -> new SimulatedModernConsumer(world, id, List.of(), "abc");
-      default -> new SimulatedModernConsumer(world, id, List.of("a", "b"), "");
+      case 0 -> new SimulatedKip848Consumer(world, id, List.of("a"), "");
+      case 1 -> new SimulatedKip848Consumer(world, id, List.of(), "abc");
+      default -> new SimulatedKip848Consumer(world, id, List.of("a", "b"), "");
     };
   }
 

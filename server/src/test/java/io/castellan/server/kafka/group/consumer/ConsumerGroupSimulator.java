@@ -19,15 +19,15 @@ import io.castellan.server.kafka.group.assignor.RangeAssignor;
 import io.castellan.server.kafka.group.assignor.UniformAssignor;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
-import io.castellan.server.kafka.group.classic.ClassicGroupRecords;
-import io.castellan.server.kafka.group.classic.ClassicGroupSnapshot;
+import io.castellan.server.kafka.group.classic.ClassicGroupRecordSerde;
 import io.castellan.server.kafka.group.classic.ClassicGroupState;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
+import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
@@ -59,7 +59,7 @@ final class ConsumerGroupSimulator {
   static final int HEARTBEAT_MS = 5_000;
 
   final Random random;
-  final ConsumerGroupInjectedBug mutation;
+  final ConsumerGroupSimulationBug mutation;
   long nowMs = 1_000_000;
 
   /** The number of expressions that one resolution handles before it times out. */
@@ -102,7 +102,7 @@ final class ConsumerGroupSimulator {
 
   private GroupCoordinatorShard shard;
 
-  ConsumerGroupSimulator(long seed, ConsumerGroupInjectedBug mutation) {
+  ConsumerGroupSimulator(long seed, ConsumerGroupSimulationBug mutation) {
     this.random = new Random(seed);
     this.mutation = mutation;
     setPartitionCount("a", 4);
@@ -235,7 +235,7 @@ final class ConsumerGroupSimulator {
     long offset = ++lastOffset;
     CommitOffsetsRequest request =
         new CommitOffsetsRequest(
-            new CommitterIdentity(memberId, null, epoch, false, true),
+            new OffsetCommitterIdentity(memberId, null, epoch, false, true),
             null,
             List.of(
                 new CommitOffsetsRequest.Offset(
@@ -257,7 +257,7 @@ final class ConsumerGroupSimulator {
   private void applyEffects(CoordinatorEffects out) {
     out.responses().forEach(Runnable::run);
     for (CoordinatorEffects.Append append : out.appends()) {
-      if (mutation == ConsumerGroupInjectedBug.RESPOND_BEFORE_COMMIT) {
+      if (mutation == ConsumerGroupSimulationBug.RESPOND_BEFORE_COMMIT) {
         appends.add(
             new CoordinatorEffects.Append(append.records(), null, (error, atMs, next) -> {}));
         completeAppend(append, ErrorCode.NONE);
@@ -280,7 +280,8 @@ final class ConsumerGroupSimulator {
   void step() {
     nowMs += random.nextInt(300);
     int roll =
-        random.nextInt(faultsDisabled ? 90 : mutation == ConsumerGroupInjectedBug.NONE ? 100 : 120);
+        random.nextInt(
+            faultsDisabled ? 90 : mutation == ConsumerGroupSimulationBug.NONE ? 100 : 120);
     if (roll < 60) {
       write();
     } else if (roll < 80) {
@@ -326,12 +327,12 @@ final class ConsumerGroupSimulator {
   }
 
   private static boolean isOffset(CoordinatorRecord record) {
-    return ByteBuffer.wrap(record.key()).getShort() < ClassicGroupRecords.KEY_VERSION;
+    return ByteBuffer.wrap(record.key()).getShort() < ClassicGroupRecordSerde.KEY_VERSION;
   }
 
   private void store(CoordinatorRecord record) {
     CoordinatorRecord stored =
-        mutation == ConsumerGroupInjectedBug.DROP_PENDING_REVOCATIONS
+        mutation == ConsumerGroupSimulationBug.DROP_PENDING_REVOCATIONS
             ? withoutRevocations(record)
             : record;
     Bytes key = Bytes.wrap(stored.key());
@@ -343,11 +344,12 @@ final class ConsumerGroupSimulator {
 
   private static CoordinatorRecord withoutRevocations(CoordinatorRecord record) {
     byte[] value = record.value();
-    if (value == null || ByteBuffer.wrap(record.key()).getShort() != ConsumerGroupRecords.CURRENT) {
+    if (value == null
+        || ByteBuffer.wrap(record.key()).getShort() != ConsumerGroupRecordSerde.CURRENT) {
       return record;
     }
     ConsumerMemberAssignment current =
-        ConsumerGroupRecords.current(
+        ConsumerGroupRecordSerde.current(
             GroupRecordSerde.read(
                 ConsumerGroupCurrentMemberAssignmentRecord.Value.class,
                 Unpooled.wrappedBuffer(value)));
@@ -359,7 +361,7 @@ final class ConsumerGroupSimulator {
             current.assigned(),
             Map.of());
     return new CoordinatorRecord(
-        record.key(), ConsumerGroupRecords.current("", "", mutated).value());
+        record.key(), ConsumerGroupRecordSerde.current("", "", mutated).value());
   }
 
   /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
@@ -410,7 +412,7 @@ final class ConsumerGroupSimulator {
    * change.
    */
   void checkReplay() {
-    if (!written || !appends.isEmpty() || mutation != ConsumerGroupInjectedBug.NONE) {
+    if (!written || !appends.isEmpty() || mutation != ConsumerGroupSimulationBug.NONE) {
       return;
     }
     written = false;
@@ -438,12 +440,12 @@ final class ConsumerGroupSimulator {
                 "an acknowledged offset commit was lost"));
   }
 
-  private static @Nullable ClassicGroupSnapshot snapshotWithoutTimestamp(@Nullable Group group) {
+  private static @Nullable PersistedClassicGroup snapshotWithoutTimestamp(@Nullable Group group) {
     if (!(group instanceof ClassicGroup classic)) {
       return null;
     }
-    ClassicGroupSnapshot snapshot = classic.describe();
-    return new ClassicGroupSnapshot(
+    PersistedClassicGroup snapshot = classic.describe();
+    return new PersistedClassicGroup(
         snapshot.groupId(),
         snapshot.protocolType(),
         snapshot.generation(),

@@ -12,12 +12,12 @@ class ConsumerOffsetRetentionTest {
   private static final int COMMITTED_MS = 5;
 
   private final ConsumerGroupSimulator world =
-      new ConsumerGroupSimulator(1, ConsumerGroupInjectedBug.NONE);
+      new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
 
   @Test
   void retentionStartsWhenLastMemberLeaves() {
     world.faultsDisabled = true;
-    SimulatedModernConsumer member = new SimulatedModernConsumer(world, "m", List.of("a"), "");
+    SimulatedKip848Consumer member = new SimulatedKip848Consumer(world, "m", List.of("a"), "");
     while (member.ownedPartitions().isEmpty()) {
       member.step();
       world.step();

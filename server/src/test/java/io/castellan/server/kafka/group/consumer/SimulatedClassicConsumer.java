@@ -6,10 +6,10 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ConsumerProtocol;
-import io.castellan.server.kafka.group.classic.ClassicJoinRequest;
-import io.castellan.server.kafka.group.classic.ClassicJoinResult;
-import io.castellan.server.kafka.group.classic.ClassicSyncRequest;
-import io.castellan.server.kafka.group.classic.ClassicSyncResult;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
+import io.castellan.server.kafka.group.classic.ClassicSyncGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicSyncGroupResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
@@ -142,8 +142,8 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
         Bytes.wrap(
             GroupRecordSerde.serialize(
                 2, new ConsumerProtocol.Subscription(TOPICS, null, owned(), generation, null)));
-    ClassicJoinRequest join =
-        new ClassicJoinRequest(
+    ClassicJoinGroupRequest join =
+        new ClassicJoinGroupRequest(
             id,
             null,
             name,
@@ -187,7 +187,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
     return owned;
   }
 
-  private void onJoined(ClassicJoinResult response) {
+  private void onJoined(ClassicJoinGroupResult response) {
     if (response.error() == ErrorCode.MEMBER_ID_REQUIRED) {
       id = response.memberId();
     } else if (response.error() == ErrorCode.UNKNOWN_MEMBER_ID) {
@@ -200,7 +200,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
     }
   }
 
-  private Map<String, Bytes> assign(List<ClassicJoinResult.JoinedMember> members) {
+  private Map<String, Bytes> assign(List<ClassicJoinGroupResult.JoinedMember> members) {
     assignedPartitionCounts = partitionCounts();
     Map<String, List<ConsumerProtocol.TopicPartitions>> shares = new HashMap<>();
     Map<TopicIdPartition, String> owners = owners(members);
@@ -228,7 +228,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
   }
 
   /** Returns the owner of each partition. If two members claim one, the later generation wins. */
-  private Map<TopicIdPartition, String> owners(List<ClassicJoinResult.JoinedMember> members) {
+  private Map<TopicIdPartition, String> owners(List<ClassicJoinGroupResult.JoinedMember> members) {
     Map<TopicIdPartition, String> owners = new HashMap<>();
     members.stream()
         .sorted(Comparator.comparingInt(member -> subscription(member).generationId()))
@@ -240,15 +240,16 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
     return owners;
   }
 
-  private static ConsumerProtocol.Subscription subscription(ClassicJoinResult.JoinedMember member) {
+  private static ConsumerProtocol.Subscription subscription(
+      ClassicJoinGroupResult.JoinedMember member) {
     return requireNonNull(ConsumerProtocolSerde.subscription(member.metadata()));
   }
 
   private void sync() {
     int number = beginRequest(REBALANCE_MS + 5_000);
     long sentMs = world.nowMs;
-    ClassicSyncRequest sync =
-        new ClassicSyncRequest(id, null, generation, "consumer", "range", assignments);
+    ClassicSyncGroupRequest sync =
+        new ClassicSyncGroupRequest(id, null, generation, "consumer", "range", assignments);
     if (!isLost()) {
       world.withShard(
           (shard, out) ->
@@ -267,7 +268,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
     }
   }
 
-  private void onSynced(ClassicSyncResult response, long sentMs) {
+  private void onSynced(ClassicSyncGroupResult response, long sentMs) {
     if (response.error() == ErrorCode.NONE) {
       joined = true;
       lastHeartbeatMs = sentMs;

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.group.classic.ClassicJoinResult;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
 import io.castellan.server.kafka.group.common.GroupKind;
 import java.util.List;
 import java.util.Set;
@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests static membership (KIP-345) in the KIP-848 protocol. */
 class StaticMembershipTest {
-  private final ScriptedConsumers members = new ScriptedConsumers();
+  private final ScriptedConsumerGroupFixture members = new ScriptedConsumerGroupFixture();
   private final ConsumerGroupSimulator world = members.world;
 
   @ParameterizedTest
@@ -105,7 +105,7 @@ class StaticMembershipTest {
     members.join("m", "i");
     members.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
 
-    ClassicJoinResult rejoined = members.joinClassic("", "i");
+    ClassicJoinGroupResult rejoined = members.joinClassic("", "i");
 
     assertEquals(GroupKind.CLASSIC, members.kind());
     world.failOver();

@@ -6,8 +6,8 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.LogCorruptor;
 import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
@@ -19,7 +19,7 @@ import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.share.runtime.ShareStateInitializer;
+import io.castellan.server.kafka.share.runtime.SharePartitionStateInitializer;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -99,8 +99,8 @@ final class ShareGroupSimulator {
    * coordinator is replaced.
    */
   private final class RecordingStateClient implements ShareGroupStateClient {
-    private final ShareStateInitializer real =
-        new ShareStateInitializer(
+    private final SharePartitionStateInitializer real =
+        new SharePartitionStateInitializer(
             states,
             (groupId, epochCallback) ->
                 deliver((group, out) -> epochCallback.accept(group.epoch())),
@@ -276,7 +276,8 @@ final class ShareGroupSimulator {
   void corruptLog() {
     corrupted = true;
     states.checksDisabled = true;
-    List<CoordinatorRecord> left = LogCorruptor.corrupt(List.copyOf(log.values()), random);
+    List<CoordinatorRecord> left =
+        CoordinatorLogCorruptor.corrupt(List.copyOf(log.values()), random);
     log.clear();
     left.forEach(record -> log.put(Bytes.wrap(record.key()), record));
     failOver();
@@ -300,7 +301,7 @@ final class ShareGroupSimulator {
     if (!(shard.group(GROUP) instanceof ShareGroup group) || !group.hasRecords()) {
       return List.of();
     }
-    ShareGroupTables tables = group.tables;
+    ShareGroupPersistentState tables = group.tables;
     return List.of(
         tables.epoch.get(),
         tables.targetEpoch.get(),

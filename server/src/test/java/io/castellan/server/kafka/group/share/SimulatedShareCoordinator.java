@@ -2,10 +2,10 @@ package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
-import io.castellan.server.kafka.share.coordinator.ShareStateSummary;
-import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.coordinator.SharePartitionStateSummary;
+import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
-import io.castellan.server.kafka.share.partition.ShareStateWrite;
+import io.castellan.server.kafka.share.partition.SharePartitionStateUpdate;
 import io.castellan.server.kafka.share.runtime.ShareStatePersister;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -161,25 +161,26 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
   public void read(
       SharePartitionKey key,
       int leaderEpoch,
-      BiConsumer<ErrorCode, @Nullable PersistedShareState> callback) {
+      BiConsumer<ErrorCode, @Nullable PersistedSharePartitionState> callback) {
     throw new AssertionError("Only partition leaders read share state");
   }
 
   @Override
-  public void write(ShareStateWrite write, Consumer<ErrorCode> callback) {
+  public void write(SharePartitionStateUpdate write, Consumer<ErrorCode> callback) {
     throw new AssertionError("Only partition leaders write share state");
   }
 
   @Override
-  public void summary(SharePartitionKey key, BiConsumer<ErrorCode, ShareStateSummary> callback) {
+  public void summary(
+      SharePartitionKey key, BiConsumer<ErrorCode, SharePartitionStateSummary> callback) {
     inFlight.add(
         () -> {
           State state = states.get(key);
           callback.accept(
               ErrorCode.NONE,
               state == null
-                  ? ShareStateSummary.NONE
-                  : new ShareStateSummary(state.epoch, 0, -1, -1));
+                  ? SharePartitionStateSummary.NONE
+                  : new SharePartitionStateSummary(state.epoch, 0, -1, -1));
         });
   }
 }

@@ -21,8 +21,8 @@ final class SimulatedStreamThread {
   private final StreamsGroupSimulator world;
 
   private int epoch;
-  private SortedMap<TaskId, TaskRole> ownedTasks = new TreeMap<>();
-  private @Nullable SortedMap<TaskId, TaskRole> pendingAssignment;
+  private SortedMap<TaskId, StreamsTaskRole> ownedTasks = new TreeMap<>();
+  private @Nullable SortedMap<TaskId, StreamsTaskRole> pendingAssignment;
   private boolean sendFullRequest = true;
   private boolean awaitingResponse;
 
@@ -33,7 +33,7 @@ final class SimulatedStreamThread {
   }
 
   /** Returns the tasks that the thread is running. */
-  Map<TaskId, TaskRole> ownedTasks() {
+  Map<TaskId, StreamsTaskRole> ownedTasks() {
     return ownedTasks;
   }
 
@@ -51,8 +51,8 @@ final class SimulatedStreamThread {
   }
 
   /** Revokes tasks first, and takes on new ones in a later step. */
-  private void applyAssignment(SortedMap<TaskId, TaskRole> target) {
-    SortedMap<TaskId, TaskRole> kept = new TreeMap<>(ownedTasks);
+  private void applyAssignment(SortedMap<TaskId, StreamsTaskRole> target) {
+    SortedMap<TaskId, StreamsTaskRole> kept = new TreeMap<>(ownedTasks);
     kept.entrySet().removeIf(task -> target.get(task.getKey()) != task.getValue());
     if (kept.size() < ownedTasks.size()) {
       ownedTasks = kept;
@@ -75,10 +75,10 @@ final class SimulatedStreamThread {
             null,
             null,
             full ? 60_000 : -1,
-            joins ? TestTopologies.wordCount(1) : null,
-            full ? tasks(TaskRole.ACTIVE) : null,
-            full ? tasks(TaskRole.STANDBY) : null,
-            full ? tasks(TaskRole.WARMUP) : null,
+            joins ? StreamsTopologyFixtures.wordCount(1) : null,
+            full ? tasks(StreamsTaskRole.ACTIVE) : null,
+            full ? tasks(StreamsTaskRole.STANDBY) : null,
+            full ? tasks(StreamsTaskRole.WARMUP) : null,
             joins ? processId : null,
             null,
             joins ? List.of() : null,
@@ -112,10 +112,10 @@ final class SimulatedStreamThread {
       case NONE -> {
         epoch = response.memberEpoch();
         if (response.activeTasks() != null) {
-          SortedMap<TaskId, TaskRole> assigned = new TreeMap<>();
-          read(response.warmupTasks(), TaskRole.WARMUP, assigned);
-          read(response.standbyTasks(), TaskRole.STANDBY, assigned);
-          read(response.activeTasks(), TaskRole.ACTIVE, assigned);
+          SortedMap<TaskId, StreamsTaskRole> assigned = new TreeMap<>();
+          read(response.warmupTasks(), StreamsTaskRole.WARMUP, assigned);
+          read(response.standbyTasks(), StreamsTaskRole.STANDBY, assigned);
+          read(response.activeTasks(), StreamsTaskRole.ACTIVE, assigned);
           pendingAssignment = assigned;
         }
       }
@@ -138,7 +138,9 @@ final class SimulatedStreamThread {
   }
 
   private static void read(
-      @Nullable List<Response.TaskIds> ids, TaskRole role, SortedMap<TaskId, TaskRole> assigned) {
+      @Nullable List<Response.TaskIds> ids,
+      StreamsTaskRole role,
+      SortedMap<TaskId, StreamsTaskRole> assigned) {
     Objects.requireNonNull(ids)
         .forEach(
             part ->
@@ -146,9 +148,9 @@ final class SimulatedStreamThread {
                     .forEach(p -> assigned.put(new TaskId(part.subtopologyId(), p), role)));
   }
 
-  private List<Request.TaskIds> tasks(TaskRole role) {
+  private List<Request.TaskIds> tasks(StreamsTaskRole role) {
     List<Request.TaskIds> ids = new ArrayList<>();
-    StreamsGroupRecords.partitions(ownedTasks, role)
+    StreamsGroupRecordSerde.partitions(ownedTasks, role)
         .forEach((part, partitions) -> ids.add(new Request.TaskIds(part, partitions)));
     return ids;
   }

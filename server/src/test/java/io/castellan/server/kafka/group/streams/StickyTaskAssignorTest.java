@@ -30,21 +30,21 @@ class StickyTaskAssignorTest {
         id, taskCount, stateful, List.of(), Map.of());
   }
 
-  private static MemberSpec member(String id, String process, Map<TaskId, TaskRole> before) {
+  private static MemberSpec member(String id, String process, Map<TaskId, StreamsTaskRole> before) {
     return new MemberSpec(id, process, before, Map.of(), List.of());
   }
 
   private static MemberSpec tagged(
-      String id, String process, Map<TaskId, TaskRole> before, String... tags) {
+      String id, String process, Map<TaskId, StreamsTaskRole> before, String... tags) {
     return new MemberSpec(id, process, before, Map.of(), List.of(tags));
   }
 
-  private static Map<TaskId, TaskRole> tasksOf(
-      Map<String, SortedMap<TaskId, TaskRole>> assigned, String memberId) {
+  private static Map<TaskId, StreamsTaskRole> tasksOf(
+      Map<String, SortedMap<TaskId, StreamsTaskRole>> assigned, String memberId) {
     return Objects.requireNonNull(assigned.get(memberId));
   }
 
-  private static long count(Map<TaskId, TaskRole> tasks, TaskRole role) {
+  private static long count(Map<TaskId, StreamsTaskRole> tasks, StreamsTaskRole role) {
     return tasks.values().stream().filter(role::equals).count();
   }
 
@@ -52,11 +52,11 @@ class StickyTaskAssignorTest {
   void membersKeepTheirTasksWhenAnotherJoins() {
     List<ConfiguredTopology.ConfiguredSubtopology> subtopologies =
         List.of(subtopology("0", 4, true));
-    Map<String, SortedMap<TaskId, TaskRole>> first =
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> first =
         StickyTaskAssignor.assign(
             List.of(member("a", "p1", Map.of()), member("b", "p2", Map.of())), subtopologies, 0);
 
-    Map<String, SortedMap<TaskId, TaskRole>> second =
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> second =
         StickyTaskAssignor.assign(
             List.of(
                 member("a", "p1", tasksOf(first, "a")),
@@ -78,22 +78,22 @@ class StickyTaskAssignorTest {
     MemberSpec leftovers = new MemberSpec("a", "p1", Map.of(), Map.of(task, 100L), List.of());
     MemberSpec more = new MemberSpec("b", "p2", Map.of(), Map.of(task, 900L), List.of());
     MemberSpec standby =
-        new MemberSpec("c", "p3", Map.of(task, TaskRole.STANDBY), Map.of(), List.of());
+        new MemberSpec("c", "p3", Map.of(task, StreamsTaskRole.STANDBY), Map.of(), List.of());
 
     List<ConfiguredTopology.ConfiguredSubtopology> subtopologies =
         List.of(subtopology("0", 1, true));
 
     assertEquals(
-        Map.of(task, TaskRole.ACTIVE),
+        Map.of(task, StreamsTaskRole.ACTIVE),
         StickyTaskAssignor.assign(List.of(leftovers, more), subtopologies, 0).get("b"));
     assertEquals(
-        Map.of(task, TaskRole.ACTIVE),
+        Map.of(task, StreamsTaskRole.ACTIVE),
         StickyTaskAssignor.assign(List.of(leftovers, more, standby), subtopologies, 0).get("c"));
   }
 
   @Test
   void processWithTwoThreadsGetsTwiceAsManyTasks() {
-    Map<String, SortedMap<TaskId, TaskRole>> assigned =
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> assigned =
         StickyTaskAssignor.assign(
             List.of(
                 member("a1", "a", Map.of()),
@@ -125,7 +125,7 @@ class StickyTaskAssignorTest {
     }
     int replicas = random.nextInt(3);
     Map<String, String> members = new HashMap<>();
-    Map<String, SortedMap<TaskId, TaskRole>> before = Map.of();
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> before = Map.of();
     for (int round = 0; round < 5; round++) {
       String joining = "member-" + random.nextInt(8);
       members.put(joining, "process-" + random.nextInt(4));
@@ -135,12 +135,12 @@ class StickyTaskAssignorTest {
       }
       List<MemberSpec> candidates = new ArrayList<>();
       for (Map.Entry<String, String> member : members.entrySet()) {
-        Map<TaskId, TaskRole> previous = before.get(member.getKey());
+        Map<TaskId, StreamsTaskRole> previous = before.get(member.getKey());
         candidates.add(
             member(member.getKey(), member.getValue(), previous == null ? Map.of() : previous));
       }
 
-      Map<String, SortedMap<TaskId, TaskRole>> now =
+      Map<String, SortedMap<TaskId, StreamsTaskRole>> now =
           StickyTaskAssignor.assign(candidates, subtopologies, replicas);
 
       check(now, members, subtopologies, replicas);
@@ -164,12 +164,12 @@ class StickyTaskAssignorTest {
   }
 
   private static void check(
-      Map<String, SortedMap<TaskId, TaskRole>> assigned,
+      Map<String, SortedMap<TaskId, StreamsTaskRole>> assigned,
       Map<String, String> members,
       List<ConfiguredTopology.ConfiguredSubtopology> subtopologies,
       int replicas) {
     assertEquals(members.keySet(), assigned.keySet());
-    Map<TaskId, List<TaskRole>> roles = new HashMap<>();
+    Map<TaskId, List<StreamsTaskRole>> roles = new HashMap<>();
     Set<String> onProcess = new HashSet<>();
     assigned.forEach(
         (memberId, tasks) ->
@@ -183,15 +183,17 @@ class StickyTaskAssignorTest {
     int processes = new HashSet<>(members.values()).size();
     for (ConfiguredTopology.ConfiguredSubtopology part : subtopologies) {
       for (int p = 0; p < part.taskCount(); p++) {
-        List<TaskRole> assignedTasks = roles.getOrDefault(new TaskId(part.id(), p), List.of());
+        List<StreamsTaskRole> assignedTasks =
+            roles.getOrDefault(new TaskId(part.id(), p), List.of());
         int standbys = part.isStateful() ? Math.min(replicas, processes - 1) : 0;
-        assertEquals(1, assignedTasks.stream().filter(TaskRole.ACTIVE::equals).count());
-        assertEquals(standbys, assignedTasks.stream().filter(TaskRole.STANDBY::equals).count());
+        assertEquals(1, assignedTasks.stream().filter(StreamsTaskRole.ACTIVE::equals).count());
+        assertEquals(
+            standbys, assignedTasks.stream().filter(StreamsTaskRole.STANDBY::equals).count());
       }
     }
     LongSummaryStatistics active =
         assigned.values().stream()
-            .mapToLong(assignedTasks -> count(assignedTasks, TaskRole.ACTIVE))
+            .mapToLong(assignedTasks -> count(assignedTasks, StreamsTaskRole.ACTIVE))
             .summaryStatistics();
     assertTrue(active.getMax() - active.getMin() <= 1, "active tasks are unbalanced: " + assigned);
   }
@@ -200,7 +202,7 @@ class StickyTaskAssignorTest {
    * Returns the maximum number of active tasks that can stay with their owners within the quotas.
    */
   private static long maxRetainableTasks(
-      Map<String, SortedMap<TaskId, TaskRole>> before,
+      Map<String, SortedMap<TaskId, StreamsTaskRole>> before,
       Set<String> members,
       List<ConfiguredTopology.ConfiguredSubtopology> subtopologies) {
     int tasks =
@@ -208,9 +210,9 @@ class StickyTaskAssignorTest {
     int even = tasks / members.size();
     long stay = 0;
     long wantMore = 0;
-    for (Map.Entry<String, SortedMap<TaskId, TaskRole>> member : before.entrySet()) {
+    for (Map.Entry<String, SortedMap<TaskId, StreamsTaskRole>> member : before.entrySet()) {
       if (members.contains(member.getKey())) {
-        long previous = count(member.getValue(), TaskRole.ACTIVE);
+        long previous = count(member.getValue(), StreamsTaskRole.ACTIVE);
         stay += Math.min(previous, even);
         wantMore += previous > even ? 1 : 0;
       }
@@ -219,15 +221,15 @@ class StickyTaskAssignorTest {
   }
 
   private static long retainedTasks(
-      Map<String, SortedMap<TaskId, TaskRole>> before,
-      Map<String, SortedMap<TaskId, TaskRole>> now) {
+      Map<String, SortedMap<TaskId, StreamsTaskRole>> before,
+      Map<String, SortedMap<TaskId, StreamsTaskRole>> now) {
     long stay = 0;
-    for (Map.Entry<String, SortedMap<TaskId, TaskRole>> member : now.entrySet()) {
-      Map<TaskId, TaskRole> previous = before.getOrDefault(member.getKey(), new TreeMap<>());
+    for (Map.Entry<String, SortedMap<TaskId, StreamsTaskRole>> member : now.entrySet()) {
+      Map<TaskId, StreamsTaskRole> previous = before.getOrDefault(member.getKey(), new TreeMap<>());
       stay +=
           member.getValue().entrySet().stream()
-              .filter(task -> task.getValue() == TaskRole.ACTIVE)
-              .filter(task -> previous.get(task.getKey()) == TaskRole.ACTIVE)
+              .filter(task -> task.getValue() == StreamsTaskRole.ACTIVE)
+              .filter(task -> previous.get(task.getKey()) == StreamsTaskRole.ACTIVE)
               .count();
     }
     return stay;
@@ -235,7 +237,7 @@ class StickyTaskAssignorTest {
 
   /** Asserts that moving any standby task would not improve the balance. */
   private static void assertStandbysBalanced(
-      Map<String, SortedMap<TaskId, TaskRole>> assigned, Map<String, String> members) {
+      Map<String, SortedMap<TaskId, StreamsTaskRole>> assigned, Map<String, String> members) {
     Set<String> onProcess = new HashSet<>();
     assigned.forEach(
         (id, assignedTasks) ->
@@ -248,7 +250,7 @@ class StickyTaskAssignorTest {
                         (to, others) -> {
                           String process = members.get(to);
                           boolean canMove =
-                              role == TaskRole.STANDBY
+                              role == StreamsTaskRole.STANDBY
                                   && (Objects.equals(process, members.get(from))
                                       || !onProcess.contains(process + task));
                           assertTrue(
@@ -262,12 +264,12 @@ class StickyTaskAssignorTest {
   void placesStandbysOnProcessesWithDifferentTags() {
     List<ConfiguredTopology.ConfiguredSubtopology> subtopologies =
         List.of(subtopology("0", 12, true));
-    Map<String, SortedMap<TaskId, TaskRole>> now = new HashMap<>();
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> now = new HashMap<>();
     for (int zones : new int[] {1, 2}) {
       // in the first round all processes are in the same zone
       List<MemberSpec> members = new ArrayList<>();
       for (int i = 0; i < 6; i++) {
-        Map<TaskId, TaskRole> previous = now.getOrDefault("m" + i, new TreeMap<>());
+        Map<TaskId, StreamsTaskRole> previous = now.getOrDefault("m" + i, new TreeMap<>());
         members.add(tagged("m" + i, "p" + i, previous, "zone-" + i % zones));
       }
       now = StickyTaskAssignor.assign(members, subtopologies, 1);
@@ -295,18 +297,18 @@ class StickyTaskAssignorTest {
     List<ConfiguredTopology.ConfiguredSubtopology> subtopologies =
         List.of(subtopology("0", 1 + random.nextInt(12), true));
     int replicas = 1 + random.nextInt(2);
-    Map<String, SortedMap<TaskId, TaskRole>> now = Map.of();
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> now = Map.of();
     for (int round = 0; round < 4; round++) {
       List<MemberSpec> members = new ArrayList<>();
       int count = 2 + random.nextInt(7);
       for (int i = 0; i < count; i++) {
-        Map<TaskId, TaskRole> previous = now.getOrDefault("m" + i, new TreeMap<>());
+        Map<TaskId, StreamsTaskRole> previous = now.getOrDefault("m" + i, new TreeMap<>());
         members.add(tagged("m" + i, "p" + i, previous, "z" + i % 3, i % 4 == 0 ? "" : "c" + i % 2));
       }
       now = StickyTaskAssignor.assign(members, subtopologies, replicas);
       List<MemberSpec> again = new ArrayList<>();
       for (MemberSpec member : members) {
-        Map<TaskId, TaskRole> assignedTasks = tasksOf(now, member.memberId());
+        Map<TaskId, StreamsTaskRole> assignedTasks = tasksOf(now, member.memberId());
         again.add(
             new MemberSpec(
                 member.memberId(), member.processId(), assignedTasks, Map.of(), member.tags()));
@@ -327,10 +329,10 @@ class StickyTaskAssignorTest {
     List<MemberSpec> three =
         List.of(
             member("a", "p1", Map.of()), member("b", "p2", Map.of()), member("c", "p3", Map.of()));
-    Map<String, SortedMap<TaskId, TaskRole>> first =
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> first =
         StickyTaskAssignor.assign(three, subtopologies, 1);
 
-    Map<String, SortedMap<TaskId, TaskRole>> second =
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> second =
         StickyTaskAssignor.assign(
             List.of(member("b", "p2", tasksOf(first, "b")), member("c", "p3", tasksOf(first, "c"))),
             subtopologies,
@@ -339,9 +341,9 @@ class StickyTaskAssignorTest {
     tasksOf(first, "a")
         .forEach(
             (task, role) -> {
-              if (role == TaskRole.ACTIVE) {
+              if (role == StreamsTaskRole.ACTIVE) {
                 String copy = tasksOf(first, "b").containsKey(task) ? "b" : "c";
-                assertEquals(TaskRole.ACTIVE, tasksOf(second, copy).get(task));
+                assertEquals(StreamsTaskRole.ACTIVE, tasksOf(second, copy).get(task));
               }
             });
     assertEquals(6, tasksOf(second, "b").size());
@@ -353,14 +355,14 @@ class StickyTaskAssignorTest {
     List<ConfiguredTopology.ConfiguredSubtopology> subtopologies =
         List.of(subtopology("0", 5_000, true), subtopology("1", 5_000, true));
     List<MemberSpec> members = new ArrayList<>(List.of(member("m0", "p0", Map.of())));
-    Map<String, SortedMap<TaskId, TaskRole>> first =
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> first =
         StickyTaskAssignor.assign(members, subtopologies, 2);
     members.set(0, member("m0", "p0", tasksOf(first, "m0")));
     for (int i = 1; i < 200; i++) {
       members.add(member("m" + i, "p" + i / 2, Map.of()));
     }
 
-    Map<String, SortedMap<TaskId, TaskRole>> second =
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> second =
         assertTimeout(
             Duration.ofSeconds(30), () -> StickyTaskAssignor.assign(members, subtopologies, 2));
 

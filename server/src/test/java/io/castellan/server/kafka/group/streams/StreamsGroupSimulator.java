@@ -5,8 +5,8 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.LogCorruptor;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.metadata.ClusterDelta;
@@ -260,7 +260,8 @@ final class StreamsGroupSimulator {
   /** Corrupts the log and fails over to a coordinator that loads it. */
   void corruptLog() {
     corrupted = true;
-    List<CoordinatorRecord> left = LogCorruptor.corrupt(List.copyOf(log.values()), random);
+    List<CoordinatorRecord> left =
+        CoordinatorLogCorruptor.corrupt(List.copyOf(log.values()), random);
     log.clear();
     left.forEach(record -> log.put(Arrays.toString(record.key()), record));
     failOver();
@@ -280,7 +281,7 @@ final class StreamsGroupSimulator {
   void assertOneOwner() {
     Map<TaskId, String> active = new HashMap<>();
     Map<String, String> onProcess = new HashMap<>();
-    StreamsGroupTables rows = group.tables();
+    StreamsGroupPersistentState rows = group.tables();
     rows.currentAssignments
         .rows()
         .forEach(
@@ -290,12 +291,12 @@ final class StreamsGroupSimulator {
                 throw new AssertionError("Tasks are assigned to an unknown member: " + memberId);
               }
               String processId = member.processId();
-              Map<TaskId, AssignedTaskRole> all = new TreeMap<>(progress.assigned());
+              Map<TaskId, StreamsTaskRoleAndEpoch> all = new TreeMap<>(progress.assigned());
               progress
                   .pendingRevocation()
                   .forEach(
                       (task, hold) -> {
-                        if (hold.role() == TaskRole.ACTIVE) {
+                        if (hold.role() == StreamsTaskRole.ACTIVE) {
                           all.put(task, hold);
                         } else {
                           all.putIfAbsent(task, hold);
@@ -303,7 +304,7 @@ final class StreamsGroupSimulator {
                       });
               all.forEach(
                   (task, hold) -> {
-                    if (hold.role() == TaskRole.ACTIVE) {
+                    if (hold.role() == StreamsTaskRole.ACTIVE) {
                       expectNone(active.put(task, memberId), task, memberId);
                     }
                     expectNone(onProcess.put(processId + task, memberId), task, memberId);
@@ -331,7 +332,7 @@ final class StreamsGroupSimulator {
     }
   }
 
-  private static String tables(StreamsGroupTables rows) {
+  private static String tables(StreamsGroupPersistentState rows) {
     return rows.group.get()
         + "\n"
         + rows.targetEpoch.get()

@@ -12,7 +12,7 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.KeyValu
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TaskIds;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.group.common.CommitterIdentity;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -56,7 +56,7 @@ class StreamsGroupTest {
         instance,
         null,
         60_000,
-        TestTopologies.wordCount(topologyEpoch),
+        StreamsTopologyFixtures.wordCount(topologyEpoch),
         List.of(),
         List.of(),
         List.of(),
@@ -499,7 +499,8 @@ class StreamsGroupTest {
     // Older producers treat epoch errors as fatal, so they get ILLEGAL_GENERATION.
     List<ErrorCode> inTransaction = new ArrayList<>();
     for (int partition = 0; partition < 2; partition++) {
-      inTransaction.add(commit(new CommitterIdentity("a", null, epoch, true, false), partition));
+      inTransaction.add(
+          commit(new OffsetCommitterIdentity("a", null, epoch, true, false), partition));
     }
     assertTrue(
         inTransaction.contains(ErrorCode.NONE)
@@ -507,14 +508,14 @@ class StreamsGroupTest {
         inTransaction::toString);
     assertEquals(
         ErrorCode.ILLEGAL_GENERATION,
-        commit(new CommitterIdentity("a", null, later + 1, true, false), 0));
+        commit(new OffsetCommitterIdentity("a", null, later + 1, true, false), 0));
   }
 
   private ErrorCode commit(String member, int epoch, int partition) {
-    return commit(new CommitterIdentity(member, null, epoch, false, true), partition);
+    return commit(new OffsetCommitterIdentity(member, null, epoch, false, true), partition);
   }
 
-  private ErrorCode commit(CommitterIdentity committer, int partition) {
+  private ErrorCode commit(OffsetCommitterIdentity committer, int partition) {
     return world
         .group()
         .validateOffsetCommit(committer, world.nowMs)

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.handler.config;
 
-import static io.castellan.server.kafka.handler.HandlerTestHarness.op;
-import static io.castellan.server.kafka.handler.HandlerTestHarness.resource;
+import static io.castellan.server.kafka.handler.KafkaHandlerTestHarness.op;
+import static io.castellan.server.kafka.handler.KafkaHandlerTestHarness.resource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,8 +10,8 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
-import io.castellan.server.kafka.controller.SingleBrokerClusterFixture;
-import io.castellan.server.kafka.handler.HandlerTestHarness;
+import io.castellan.server.kafka.controller.RegisteredBrokerFixture;
+import io.castellan.server.kafka.handler.KafkaHandlerTestHarness;
 import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests altering broker configs, including values that other tools have stored in ZooKeeper. */
 final class AlterBrokerConfigsTest {
-  private final HandlerTestHarness harness = new HandlerTestHarness();
-  private SingleBrokerClusterFixture joined;
+  private final KafkaHandlerTestHarness harness = new KafkaHandlerTestHarness();
+  private RegisteredBrokerFixture joined;
 
   @BeforeEach
   void start(@TempDir Path dir) throws Exception {
@@ -153,7 +153,7 @@ final class AlterBrokerConfigsTest {
             ApiKey.ALTER_CONFIGS,
             1,
             new AlterConfigs.Request(
-                List.of(new AlterConfigs.Request.Resource(ConfigResources.BROKER, "", all)),
+                List.of(new AlterConfigs.Request.Resource(ConfigResourceTypes.BROKER, "", all)),
                 false));
     var outcome = response.responses().get(0);
     return outcome.errorCode() + " " + outcome.errorMessage();
@@ -165,7 +165,8 @@ final class AlterBrokerConfigsTest {
             ApiKey.INCREMENTAL_ALTER_CONFIGS,
             1,
             new IncrementalAlterConfigs.Request(
-                List.of(resource(ConfigResources.BROKER, "", op(name, operation, value))), false));
+                List.of(resource(ConfigResourceTypes.BROKER, "", op(name, operation, value))),
+                false));
     var outcome = response.responses().get(0);
     return outcome.errorCode() + " " + outcome.errorMessage();
   }

@@ -124,7 +124,7 @@ class FetchSessionCacheTest {
   void skipsParkedPartitionsUntilWoken() {
     int id = fullFetch(4).sessionId();
     FetchContext context = open(id, 1, List.of());
-    List<FetchPartition> all = context.partitions();
+    List<FetchRequestPartition> all = context.partitions();
     assertTrue(context.park(all.subList(0, 3)));
     context.refresh();
     assertEquals(List.of(3), partitions(context));
@@ -155,7 +155,7 @@ class FetchSessionCacheTest {
   void notifiesDelayedFetchOnlyForNewRecords() {
     int id = fullFetch(2).sessionId();
     FetchContext context = open(id, 1, List.of());
-    List<FetchPartition> all = context.partitions();
+    List<FetchRequestPartition> all = context.partitions();
     context.park(all);
     AtomicInteger calls = new AtomicInteger();
     context.onWakeup(calls::incrementAndGet);
@@ -176,7 +176,7 @@ class FetchSessionCacheTest {
   @Test
   void forgottenPartitionStopsUpdatingLastFetchTime() {
     int id = fullFetch(2).sessionId();
-    List<FetchPartition> all = open(id, 1, List.of()).partitions();
+    List<FetchRequestPartition> all = open(id, 1, List.of()).partitions();
     nowMs += 10;
     sessions.newContext(
         request(
@@ -280,7 +280,7 @@ class FetchSessionCacheTest {
   private static List<Fetch.Response.PartitionData> responses(
       FetchContext context, long highWatermark, int bytes) {
     List<Fetch.Response.PartitionData> responses = new ArrayList<>();
-    for (FetchPartition target : context.partitions()) {
+    for (FetchRequestPartition target : context.partitions()) {
       responses.add(
           response(target.request().partition(), ErrorCode.NONE, highWatermark, 0, bytes));
     }

@@ -11,9 +11,9 @@ import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
-import io.castellan.server.kafka.coordinator.LogPrefix;
+import io.castellan.server.kafka.coordinator.LogPrefixFingerprint;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.handler.HandlerTestHarness;
+import io.castellan.server.kafka.handler.KafkaHandlerTestHarness;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.LaneGroup;
@@ -45,7 +45,7 @@ class SyncGroupHandlerTest {
     }
 
     @Override
-    public @Nullable LogPrefix prefix(int partition, long offset) {
+    public @Nullable LogPrefixFingerprint prefix(int partition, long offset) {
       return null;
     }
   }
@@ -75,7 +75,7 @@ class SyncGroupHandlerTest {
                 log,
                 CoordinatorCheckpointStore.none("topic", log)),
             Compression.NONE);
-    try (HandlerTestHarness harness = new HandlerTestHarness()) {
+    try (KafkaHandlerTestHarness harness = new KafkaHandlerTestHarness()) {
       lanes.start();
       runtime.onElection(0, 1);
       harness.table.register(

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.handler.metadata;
 
-import static io.castellan.server.kafka.handler.HandlerTestHarness.topic;
+import static io.castellan.server.kafka.handler.KafkaHandlerTestHarness.topic;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ApiKey;
@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.DescribeTopicPartitions.Request;
 import io.castellan.kafka.protocol.message.DescribeTopicPartitions.Response;
-import io.castellan.server.kafka.handler.HandlerTestHarness;
+import io.castellan.server.kafka.handler.KafkaHandlerTestHarness;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that page boundaries match those of an Apache Kafka 4.4.0 broker. */
 final class DescribeTopicPartitionsHandlerTest {
-  private final HandlerTestHarness harness = new HandlerTestHarness();
+  private final KafkaHandlerTestHarness harness = new KafkaHandlerTestHarness();
 
   @BeforeEach
   void start(@TempDir Path dir) throws Exception {

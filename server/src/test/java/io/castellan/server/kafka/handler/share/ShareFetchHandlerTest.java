@@ -9,19 +9,19 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.handler.ClusterLookup;
-import io.castellan.server.kafka.log.LogSlice;
-import io.castellan.server.kafka.network.ConnectionIdentity;
+import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.log.LogSegmentSlice;
+import io.castellan.server.kafka.network.KafkaConnectionIdentity;
 import io.castellan.server.kafka.network.KafkaResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
-import io.castellan.server.kafka.share.partition.AcquireRequest;
-import io.castellan.server.kafka.share.partition.PersistedShareState;
+import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
+import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
-import io.castellan.server.kafka.share.runtime.EmptyShareStatePersister;
-import io.castellan.server.kafka.share.runtime.LocalLeaderPartitions;
+import io.castellan.server.kafka.share.runtime.LeaderPartitionsFixture;
+import io.castellan.server.kafka.share.runtime.NoOpShareStatePersister;
 import io.castellan.server.kafka.share.runtime.ShareFetchWaiter;
 import io.castellan.server.kafka.share.runtime.SharePartitionManager;
 import io.castellan.server.kafka.share.runtime.ShareSessionCache;
@@ -62,17 +62,17 @@ class ShareFetchHandlerTest {
       new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory());
   private final BlockingQueue<Runnable> delayedReads = new LinkedBlockingQueue<>();
   private final BlockingQueue<ShareFetch.Response> responses = new LinkedBlockingQueue<>();
-  private LocalLeaderPartitions broker;
+  private LeaderPartitionsFixture broker;
   private SharePartitionManager sharePartitionManager;
   private ShareFetchHandler handler;
 
   /** Delays reading the state of the second partition. */
-  private final class DelayedStateStore extends EmptyShareStatePersister {
+  private final class DelayedStateStore extends NoOpShareStatePersister {
     @Override
     public void read(
         SharePartitionKey key,
         int leaderEpoch,
-        BiConsumer<ErrorCode, @Nullable PersistedShareState> callback) {
+        BiConsumer<ErrorCode, @Nullable PersistedSharePartitionState> callback) {
       if (key.partition() == 0) {
         super.read(key, leaderEpoch, callback);
       } else {
@@ -82,7 +82,7 @@ class ShareFetchHandlerTest {
   }
 
   /** A cluster without other partitions. */
-  private static final class EmptyClusterLookup implements ClusterLookup {
+  private static final class EmptyClusterLookup implements ClusterMetadataLookup {
     @Override
     public @Nullable String topicName(Uuid topicId) {
       return null;
@@ -101,13 +101,13 @@ class ShareFetchHandlerTest {
 
   @BeforeEach
   void start() {
-    broker = new LocalLeaderPartitions(dir);
+    broker = new LeaderPartitionsFixture(dir);
     SharePartitionConfig settings =
         new SharePartitionConfig(
             60_000, 100, 5, true, false, new SharePartitionConfig.AutoOffsetReset.Earliest());
     sharePartitionManager =
         new SharePartitionManager(
-            LocalLeaderPartitions.lanes("share"),
+            LeaderPartitionsFixture.lanes("share"),
             new DelayedStateStore(),
             (key, from, records, done) -> done.run(),
             group -> settings);
@@ -133,20 +133,20 @@ class ShareFetchHandlerTest {
   }
 
   private static SharePartitionKey key(int partition) {
-    return new SharePartitionKey(GROUP, LocalLeaderPartitions.TOPIC_ID, partition);
+    return new SharePartitionKey(GROUP, LeaderPartitionsFixture.TOPIC_ID, partition);
   }
 
   /** Acquires records from one partition for a member and returns their count. */
-  private long fetch(String memberId, PartitionProxy partition) throws Exception {
+  private long fetch(String memberId, HostedPartitionHandle partition) throws Exception {
     CompletableFuture<Long> count = new CompletableFuture<>();
     sharePartitionManager.fetch(
         key(partition.topicPartition().partition()),
         partition,
-        new AcquireRequest(memberId, 10, 10, true),
+        new ShareFetchAcquireParams(memberId, 10, 10, true),
         1000,
         new ShareFetchWaiter(() -> {}),
         reading -> {
-          LogSlice slice = reading.slice();
+          LogSegmentSlice slice = reading.slice();
           if (slice != null) {
             slice.release();
           }
@@ -156,7 +156,7 @@ class ShareFetchHandlerTest {
   }
 
   private void acknowledge(
-      String memberId, PartitionProxy partition, List<AcknowledgementBatch> acknowledgements)
+      String memberId, HostedPartitionHandle partition, List<AcknowledgementBatch> acknowledgements)
       throws Exception {
     CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
     sharePartitionManager.acknowledge(
@@ -189,7 +189,7 @@ class ShareFetchHandlerTest {
             false,
             List.of(
                 new ShareFetch.Request.FetchTopic(
-                    LocalLeaderPartitions.TOPIC_ID,
+                    LeaderPartitionsFixture.TOPIC_ID,
                     Arrays.stream(partitions)
                         .mapToObj(index -> new ShareFetch.Request.FetchPartition(index, List.of()))
                         .toList())),
@@ -197,7 +197,7 @@ class ShareFetchHandlerTest {
     RequestContext context =
         RequestContext.withoutFrame(
             new RequestHeader(ApiKey.SHARE_FETCH, (short) 2, 1, "test"),
-            new ConnectionIdentity(
+            new KafkaConnectionIdentity(
                 "PLAINTEXT",
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 50000),
                 Principal.ANONYMOUS),
@@ -253,9 +253,9 @@ class ShareFetchHandlerTest {
   })
   void handlesExtremeByteLimitsLikeApacheKafka(
       int records, int minBytes, int maxBytes, int acquired) throws Exception {
-    PartitionProxy partition = broker.lead(0, 1);
+    HostedPartitionHandle partition = broker.lead(0, 1);
     for (int i = 0; i < records; i++) {
-      LocalLeaderPartitions.append(partition);
+      LeaderPartitionsFixture.append(partition);
     }
     request(loops.next(), minBytes, maxBytes, 0);
     assertEquals(acquired, acquiredRecords());
@@ -263,23 +263,23 @@ class ShareFetchHandlerTest {
 
   @Test
   void waitsForMinBytesWithoutLockingRecords() throws Exception {
-    PartitionProxy partition = broker.lead(0, 1);
-    LocalLeaderPartitions.append(partition);
+    HostedPartitionHandle partition = broker.lead(0, 1);
+    LeaderPartitionsFixture.append(partition);
     EventLoop loop = loops.next();
     request(loop, 100, 1000, 0);
     drain(loop, partition);
     assertEquals(1, fetch("quick", partition));
-    LocalLeaderPartitions.append(partition);
-    LocalLeaderPartitions.append(partition);
+    LeaderPartitionsFixture.append(partition);
+    LeaderPartitionsFixture.append(partition);
     assertEquals(2, acquiredRecords());
   }
 
   @Test
   void recordsReleasedDuringAcquisitionPassAreNotAcquiredTwice() throws Exception {
-    PartitionProxy first = broker.lead(0, 1);
-    PartitionProxy second = broker.lead(1, 1);
-    LocalLeaderPartitions.append(first);
-    LocalLeaderPartitions.append(second);
+    HostedPartitionHandle first = broker.lead(0, 1);
+    HostedPartitionHandle second = broker.lead(1, 1);
+    LeaderPartitionsFixture.append(first);
+    LeaderPartitionsFixture.append(second);
     assertEquals(1, fetch("quick", first));
     EventLoop loop = loops.next();
     request(loop);
@@ -304,7 +304,7 @@ class ShareFetchHandlerTest {
   }
 
   /** Waits until the lane and the event loop have run the tasks in flight between them. */
-  private void drain(EventLoop loop, PartitionProxy partition) throws Exception {
+  private void drain(EventLoop loop, HostedPartitionHandle partition) throws Exception {
     for (int i = 0; i < 4; i++) {
       acknowledge("quick", partition, List.of());
       loop.submit(() -> {}).get();

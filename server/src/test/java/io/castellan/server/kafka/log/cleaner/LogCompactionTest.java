@@ -10,18 +10,18 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.server.kafka.log.AppendResult;
-import io.castellan.server.kafka.log.CleanedGroup;
+import io.castellan.server.kafka.log.CompactedSegmentGroup;
 import io.castellan.server.kafka.log.FetchIsolation;
+import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.LogReadResult;
-import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
-import io.castellan.server.kafka.log.TestLog;
+import io.castellan.server.kafka.log.PartitionLogFixture;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
-import io.castellan.server.kafka.log.producer.ProducerSnapshot;
-import io.castellan.server.kafka.log.segment.BatchHeaderCursor;
+import io.castellan.server.kafka.log.producer.ProducerStateSnapshotFile;
 import io.castellan.server.kafka.log.segment.LogSegment;
 import io.castellan.server.kafka.log.segment.OpenSegmentCache;
+import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.storage.StorageException;
@@ -47,30 +47,31 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LogCompactionTest {
-  private static final CleanerWorkspace.Limits LIMITS =
-      new CleanerWorkspace.Limits(1 << 20, 0.9, 1000);
+  private static final LogCleanerThreadResources.Limits LIMITS =
+      new LogCleanerThreadResources.Limits(1 << 20, 0.9, 1000);
   private static final long DAY = 86_400_000;
 
   private final Path root;
-  private final CleanerWorkspace workspace = new CleanerWorkspace(LIMITS, bytes -> {}, () -> false);
-  private long nowMs = TestLog.NOW;
+  private final LogCleanerThreadResources workspace =
+      new LogCleanerThreadResources(LIMITS, bytes -> {}, () -> false);
+  private long nowMs = PartitionLogFixture.NOW;
 
   LogCompactionTest(@TempDir Path root) {
     this.root = root;
   }
 
-  private TestLog create(String... extraOverrides) throws Exception {
+  private PartitionLogFixture create(String... extraOverrides) throws Exception {
     List<String> overrides =
         new ArrayList<>(List.of("cleanup.policy", "compact", "segment.bytes", "1000"));
     overrides.addAll(List.of(extraOverrides));
-    return TestLog.create(root, overrides.toArray(new String[0]));
+    return PartitionLogFixture.create(root, overrides.toArray(new String[0]));
   }
 
   static ByteBuf keyed(Compression codec, @Nullable String... keysAndValues) {
     ByteBuf buf = Unpooled.directBuffer();
     RecordBatchBuilder builder = new RecordBatchBuilder(buf).compression(codec);
     for (int i = 0; i < keysAndValues.length; i += 2) {
-      builder.append(TestLog.NOW, bytes(keysAndValues[i]), bytes(keysAndValues[i + 1]));
+      builder.append(PartitionLogFixture.NOW, bytes(keysAndValues[i]), bytes(keysAndValues[i + 1]));
     }
     builder.finish();
     return buf;
@@ -80,28 +81,31 @@ class LogCompactionTest {
     return text == null ? null : text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private static void put(TestLog test, @Nullable String... keysAndValues) {
-    AppendResult result = test.append(keyed(Compression.NONE, keysAndValues));
+  private static void put(PartitionLogFixture test, @Nullable String... keysAndValues) {
+    LogAppendResult result = test.append(keyed(Compression.NONE, keysAndValues));
     assertEquals(ErrorCode.NONE, result.error(), () -> "append was rejected: " + result.message());
   }
 
-  private void produce(TestLog test, long producer, int sequence, String key, String value) {
+  private void produce(
+      PartitionLogFixture test, long producer, int sequence, String key, String value) {
     ByteBuf buf = Unpooled.directBuffer();
     new RecordBatchBuilder(buf)
         .producer(producer, (short) 0, sequence, true)
-        .append(TestLog.NOW, bytes(key), bytes(value))
+        .append(PartitionLogFixture.NOW, bytes(key), bytes(value))
         .finish();
     assertEquals(ErrorCode.NONE, test.append(buf).error());
   }
 
-  private static void appendMarker(TestLog test, long producer, ControlRecord.Type type) {
+  private static void appendMarker(
+      PartitionLogFixture test, long producer, ControlRecord.Type type) {
     ByteBuf buf = Unpooled.directBuffer();
     new RecordBatchBuilder(buf)
         .producer(producer, (short) 0, -1, true)
-        .marker(TestLog.NOW, new ControlRecord(type, 0))
+        .marker(PartitionLogFixture.NOW, new ControlRecord(type, 0))
         .finish();
     assertEquals(
-        ErrorCode.NONE, test.log.append(buf, 0, TestLog.NOW, AppendOrigin.COORDINATOR).error());
+        ErrorCode.NONE,
+        test.log.append(buf, 0, PartitionLogFixture.NOW, AppendOrigin.COORDINATOR).error());
     test.log.updateHighWatermark(test.log.logEndOffset());
     buf.release();
   }
@@ -109,7 +113,7 @@ class LogCompactionTest {
   /**
    * Runs one compaction pass, as the log cleaner does, and returns the number of groups replaced.
    */
-  private int compact(TestLog test) {
+  private int compact(PartitionLogFixture test) {
     CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
     int replaced = 0;
     try (LogCompaction compaction =
@@ -127,7 +131,7 @@ class LogCompactionTest {
   void retainsLatestRecordOfEachKeyAtItsOriginalOffset() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
-    try (TestLog test = create()) {
+    try (PartitionLogFixture test = create()) {
       Map<String, String> last = new HashMap<>();
       List<Compression> codecs = List.of(Compression.values());
       long offset = 0;
@@ -160,7 +164,7 @@ class LogCompactionTest {
 
   @Test
   void retainsSegmentsOnlyWhileReadingAndAbortsIfOneIsDeleted() throws Exception {
-    try (TestLog test = create()) {
+    try (PartitionLogFixture test = create()) {
       for (int i = 0; i < 10; i++) {
         put(test, "k" + i, "x".repeat(600));
       }
@@ -171,7 +175,7 @@ class LogCompactionTest {
       try (LogCompaction compaction =
           LogCompaction.begin(test.log, test.config, range, workspace, nowMs)) {
         assertEquals(3, openFiles.count());
-        CleanedGroup cleaned = compaction.cleanNext(test.log.lastRecords());
+        CompactedSegmentGroup cleaned = compaction.cleanNext(test.log.lastRecords());
         assertTrue(test.log.replaceSegments(cleaned, nowMs));
         test.log.advanceLogStartOffset(5, nowMs);
         test.deletions.deleteDue(Long.MAX_VALUE);
@@ -190,11 +194,14 @@ class LogCompactionTest {
 
   @Test
   void failsCompactionOnRecordTooLargeForHeap() throws Exception {
-    try (TestLog test = create("segment.bytes", "1000000")) {
+    try (PartitionLogFixture test = create("segment.bytes", "1000000")) {
       ByteBuf bomb = Unpooled.directBuffer();
       new RecordBatchBuilder(bomb)
           .compression(Compression.ZSTD)
-          .append(TestLog.NOW, bytes("a"), new byte[(int) (Runtime.getRuntime().maxMemory() / 7)])
+          .append(
+              PartitionLogFixture.NOW,
+              bytes("a"),
+              new byte[(int) (Runtime.getRuntime().maxMemory() / 7)])
           .finish();
       assertEquals(ErrorCode.NONE, test.append(bomb).error());
       test.log.roll(nowMs);
@@ -214,14 +221,14 @@ class LogCompactionTest {
 
   @Test
   void skipsActiveSegmentAndRecordsWithinMinCompactionLag() throws Exception {
-    try (TestLog test = create("min.compaction.lag.ms", "1000")) {
+    try (PartitionLogFixture test = create("min.compaction.lag.ms", "1000")) {
       put(test, "a", "1", "a", "2");
       test.log.roll(nowMs);
       put(test, "a", "3");
-      nowMs = TestLog.NOW + 999;
+      nowMs = PartitionLogFixture.NOW + 999;
       assertFalse(
           CleanableRange.of(test.log.view(), test.config, nowMs).needsCleaning(test.config));
-      nowMs = TestLog.NOW + 1000;
+      nowMs = PartitionLogFixture.NOW + 1000;
       assertTrue(CleanableRange.of(test.log.view(), test.config, nowMs).needsCleaning(test.config));
       compact(test);
       assertEquals(List.of("1:2", "2:3"), test.readAll());
@@ -234,7 +241,8 @@ class LogCompactionTest {
 
   @Test
   void sizeRetentionDeletesPastEmptyCompactedSegments() throws Exception {
-    try (TestLog test = create("cleanup.policy", "compact,delete", "retention.bytes", "3000")) {
+    try (PartitionLogFixture test =
+        create("cleanup.policy", "compact,delete", "retention.bytes", "3000")) {
       for (int i = 0; i < 40; i++) {
         put(test, "same", "x".repeat(100));
       }
@@ -254,7 +262,7 @@ class LogCompactionTest {
 
   @Test
   void maxCompactionLagTriggersCleaningRegardlessOfDirtyRatio() throws Exception {
-    try (TestLog test =
+    try (PartitionLogFixture test =
         create("max.compaction.lag.ms", "5000", "min.cleanable.dirty.ratio", "1.0")) {
       put(test, "a", "1");
       test.log.roll(nowMs);
@@ -269,7 +277,7 @@ class LogCompactionTest {
 
   @Test
   void retainsTombstoneUntilDeleteHorizon() throws Exception {
-    try (TestLog test = create()) {
+    try (PartitionLogFixture test = create()) {
       put(test, "a", "1", "b", "2");
       put(test, "a", null);
       test.log.roll(nowMs);
@@ -292,7 +300,7 @@ class LogCompactionTest {
 
   @Test
   void removesAbortedRecordsAndLaterTheirMarkers() throws Exception {
-    try (TestLog test = create()) {
+    try (PartitionLogFixture test = create()) {
       produce(test, 7, 0, "a", "aborted");
       produce(test, 8, 0, "b", "committed");
       appendMarker(test, 7, ControlRecord.Type.ABORT);
@@ -323,19 +331,19 @@ class LogCompactionTest {
     }
   }
 
-  private static int abortedCount(TestLog test) {
+  private static int abortedCount(PartitionLogFixture test) {
     LogReadResult read = test.log.view().read(0, 1 << 20, FetchIsolation.TXN_COMMITTED, true);
-    LogSlice slice = read.slice();
+    LogSegmentSlice slice = read.slice();
     assertNotNull(slice);
     int count = test.log.view().abortedTxns(0, slice).size();
     slice.release();
     return count;
   }
 
-  private static List<Long> baseOffsets(TestLog test) throws Exception {
+  private static List<Long> baseOffsets(PartitionLogFixture test) throws Exception {
     List<Long> bases = new ArrayList<>();
     for (LogSegment segment : test.log.view().segments()) {
-      BatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
+      SegmentBatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
       while (cursor.next()) {
         bases.add(cursor.baseOffset());
       }
@@ -345,12 +353,12 @@ class LogCompactionTest {
 
   @Test
   void preservesProducerSequenceWhenAllItsRecordsAreCompactedAway() throws Exception {
-    try (TestLog test = create()) {
+    try (PartitionLogFixture test = create()) {
       ByteBuf first = Unpooled.directBuffer();
       new RecordBatchBuilder(first)
           .producer(5, (short) 0, 0, false)
-          .append(TestLog.NOW, bytes("a"), bytes("1"))
-          .append(TestLog.NOW, bytes("a"), bytes("2"))
+          .append(PartitionLogFixture.NOW, bytes("a"), bytes("1"))
+          .append(PartitionLogFixture.NOW, bytes("a"), bytes("2"))
           .finish();
       test.append(first.retain());
       put(test, "a", "3");
@@ -358,9 +366,11 @@ class LogCompactionTest {
       compact(test);
       assertEquals(List.of("2:3"), test.readAll());
       test.log.close();
-      ProducerSnapshot.list(test.directory).values().forEach(ProducerSnapshot::delete);
+      ProducerStateSnapshotFile.list(test.directory)
+          .values()
+          .forEach(ProducerStateSnapshotFile::delete);
       test.crash();
-      AppendResult again = test.append(first);
+      LogAppendResult again = test.append(first);
       assertTrue(again.duplicate());
       assertEquals(0, again.firstOffset());
     } finally {
@@ -370,12 +380,12 @@ class LogCompactionTest {
 
   @Test
   void nextPassResumesWhereOffsetMapFilledUp() throws Exception {
-    CleanerWorkspace small =
-        new CleanerWorkspace(
-            new CleanerWorkspace.Limits(10 * OffsetMap.ENTRY_BYTES, 0.9, 1000),
+    LogCleanerThreadResources small =
+        new LogCleanerThreadResources(
+            new LogCleanerThreadResources.Limits(10 * OffsetMap.ENTRY_BYTES, 0.9, 1000),
             n -> {},
             () -> false);
-    try (TestLog test = create("segment.bytes", "400")) {
+    try (PartitionLogFixture test = create("segment.bytes", "400")) {
       for (int i = 0; i < 40; i++) {
         put(test, "old", "x" + i, "k" + i, "v" + i);
       }
@@ -406,7 +416,7 @@ class LogCompactionTest {
 
   @Test
   void discardsCompactionIfLogWasTruncatedMeanwhile() throws Exception {
-    try (TestLog test = create()) {
+    try (PartitionLogFixture test = create()) {
       put(test, "a", "1");
       put(test, "a", "2");
       test.log.roll(nowMs);
@@ -414,7 +424,7 @@ class LogCompactionTest {
       CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
       try (LogCompaction compaction =
           LogCompaction.begin(test.log, test.config, range, workspace, nowMs)) {
-        CleanedGroup cleaned = compaction.cleanNext(test.log.lastRecords());
+        CompactedSegmentGroup cleaned = compaction.cleanNext(test.log.lastRecords());
         test.log.truncateTo(1, nowMs);
         put(test, "c", "1");
         test.log.roll(nowMs);
@@ -436,14 +446,15 @@ class LogCompactionTest {
 
   @Test
   void discardsCompactionIfSourceSegmentWasDeletedMeanwhile() throws Exception {
-    try (TestLog test = create("cleanup.policy", "compact,delete", "retention.ms", "1000")) {
+    try (PartitionLogFixture test =
+        create("cleanup.policy", "compact,delete", "retention.ms", "1000")) {
       put(test, "a", "1", "a", "2");
       test.log.roll(nowMs);
       put(test, "b", "3");
       CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
       try (LogCompaction compaction =
           LogCompaction.begin(test.log, test.config, range, workspace, nowMs)) {
-        CleanedGroup cleaned = compaction.cleanNext(test.log.lastRecords());
+        CompactedSegmentGroup cleaned = compaction.cleanNext(test.log.lastRecords());
         test.log.advanceLogStartOffset(2, nowMs);
         assertFalse(test.log.replaceSegments(cleaned, nowMs));
         cleaned.discard();
@@ -460,7 +471,8 @@ class LogCompactionTest {
     for (int completedRenames = 0; completedRenames <= 8; completedRenames++) {
       Path runDirectory = Files.createDirectory(root.resolve("died-" + completedRenames));
       List<String> overrides = List.of("cleanup.policy", "compact", "segment.bytes", "200");
-      try (TestLog test = TestLog.create(runDirectory, overrides.toArray(new String[0]))) {
+      try (PartitionLogFixture test =
+          PartitionLogFixture.create(runDirectory, overrides.toArray(new String[0]))) {
         for (int i = 0; i < 6; i++) {
           put(test, "a", "a" + i, "k" + i, "v" + i);
         }
@@ -472,8 +484,12 @@ class LogCompactionTest {
         List<String> before = test.readAll();
         try (LogCompaction compaction =
             LogCompaction.begin(
-                test.log, TestLog.config("segment.bytes", "1000000"), range, workspace, nowMs)) {
-          CleanedGroup cleaned = compaction.cleanNext(test.log.lastRecords());
+                test.log,
+                PartitionLogFixture.config("segment.bytes", "1000000"),
+                range,
+                workspace,
+                nowMs)) {
+          CompactedSegmentGroup cleaned = compaction.cleanNext(test.log.lastRecords());
           assertEquals(8, renames(cleaned).size());
           renames(cleaned).subList(0, completedRenames).forEach(Runnable::run);
           cleaned.segment().release();
@@ -486,14 +502,14 @@ class LogCompactionTest {
         assertTrue(
             test.files().stream().noneMatch(name -> name.matches(".*(cleaned|swap|deleted)")),
             () -> "temporary files remain after recovery");
-        test.appendValues(TestLog.NOW, "goes on");
+        test.appendValues(PartitionLogFixture.NOW, "goes on");
       }
     }
     workspace.close();
   }
 
   /** Returns the file operations of a segment swap, in order. */
-  private static List<Runnable> renames(CleanedGroup cleaned) {
+  private static List<Runnable> renames(CompactedSegmentGroup cleaned) {
     List<Runnable> renames = new ArrayList<>();
     renames.add(() -> cleaned.segment().renameTo(SegmentFiles.SWAP));
     for (LogSegment source : cleaned.sources()) {
@@ -506,7 +522,7 @@ class LogCompactionTest {
 
   @Test
   void readerWithStaleViewReadsCompactedSegment() throws Exception {
-    try (TestLog test = create("file.delete.delay.ms", "0")) {
+    try (PartitionLogFixture test = create("file.delete.delay.ms", "0")) {
       put(test, "a", "1", "a", "2");
       test.log.roll(nowMs);
       LogView old = test.log.view();
@@ -514,10 +530,10 @@ class LogCompactionTest {
       test.deletions.deleteDue(nowMs);
       LogReadResult read = old.read(0, 1000, FetchIsolation.LOG_END, true);
       assertEquals(ErrorCode.NONE, read.error());
-      LogSlice slice = read.slice();
+      LogSegmentSlice slice = read.slice();
       assertNotNull(slice);
       slice.release();
-      TimestampAndOffset found = old.offsetForTimestamp(TestLog.NOW);
+      TimestampAndOffset found = old.offsetForTimestamp(PartitionLogFixture.NOW);
       assertNotNull(found);
       assertEquals(1, found.offset());
     } finally {
@@ -527,7 +543,8 @@ class LogCompactionTest {
 
   @Test
   void compactsLegacyMessageSetsWithoutUpConverting() throws Exception {
-    Path directory = Files.createDirectories(root.resolve(TestLog.PARTITION.toString()));
+    Path directory =
+        Files.createDirectories(root.resolve(PartitionLogFixture.PARTITION.toString()));
     ByteArrayOutputStream segment = new ByteArrayOutputStream();
     List<String> expected = new ArrayList<>();
     long offset = 0;
@@ -539,9 +556,9 @@ class LogCompactionTest {
                 offset,
                 org.apache.kafka.common.compress.Compression.of(type).build(),
                 TimestampType.CREATE_TIME,
-                new SimpleRecord(TestLog.NOW, bytes("same"), bytes("old")),
-                new SimpleRecord(TestLog.NOW, bytes("k" + offset), bytes("v")),
-                new SimpleRecord(TestLog.NOW, bytes("same"), bytes("new")));
+                new SimpleRecord(PartitionLogFixture.NOW, bytes("same"), bytes("old")),
+                new SimpleRecord(PartitionLogFixture.NOW, bytes("k" + offset), bytes("v")),
+                new SimpleRecord(PartitionLogFixture.NOW, bytes("same"), bytes("new")));
         byte[] bytes = new byte[records.sizeInBytes()];
         records.buffer().duplicate().get(bytes);
         segment.write(bytes);
@@ -551,7 +568,7 @@ class LogCompactionTest {
     }
     expected.add("1 " + (offset - 1) + " same");
     Files.write(directory.resolve("00000000000000000000.log"), segment.toByteArray());
-    try (TestLog test = create()) {
+    try (PartitionLogFixture test = create()) {
       test.log.updateHighWatermark(offset);
       test.log.roll(nowMs);
       compact(test);
@@ -580,11 +597,12 @@ class LogCompactionTest {
 
   @Test
   void abortedCompactionLeavesNoFiles() throws Exception {
-    try (TestLog test = create()) {
+    try (PartitionLogFixture test = create()) {
       put(test, "a", "1", "a", "2");
       test.log.roll(nowMs);
       List<String> files = test.files();
-      CleanerWorkspace stopping = new CleanerWorkspace(LIMITS, n -> {}, () -> true);
+      LogCleanerThreadResources stopping =
+          new LogCleanerThreadResources(LIMITS, n -> {}, () -> true);
       CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
       assertThrows(
           LogCleaningAbortedException.class,

@@ -9,13 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.BootIdFile;
-import io.castellan.server.kafka.log.BrokerLogCapture;
+import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.log.FileDeletionQueue;
-import io.castellan.server.kafka.log.LogRecovery;
+import io.castellan.server.kafka.log.HostCrashDetector;
+import io.castellan.server.kafka.log.LogConfigFixtures;
 import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.kafka.log.TestLog;
-import io.castellan.server.kafka.log.TestLogConfigs;
+import io.castellan.server.kafka.log.PartitionLogFixture;
+import io.castellan.server.kafka.log.PartitionLogRecovery;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
@@ -44,10 +44,10 @@ class LogDirectoryTest {
     try (LogDirectory directory = LogDirectory.open(root)) {
       assertFalse(directory.hadCleanShutdown());
       assertNull(directory.meta());
-      directory.writeMeta(3, "JTTWsfOgSQCCsgFynvjQhQ", TestLog.NOW);
+      directory.writeMeta(3, "JTTWsfOgSQCCsgFynvjQhQ", PartitionLogFixture.NOW);
       PartitionLog log = open(directory);
       append(log);
-      log.advanceLogStartOffset(1, TestLog.NOW);
+      log.advanceLogStartOffset(1, PartitionLogFixture.NOW);
       log.close();
       directory.checkpoints().writeRecoveryPointsAndStartOffsets(List.of(log.checkpointOffsets()));
       directory.checkpoints().writeHighWatermarks(List.of(log.checkpointOffsets()));
@@ -89,12 +89,12 @@ class LogDirectoryTest {
       append(log);
       int bytes = (int) Files.size(first);
       append(log);
-      log.roll(TestLog.NOW);
+      log.roll(PartitionLogFixture.NOW);
       append(log);
       log.closeWithoutFlush();
       Files.write(first, Arrays.copyOf(Files.readAllBytes(first), bytes));
     }
-    Files.writeString(root.resolve(BootIdFile.FILE), "another start");
+    Files.writeString(root.resolve(HostCrashDetector.FILE), "another start");
     flipLastByte(first);
     try (LogDirectory directory = LogDirectory.open(root)) {
       assertThrows(StorageException.class, () -> open(directory));
@@ -107,7 +107,7 @@ class LogDirectoryTest {
       PartitionLog log = open(directory);
       assertEquals(3, log.logEndOffset());
       log.closeWithoutFlush();
-      assertFalse(Files.exists(first.resolveSibling(BootIdFile.FILE)));
+      assertFalse(Files.exists(first.resolveSibling(HostCrashDetector.FILE)));
     }
   }
 
@@ -120,13 +120,13 @@ class LogDirectoryTest {
       Path first = log.directory().resolve("00000000000000000000.log");
       int bytes = (int) Files.size(first);
       append(log);
-      log.roll(TestLog.NOW);
+      log.roll(PartitionLogFixture.NOW);
       append(log);
       log.closeWithoutFlush();
       // leaves a gap, as compaction does
       Files.write(first, Arrays.copyOf(Files.readAllBytes(first), bytes));
     }
-    Files.writeString(root.resolve(BootIdFile.FILE), "another start");
+    Files.writeString(root.resolve(HostCrashDetector.FILE), "another start");
     Files.delete(root.resolve("recovery-point-offset-checkpoint"));
     try (LogDirectory directory = LogDirectory.open(root)) {
       assertTrue(directory.hadHostCrash());
@@ -158,28 +158,28 @@ class LogDirectoryTest {
       PartitionLog log =
           directory.openLog(
               longest,
-              TestLogConfigs.DEFAULTS,
+              LogConfigFixtures.DEFAULTS,
               deletions,
               () -> {},
-              LogRecovery.ProgressListener.NONE,
-              TestLog.NOW);
+              PartitionLogRecovery.ProgressListener.NONE,
+              PartitionLogFixture.NOW);
       append(log);
-      directory.deleteLog(log, deletions, TestLog.NOW);
+      directory.deleteLog(log, deletions, PartitionLogFixture.NOW);
       assertEquals(List.of(), directory.partitions());
       assertEquals(1, names().size());
       assertTrue(names().get(0).matches("t{213}-0\\.[0-9a-f]{32}-delete"), names().get(0));
       PartitionLog again =
           directory.openLog(
               longest,
-              TestLogConfigs.DEFAULTS,
+              LogConfigFixtures.DEFAULTS,
               deletions,
               () -> {},
-              LogRecovery.ProgressListener.NONE,
-              TestLog.NOW);
+              PartitionLogRecovery.ProgressListener.NONE,
+              PartitionLogFixture.NOW);
       assertEquals(0, again.logEndOffset());
       again.closeWithoutFlush();
-      assertEquals(0, deletions.deleteDue(TestLog.NOW + 59_999));
-      assertEquals(1, deletions.deleteDue(TestLog.NOW + 60_000));
+      assertEquals(0, deletions.deleteDue(PartitionLogFixture.NOW + 59_999));
+      assertEquals(1, deletions.deleteDue(PartitionLogFixture.NOW + 60_000));
       assertEquals(List.of(longest.toString()), names());
     }
   }
@@ -206,7 +206,7 @@ class LogDirectoryTest {
     for (String text : List.of("1\n0\n", "0\n2\nt 0 1\n", "0\n1\nt 0\n", "0\n1\nt 0 x\n", "zero")) {
       Path file = root.resolve("recovery-point-offset-checkpoint");
       Files.writeString(file, text);
-      try (BrokerLogCapture lines = new BrokerLogCapture();
+      try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
           LogDirectory directory = LogDirectory.open(root)) {
         assertEquals(
             1, lines.containing("WARN Rebuilding the damaged checkpoint", file.toString()).size());
@@ -232,7 +232,7 @@ class LogDirectoryTest {
       MetaProperties meta = directory.meta();
       assertNotNull(meta);
       assertEquals(0, meta.brokerId());
-      directory.writeMeta(1, "JTTWsfOgSQCCsgFynvjQhQ", TestLog.NOW);
+      directory.writeMeta(1, "JTTWsfOgSQCCsgFynvjQhQ", PartitionLogFixture.NOW);
       assertEquals(
           new MetaProperties(1, "JTTWsfOgSQCCsgFynvjQhQ", Map.of("x", "y")), directory.meta());
       Files.writeString(root.resolve("meta.properties"), "version=1\nnode.id=0\n");
@@ -278,7 +278,13 @@ class LogDirectoryTest {
       append(future);
       PartitionLog promoted =
           directory.promoteFuture(
-              future, 1, 2, TestLogConfigs.DEFAULTS, deletions, () -> {}, TestLog.NOW);
+              future,
+              1,
+              2,
+              LogConfigFixtures.DEFAULTS,
+              deletions,
+              () -> {},
+              PartitionLogFixture.NOW);
       assertEquals(-1, promoted.view().cleanerOffset());
       assertEquals(1, promoted.logStartOffset());
       assertEquals(2, promoted.highWatermark());
@@ -299,7 +305,7 @@ class LogDirectoryTest {
       Path first = futureLog.directory().resolve("00000000000000000000.log");
       int bytes = (int) Files.size(first);
       append(futureLog);
-      futureLog.roll(TestLog.NOW);
+      futureLog.roll(PartitionLogFixture.NOW);
       append(futureLog);
       futureLog.closeWithoutFlush();
       Files.write(first, Arrays.copyOf(Files.readAllBytes(first), bytes));
@@ -311,23 +317,28 @@ class LogDirectoryTest {
 
   private PartitionLog openFuture(LogDirectory directory, @Nullable Path existingDirectory) {
     return directory.openFuture(
-        PARTITION, existingDirectory, TestLogConfigs.DEFAULTS, deletions, () -> {}, TestLog.NOW);
+        PARTITION,
+        existingDirectory,
+        LogConfigFixtures.DEFAULTS,
+        deletions,
+        () -> {},
+        PartitionLogFixture.NOW);
   }
 
   private PartitionLog open(LogDirectory directory) {
     directory.markInUse();
     return directory.openLog(
         PARTITION,
-        TestLogConfigs.DEFAULTS,
+        LogConfigFixtures.DEFAULTS,
         deletions,
         () -> {},
-        LogRecovery.ProgressListener.NONE,
-        TestLog.NOW);
+        PartitionLogRecovery.ProgressListener.NONE,
+        PartitionLogFixture.NOW);
   }
 
   private static void append(PartitionLog log) {
-    ByteBuf batch = TestLog.batch(TestLog.NOW, "a", "b", "c");
-    assertTrue(log.append(batch, 0, TestLog.NOW, AppendOrigin.CLIENT).isAppended());
+    ByteBuf batch = PartitionLogFixture.batch(PartitionLogFixture.NOW, "a", "b", "c");
+    assertTrue(log.append(batch, 0, PartitionLogFixture.NOW, AppendOrigin.CLIENT).isAppended());
     batch.release();
     log.updateHighWatermark(3);
   }

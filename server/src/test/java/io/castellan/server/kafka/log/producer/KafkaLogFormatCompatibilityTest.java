@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
-import io.castellan.server.kafka.log.LogSlice;
-import io.castellan.server.kafka.log.TestLog;
+import io.castellan.server.kafka.log.LogSegmentSlice;
+import io.castellan.server.kafka.log.PartitionLogFixture;
 import io.castellan.server.kafka.log.segment.TimeIndex;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.netty.buffer.ByteBuf;
@@ -54,7 +54,7 @@ class KafkaLogFormatCompatibilityTest {
     Path file = root.resolve(FIRST_SEGMENT.substring(2) + "90.snapshot");
     Files.write(file, bytes);
     ProducerStateManager producers = new ProducerStateManager("topic-0");
-    assertNull(ProducerSnapshot.read(file, producers));
+    assertNull(ProducerStateSnapshotFile.read(file, producers));
     ProducerStateEntry producer = producers.get(0);
     assertNotNull(producer);
     assertEquals(89, producer.lastSequence());
@@ -64,7 +64,7 @@ class KafkaLogFormatCompatibilityTest {
     assertNotNull(last);
     assertEquals(81, last.firstSequence());
     assertEquals(81, last.firstOffset());
-    Path again = ProducerSnapshot.write(root, 90, producers, true);
+    Path again = ProducerStateSnapshotFile.write(root, 90, producers, true);
     assertEquals(file, again);
     assertEquals(
         HexFormat.of().formatHex(bytes), HexFormat.of().formatHex(Files.readAllBytes(again)));
@@ -73,16 +73,17 @@ class KafkaLogFormatCompatibilityTest {
   /** Apache Kafka creates the leader epoch checkpoint empty, before it has any epoch. */
   @Test
   void opensEmptyLogCreatedByApacheFollower() throws Exception {
-    Path directory = Files.createDirectories(root.resolve(TestLog.PARTITION.toString()));
+    Path directory =
+        Files.createDirectories(root.resolve(PartitionLogFixture.PARTITION.toString()));
     for (String file :
         List.of(FIRST_SEGMENT + ".log", FIRST_SEGMENT + ".index", LeaderEpochFileCache.FILE)) {
       Files.createFile(directory.resolve(file));
     }
     Files.write(directory.resolve(FIRST_SEGMENT + ".timeindex"), new byte[TimeIndex.ENTRY_BYTES]);
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       assertEquals(LeaderEpochFileCache.UNDEFINED_EPOCH, test.log.view().latestLeaderEpoch());
       test.restart();
-      assertEquals(0, test.appendValues(TestLog.NOW, "ours"));
+      assertEquals(0, test.appendValues(PartitionLogFixture.NOW, "ours"));
     }
   }
 
@@ -111,9 +112,10 @@ class KafkaLogFormatCompatibilityTest {
         }
       }
     }
-    Path directory = Files.createDirectories(root.resolve(TestLog.PARTITION.toString()));
+    Path directory =
+        Files.createDirectories(root.resolve(PartitionLogFixture.PARTITION.toString()));
     Files.write(directory.resolve(FIRST_SEGMENT + ".log"), segment.toByteArray());
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       assertEquals(offset, test.log.logEndOffset());
       byte[] all = read(test, 0);
       assertEquals(HexFormat.of().formatHex(segment.toByteArray()), HexFormat.of().formatHex(all));
@@ -126,10 +128,10 @@ class KafkaLogFormatCompatibilityTest {
       // Expect the first record of magic 1, because magic 0 has no timestamps.
       TimestampAndOffset byTime = test.log.view().offsetForTimestamp(1);
       assertNotNull(byTime);
-      assertEquals(TestLog.NOW + 12, byTime.timestamp());
+      assertEquals(PartitionLogFixture.NOW + 12, byTime.timestamp());
       assertEquals(12, byTime.offset());
       test.restart();
-      assertEquals(offset, test.appendValues(TestLog.NOW, "ours"));
+      assertEquals(offset, test.appendValues(PartitionLogFixture.NOW, "ours"));
       test.crash();
       assertEquals(offset + 1, test.log.logEndOffset());
     }
@@ -137,11 +139,14 @@ class KafkaLogFormatCompatibilityTest {
 
   @Test
   void apacheClassesReadCastellanSegments() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       int count = 0;
       for (io.castellan.kafka.protocol.record.Compression codec :
           io.castellan.kafka.protocol.record.Compression.values()) {
-        test.append(TestLog.batch(codec, TestLog.NOW + count, "a" + count, "b" + count), 4);
+        test.append(
+            PartitionLogFixture.batch(
+                codec, PartitionLogFixture.NOW + count, "a" + count, "b" + count),
+            4);
         count += 2;
       }
       test.restart();
@@ -152,7 +157,7 @@ class KafkaLogFormatCompatibilityTest {
         batch.ensureValid();
         assertEquals(next, batch.baseOffset());
         assertEquals(4, batch.partitionLeaderEpoch());
-        assertEquals(TestLog.NOW + next, batch.maxTimestamp());
+        assertEquals(PartitionLogFixture.NOW + next, batch.maxTimestamp());
         List<String> values = new ArrayList<>();
         batch.forEach(
             record -> values.add(StandardCharsets.UTF_8.decode(record.value()).toString()));
@@ -165,7 +170,7 @@ class KafkaLogFormatCompatibilityTest {
 
   @Test
   void storesApacheBatchUnchangedExceptForOffsetAndEpoch() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       for (CompressionType type : CompressionType.values()) {
         MemoryRecords records =
             MemoryRecords.withRecords(Compression.of(type).build(), apacheRecords(0));
@@ -185,7 +190,9 @@ class KafkaLogFormatCompatibilityTest {
     for (int i = 0; i < records.length; i++) {
       records[i] =
           new SimpleRecord(
-              TestLog.NOW + offset + i, ("k" + i).getBytes(StandardCharsets.UTF_8), new byte[100]);
+              PartitionLogFixture.NOW + offset + i,
+              ("k" + i).getBytes(StandardCharsets.UTF_8),
+              new byte[100]);
     }
     return records;
   }
@@ -194,9 +201,10 @@ class KafkaLogFormatCompatibilityTest {
     return MemoryRecords.readableRecords(ByteBuffer.wrap(bytes)).batches().iterator().next();
   }
 
-  private static byte[] read(TestLog test, long offset) throws IOException {
-    LogSlice slice = test.log.view().read(offset, 1 << 20, FetchIsolation.LOG_END, true).slice();
+  private static byte[] read(PartitionLogFixture test, long offset) throws IOException {
+    LogSegmentSlice slice =
+        test.log.view().read(offset, 1 << 20, FetchIsolation.LOG_END, true).slice();
     assertNotNull(slice);
-    return TestLog.bytes(slice);
+    return PartitionLogFixture.bytes(slice);
   }
 }

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.server.kafka.log.AppendResult;
 import io.castellan.server.kafka.log.FetchIsolation;
-import io.castellan.server.kafka.log.LogSlice;
-import io.castellan.server.kafka.log.TestLog;
+import io.castellan.server.kafka.log.LogAppendResult;
+import io.castellan.server.kafka.log.LogSegmentSlice;
+import io.castellan.server.kafka.log.PartitionLogFixture;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -31,14 +31,16 @@ class ProducerStateManagerTest {
 
   @Test
   void duplicateBatchIsNotAppendedTwice() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       for (int i = 0; i < 7; i++) {
         assertEquals(
             2L * i,
-            test.append(TestLog.producerBatch(9, 0, 2 * i, false, "a" + i, "b" + i)).firstOffset());
+            test.append(PartitionLogFixture.producerBatch(9, 0, 2 * i, false, "a" + i, "b" + i))
+                .firstOffset());
       }
       for (int round = 0; round < 2; round++) {
-        AppendResult again = test.append(TestLog.producerBatch(9, 0, 12, false, "a6", "b6"));
+        LogAppendResult again =
+            test.append(PartitionLogFixture.producerBatch(9, 0, 12, false, "a6", "b6"));
         assertTrue(again.isAppended());
         assertTrue(again.duplicate());
         assertEquals(12, again.firstOffset());
@@ -47,78 +49,85 @@ class ProducerStateManagerTest {
       }
       assertEquals(14, test.log.logEndOffset());
       // Only the last five batches are checked for duplicates.
-      assertTrue(test.append(TestLog.producerBatch(9, 0, 4, false, "a2", "b2")).duplicate());
+      assertTrue(
+          test.append(PartitionLogFixture.producerBatch(9, 0, 4, false, "a2", "b2")).duplicate());
       assertEquals(
           ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-          test.append(TestLog.producerBatch(9, 0, 2, false, "a1", "b1")).error());
+          test.append(PartitionLogFixture.producerBatch(9, 0, 2, false, "a1", "b1")).error());
     }
   }
 
   @Test
   void rejectsSequenceGapsAndOlderEpochs() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       // KIP-360: an unknown producer may start at any sequence number.
-      assertTrue(test.append(TestLog.producerBatch(9, 3, 100, false, "a", "b")).isAppended());
+      assertTrue(
+          test.append(PartitionLogFixture.producerBatch(9, 3, 100, false, "a", "b")).isAppended());
       assertEquals(
           ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-          test.append(TestLog.producerBatch(9, 3, 103, false, "x")).error());
-      assertTrue(test.append(TestLog.producerBatch(9, 3, 102, false, "c")).isAppended());
+          test.append(PartitionLogFixture.producerBatch(9, 3, 103, false, "x")).error());
+      assertTrue(
+          test.append(PartitionLogFixture.producerBatch(9, 3, 102, false, "c")).isAppended());
       assertEquals(
           ErrorCode.INVALID_PRODUCER_EPOCH,
-          test.append(TestLog.producerBatch(9, 2, 103, false, "x")).error());
+          test.append(PartitionLogFixture.producerBatch(9, 2, 103, false, "x")).error());
       assertEquals(
           ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-          test.append(TestLog.producerBatch(9, 4, 103, false, "x")).error());
-      assertTrue(test.append(TestLog.producerBatch(9, 4, 0, false, "d")).isAppended());
+          test.append(PartitionLogFixture.producerBatch(9, 4, 103, false, "x")).error());
+      assertTrue(test.append(PartitionLogFixture.producerBatch(9, 4, 0, false, "d")).isAppended());
       assertEquals(List.of("0:a", "1:b", "2:c", "3:d"), test.readAll());
     }
   }
 
   @Test
   void sequenceNumbersWrapAround() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       assertTrue(
-          test.append(TestLog.producerBatch(9, 0, Integer.MAX_VALUE - 1, false, "a", "b", "c", "d"))
+          test.append(
+                  PartitionLogFixture.producerBatch(
+                      9, 0, Integer.MAX_VALUE - 1, false, "a", "b", "c", "d"))
               .isAppended());
       assertTrue(
-          test.append(TestLog.producerBatch(9, 0, Integer.MAX_VALUE - 1, false, "a", "b", "c", "d"))
+          test.append(
+                  PartitionLogFixture.producerBatch(
+                      9, 0, Integer.MAX_VALUE - 1, false, "a", "b", "c", "d"))
               .duplicate());
-      assertTrue(test.append(TestLog.producerBatch(9, 0, 2, false, "e")).isAppended());
+      assertTrue(test.append(PartitionLogFixture.producerBatch(9, 0, 2, false, "e")).isAppended());
       test.restart();
-      assertTrue(test.append(TestLog.producerBatch(9, 0, 3, false, "f")).isAppended());
+      assertTrue(test.append(PartitionLogFixture.producerBatch(9, 0, 3, false, "f")).isAppended());
     }
   }
 
   @Test
   void expiresIdleProducersWithoutOpenTransaction() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
-      test.append(TestLog.producerBatch(1, 0, 0, false, "a"));
-      test.append(TestLog.producerBatch(2, 0, 0, true, "b"));
-      assertEquals(0, test.log.expireProducers(TestLog.NOW + 99, 100));
-      assertEquals(1, test.log.expireProducers(TestLog.NOW + 100, 100));
-      assertTrue(test.append(TestLog.producerBatch(1, 0, 77, false, "c")).isAppended());
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
+      test.append(PartitionLogFixture.producerBatch(1, 0, 0, false, "a"));
+      test.append(PartitionLogFixture.producerBatch(2, 0, 0, true, "b"));
+      assertEquals(0, test.log.expireProducers(PartitionLogFixture.NOW + 99, 100));
+      assertEquals(1, test.log.expireProducers(PartitionLogFixture.NOW + 100, 100));
+      assertTrue(test.append(PartitionLogFixture.producerBatch(1, 0, 77, false, "c")).isAppended());
       assertEquals(
           ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-          test.append(TestLog.producerBatch(2, 0, 77, true, "d")).error());
+          test.append(PartitionLogFixture.producerBatch(2, 0, 77, true, "d")).error());
     }
   }
 
   @Test
   void lastStableOffsetStopsAtFirstOpenTransaction() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
-      test.append(TestLog.producerBatch(-1, -1, -1, false, "plain"));
-      test.append(TestLog.producerBatch(1, 0, 0, true, "one"));
-      test.append(TestLog.producerBatch(2, 0, 0, true, "two"));
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
+      test.append(PartitionLogFixture.producerBatch(-1, -1, -1, false, "plain"));
+      test.append(PartitionLogFixture.producerBatch(1, 0, 0, true, "one"));
+      test.append(PartitionLogFixture.producerBatch(2, 0, 0, true, "two"));
       assertEquals(1, test.log.view().lastStableOffset());
       assertEquals(
           ErrorCode.INVALID_TXN_STATE,
-          test.append(TestLog.producerBatch(2, 0, 1, false, "not in it")).error());
+          test.append(PartitionLogFixture.producerBatch(2, 0, 1, false, "not in it")).error());
       appendMarker(test, 2, ControlRecord.Type.COMMIT, 0);
       assertEquals(1, test.log.view().lastStableOffset());
       appendMarker(test, 1, ControlRecord.Type.ABORT, 0);
       assertEquals(5, test.log.view().lastStableOffset());
       for (int round = 0; round < 3; round++) {
-        LogSlice slice =
+        LogSegmentSlice slice =
             test.log.view().read(0, 10_000, FetchIsolation.TXN_COMMITTED, true).slice();
         assertNotNull(slice);
         assertEquals(List.of(new AbortedTxn(1, 1, 4, 5)), test.log.view().abortedTxns(0, slice));
@@ -136,10 +145,13 @@ class ProducerStateManagerTest {
 
   @Test
   void lastStableOffsetAdvancesOnlyAfterMarkerIsReplicated() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
-      test.append(TestLog.producerBatch(1, 0, 0, true, "one"));
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
+      test.append(PartitionLogFixture.producerBatch(1, 0, 0, true, "one"));
       ByteBuf marker = marker(1, ControlRecord.Type.COMMIT, 0);
-      assertTrue(test.log.append(marker, 0, TestLog.NOW, AppendOrigin.COORDINATOR).isAppended());
+      assertTrue(
+          test.log
+              .append(marker, 0, PartitionLogFixture.NOW, AppendOrigin.COORDINATOR)
+              .isAppended());
       marker.release();
       assertEquals(0, test.log.view().lastStableOffset());
       test.log.updateHighWatermark(2);
@@ -149,13 +161,13 @@ class ProducerStateManagerTest {
 
   @Test
   void fencesMarkerWithOlderCoordinatorEpoch() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
-      test.append(TestLog.producerBatch(1, 0, 0, true, "one"));
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
+      test.append(PartitionLogFixture.producerBatch(1, 0, 0, true, "one"));
       appendMarker(test, 1, ControlRecord.Type.COMMIT, 5);
       ByteBuf marker = marker(1, ControlRecord.Type.ABORT, 4);
       assertEquals(
           ErrorCode.TRANSACTION_COORDINATOR_FENCED,
-          test.log.append(marker, 0, TestLog.NOW, AppendOrigin.COORDINATOR).error());
+          test.log.append(marker, 0, PartitionLogFixture.NOW, AppendOrigin.COORDINATOR).error());
       marker.release();
     }
   }
@@ -163,14 +175,14 @@ class ProducerStateManagerTest {
   /** KIP-1228: the marker was sent twice, and one copy was delayed. */
   @Test
   void lateMarkerDoesNotEndNextTransaction() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
-      test.append(TestLog.producerBatch(1, 0, 0, true, "one"));
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
+      test.append(PartitionLogFixture.producerBatch(1, 0, 0, true, "one"));
       assertEquals(ErrorCode.NONE, appendEpochBumpMarker(test));
       assertEquals(
           ErrorCode.NONE,
           appendEpochBumpMarker(test),
           "a duplicate marker is accepted while no transaction is open");
-      test.append(TestLog.producerBatch(1, 1, 0, true, "two"));
+      test.append(PartitionLogFixture.producerBatch(1, 1, 0, true, "two"));
       assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH, appendEpochBumpMarker(test));
       test.log.updateHighWatermark(test.log.logEndOffset());
       assertEquals(3, test.log.view().lastStableOffset(), "the second transaction is still open");
@@ -180,19 +192,21 @@ class ProducerStateManagerTest {
   /**
    * Appends the commit marker for the transaction of epoch 0, which bumps the producer epoch to 1.
    */
-  private static ErrorCode appendEpochBumpMarker(TestLog test) {
+  private static ErrorCode appendEpochBumpMarker(PartitionLogFixture test) {
     ByteBuf marker = marker(1, (short) 1, ControlRecord.Type.COMMIT, 0);
     ErrorCode error =
-        test.log.append(marker, 0, TestLog.NOW, AppendOrigin.EPOCH_BUMPING_COORDINATOR).error();
+        test.log
+            .append(marker, 0, PartitionLogFixture.NOW, AppendOrigin.EPOCH_BUMPING_COORDINATOR)
+            .error();
     marker.release();
     return error;
   }
 
   @Test
   void rebuildsProducerStateFromLogIfSnapshotIsCorrupt() throws Exception {
-    try (TestLog test = TestLog.create(root, "segment.bytes", "300")) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "300")) {
       for (int i = 0; i < 10; i++) {
-        test.append(TestLog.producerBatch(9, 0, i, false, "v" + i));
+        test.append(PartitionLogFixture.producerBatch(9, 0, i, false, "v" + i));
       }
       test.log.close();
       for (String name : test.files()) {
@@ -203,16 +217,18 @@ class ProducerStateManagerTest {
         }
       }
       test.restart();
-      assertTrue(test.append(TestLog.producerBatch(9, 0, 9, false, "v9")).duplicate());
-      assertTrue(test.append(TestLog.producerBatch(9, 0, 10, false, "v10")).isAppended());
+      assertTrue(test.append(PartitionLogFixture.producerBatch(9, 0, 9, false, "v9")).duplicate());
+      assertTrue(
+          test.append(PartitionLogFixture.producerBatch(9, 0, 10, false, "v10")).isAppended());
       assertFalse(test.files().contains("00000000000000000003.snapshot.tmp"));
     }
   }
 
   private static void appendMarker(
-      TestLog test, long producerId, ControlRecord.Type type, int coordinatorEpoch) {
+      PartitionLogFixture test, long producerId, ControlRecord.Type type, int coordinatorEpoch) {
     ByteBuf marker = marker(producerId, type, coordinatorEpoch);
-    assertTrue(test.log.append(marker, 0, TestLog.NOW, AppendOrigin.COORDINATOR).isAppended());
+    assertTrue(
+        test.log.append(marker, 0, PartitionLogFixture.NOW, AppendOrigin.COORDINATOR).isAppended());
     marker.release();
     test.log.updateHighWatermark(test.log.logEndOffset());
   }
@@ -226,7 +242,7 @@ class ProducerStateManagerTest {
     ByteBuf buf = Unpooled.directBuffer();
     new RecordBatchBuilder(buf)
         .producer(producerId, epoch, -1, true)
-        .marker(TestLog.NOW, new ControlRecord(type, coordinatorEpoch))
+        .marker(PartitionLogFixture.NOW, new ControlRecord(type, coordinatorEpoch))
         .finish();
     return buf;
   }

@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.server.kafka.log.TestLog;
+import io.castellan.server.kafka.log.PartitionLogFixture;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ class VerificationGuardTest {
 
   @Test
   void transactionStartsOnlyAfterVerification() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard first = new VerificationGuard();
       assertEquals(ErrorCode.INVALID_TXN_STATE, append(test, 0, first));
       assertTrue(first.isVerificationRequired());
@@ -40,7 +40,7 @@ class VerificationGuardTest {
 
   @Test
   void rejectsBatchWhoseTransactionEndedDuringVerification() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard late = new VerificationGuard();
       append(test, 0, late);
       appendMarker(test);
@@ -56,7 +56,7 @@ class VerificationGuardTest {
    */
   @Test
   void epochBumpMarkerKeepsNextTransactionsVerification() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard first = new VerificationGuard();
       append(test, 0, first);
       assertEquals(ErrorCode.NONE, append(test, 0, first));
@@ -69,7 +69,7 @@ class VerificationGuardTest {
 
   @Test
   void olderEpochBatchDoesNotReplacePendingVerification() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard next = new VerificationGuard();
       assertEquals(ErrorCode.INVALID_TXN_STATE, append(test, 1, 0, next));
       assertEquals(ErrorCode.INVALID_PRODUCER_EPOCH, append(test, 0, new VerificationGuard()));
@@ -79,7 +79,7 @@ class VerificationGuardTest {
 
   @Test
   void rejectsSecondBatchVerifiedBeforeFirst() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard first = new VerificationGuard();
       VerificationGuard second = new VerificationGuard();
       append(test, 0, first);
@@ -93,7 +93,7 @@ class VerificationGuardTest {
   /** Covers a producer's first transaction and a later one that continues its sequence. */
   @Test
   void inFlightBatchesAreAppendedInSequenceOrder() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       for (int next = 0; next < 6; next += 3) {
         VerificationGuard first = new VerificationGuard();
         VerificationGuard second = new VerificationGuard();
@@ -116,7 +116,7 @@ class VerificationGuardTest {
 
   @Test
   void leaderChangeInvalidatesGuard() throws Exception {
-    try (TestLog test = TestLog.create(root)) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard guard = new VerificationGuard();
       append(test, 0, guard);
       test.log.becomeLeader(3);
@@ -124,33 +124,35 @@ class VerificationGuardTest {
     }
   }
 
-  private static ErrorCode append(TestLog test, int sequence, VerificationGuard guard) {
+  private static ErrorCode append(PartitionLogFixture test, int sequence, VerificationGuard guard) {
     return append(test, 0, sequence, guard);
   }
 
-  private static ErrorCode append(TestLog test, int epoch, int sequence, VerificationGuard guard) {
-    ByteBuf batch = TestLog.producerBatch(PRODUCER, epoch, sequence, true, "value");
+  private static ErrorCode append(
+      PartitionLogFixture test, int epoch, int sequence, VerificationGuard guard) {
+    ByteBuf batch = PartitionLogFixture.producerBatch(PRODUCER, epoch, sequence, true, "value");
     try {
-      ErrorCode error = test.log.stage(batch, 0, TestLog.NOW, AppendOrigin.CLIENT, guard).error();
-      test.log.commit(TestLog.NOW);
+      ErrorCode error =
+          test.log.stage(batch, 0, PartitionLogFixture.NOW, AppendOrigin.CLIENT, guard).error();
+      test.log.commit(PartitionLogFixture.NOW);
       return error;
     } finally {
       batch.release();
     }
   }
 
-  private static void appendMarker(TestLog test) {
+  private static void appendMarker(PartitionLogFixture test) {
     appendMarker(test, 0, AppendOrigin.COORDINATOR);
   }
 
-  private static void appendMarker(TestLog test, int epoch, AppendOrigin origin) {
+  private static void appendMarker(PartitionLogFixture test, int epoch, AppendOrigin origin) {
     ByteBuf marker = Unpooled.directBuffer();
     new RecordBatchBuilder(marker)
         .producer(PRODUCER, (short) epoch, RecordBatch.NO_SEQUENCE, true)
-        .marker(TestLog.NOW, new ControlRecord(ControlRecord.Type.ABORT, 0))
+        .marker(PartitionLogFixture.NOW, new ControlRecord(ControlRecord.Type.ABORT, 0))
         .finish();
     try {
-      assertTrue(test.log.append(marker, 0, TestLog.NOW, origin).isAppended());
+      assertTrue(test.log.append(marker, 0, PartitionLogFixture.NOW, origin).isAppended());
     } finally {
       marker.release();
     }

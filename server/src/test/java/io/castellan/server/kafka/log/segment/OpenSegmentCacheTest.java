@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.log.FetchIsolation;
-import io.castellan.server.kafka.log.LogSlice;
+import io.castellan.server.kafka.log.LogSegmentSlice;
+import io.castellan.server.kafka.log.PartitionLogFixture;
 import io.castellan.server.kafka.log.SegmentFlushTask;
-import io.castellan.server.kafka.log.TestLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,25 +40,26 @@ class OpenSegmentCacheTest {
     }
   }
 
-  private static List<String> fill(TestLog test, int count) {
+  private static List<String> fill(PartitionLogFixture test, int count) {
     List<String> expected = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       String value = "value " + i + "x".repeat(50);
-      expected.add(test.appendValues(TestLog.NOW + i, value) + ":" + value);
+      expected.add(test.appendValues(PartitionLogFixture.NOW + i, value) + ":" + value);
     }
     return expected;
   }
 
   @Test
   void flushTaskStopsIfSegmentIsDeletedMeanwhile() throws Exception {
-    try (TestLog test = TestLog.create(root, "segment.bytes", "300", "retention.ms", "1000")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(root, "segment.bytes", "300", "retention.ms", "1000")) {
       for (int i = 0; i < 5; i++) {
-        test.appendValues(TestLog.NOW, "x".repeat(200));
+        test.appendValues(PartitionLogFixture.NOW, "x".repeat(200));
       }
       test.crash(); // reopening leaves the files closed
       SegmentFlushTask task = test.log.pendingFlush();
       assertNotNull(task);
-      test.log.applyRetention(TestLog.NOW + 1_000_000);
+      test.log.applyRetention(PartitionLogFixture.NOW + 1_000_000);
       test.deletions.deleteDue(Long.MAX_VALUE);
       task.run();
       assertFalse(task.isDone());
@@ -69,16 +70,16 @@ class OpenSegmentCacheTest {
 
   @Test
   void recoveryPointExcludesRecordsRewrittenDuringFlush() throws Exception {
-    try (TestLog test = TestLog.create(root, "segment.bytes", "300")) {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "300")) {
       for (int i = 0; i < 5; i++) {
-        test.appendValues(TestLog.NOW, "x".repeat(200));
+        test.appendValues(PartitionLogFixture.NOW, "x".repeat(200));
       }
       SegmentFlushTask task = test.log.pendingFlush();
       assertNotNull(task);
       task.run();
-      test.log.truncateTo(2, TestLog.NOW);
+      test.log.truncateTo(2, PartitionLogFixture.NOW);
       for (int i = 0; i < 5; i++) {
-        test.appendValues(TestLog.NOW, "y".repeat(200));
+        test.appendValues(PartitionLogFixture.NOW, "y".repeat(200));
       }
       test.log.onFlushed(task);
       assertEquals(2, test.log.recoveryPoint());
@@ -87,8 +88,8 @@ class OpenSegmentCacheTest {
 
   @Test
   void opensFilesLazilyAndStaysWithinLimit() throws Exception {
-    try (TestLog test =
-        TestLog.create(root, "segment.bytes", "1000", "index.interval.bytes", "100")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(root, "segment.bytes", "1000", "index.interval.bytes", "100")) {
       List<String> expected = fill(test, 100);
       test.restart();
       test.log.setOpenSegmentCache(openFiles);
@@ -98,8 +99,8 @@ class OpenSegmentCacheTest {
         assertEquals(expected, test.readAll());
         runLane();
         assertEquals(MAX_OPEN, openFiles.count());
-        assertEquals(42, offsetAt(test, TestLog.NOW + 42));
-        expected.add(test.appendValues(TestLog.NOW, "more") + ":more");
+        assertEquals(42, offsetAt(test, PartitionLogFixture.NOW + 42));
+        expected.add(test.appendValues(PartitionLogFixture.NOW, "more") + ":more");
       }
       test.log.close();
       assertEquals(0, openFiles.count());
@@ -110,13 +111,14 @@ class OpenSegmentCacheTest {
 
   @Test
   void deletedSegmentStaysOpenForLastReader() throws Exception {
-    try (TestLog test = TestLog.create(root, "segment.bytes", "300", "retention.ms", "1000")) {
-      test.appendValues(TestLog.NOW, "old".repeat(70));
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(root, "segment.bytes", "300", "retention.ms", "1000")) {
+      test.appendValues(PartitionLogFixture.NOW, "old".repeat(70));
       assertTrue(test.log.view().segments()[0].closeFiles());
       test.log.setOpenSegmentCache(openFiles);
-      LogSlice slice =
+      LogSegmentSlice slice =
           requireNonNull(test.log.view().read(0, 1000, FetchIsolation.LOG_END, true).slice());
-      long later = TestLog.NOW + 1_000_000;
+      long later = PartitionLogFixture.NOW + 1_000_000;
       for (int i = 0; i < 3 * MAX_OPEN; i++) {
         test.appendValues(later, "new".repeat(70));
       }
@@ -134,15 +136,15 @@ class OpenSegmentCacheTest {
     }
   }
 
-  private static long offsetAt(TestLog test, long timestamp) {
+  private static long offsetAt(PartitionLogFixture test, long timestamp) {
     TimestampAndOffset found = test.log.view().offsetForTimestamp(timestamp);
     return found == null ? -1 : found.offset();
   }
 
   @Test
   void neverClosesFileDuringConcurrentRead() throws Exception {
-    try (TestLog test =
-        TestLog.create(root, "segment.bytes", "1000", "index.interval.bytes", "100")) {
+    try (PartitionLogFixture test =
+        PartitionLogFixture.create(root, "segment.bytes", "1000", "index.interval.bytes", "100")) {
       List<String> expected = fill(test, 60);
       test.log.setOpenSegmentCache(openFiles);
       AtomicReference<Throwable> failure = new AtomicReference<>();
@@ -152,7 +154,7 @@ class OpenSegmentCacheTest {
                 try {
                   for (int i = 0; i < 200; i++) {
                     assertEquals(expected, test.readAll().subList(0, expected.size()));
-                    assertEquals(7, offsetAt(test, TestLog.NOW + 7));
+                    assertEquals(7, offsetAt(test, PartitionLogFixture.NOW + 7));
                   }
                 } catch (Throwable e) {
                   failure.set(e);
@@ -163,7 +165,7 @@ class OpenSegmentCacheTest {
       while (reader.isAlive()) {
         runLane();
         if (appended++ < 200) {
-          test.appendValues(TestLog.NOW, "more");
+          test.appendValues(PartitionLogFixture.NOW, "more");
         }
       }
       reader.join();

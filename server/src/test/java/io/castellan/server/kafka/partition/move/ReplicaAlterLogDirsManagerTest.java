@@ -7,16 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.BootIdFile;
 import io.castellan.server.kafka.log.FileDeletionQueue;
-import io.castellan.server.kafka.log.LogContents;
+import io.castellan.server.kafka.log.HostCrashDetector;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.PartitionLogTestReader;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.partition.LogDirMove;
 import io.castellan.server.kafka.partition.Partition;
 import io.castellan.server.kafka.partition.ReplicaManagerFixture;
-import io.castellan.server.simulation.files.CrashReplay;
+import io.castellan.server.simulation.files.DiskCrashStateReplayer;
 import io.castellan.server.simulation.files.FaultyDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -150,7 +150,7 @@ class ReplicaAlterLogDirsManagerTest {
       Path to = otherDirectory(broker.find(PARTITION).logDirectory());
       assertEquals(ErrorCode.NONE, broker.mover.move(PARTITION, to.toString()));
       broker.awaitMoved(PARTITION, to);
-      assertEquals(List.of("value"), LogContents.values(before));
+      assertEquals(List.of("value"), PartitionLogTestReader.values(before));
     }
   }
 
@@ -319,7 +319,7 @@ class ReplicaAlterLogDirsManagerTest {
       }
       broker.awaitMoved(PARTITION, target);
     }
-    CrashReplay replay = new CrashReplay(disk.journal());
+    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
     int acknowledgedCount = 0;
     for (int crashPoint = firstCrashPoint; crashPoint <= replay.end(); crashPoint++) {
       while (acknowledgedCount < acknowledged.size()
@@ -334,7 +334,7 @@ class ReplicaAlterLogDirsManagerTest {
       if (powerLoss) {
         replay.afterPowerLoss(random.nextLong(), directoryCopy);
         for (Path directory : dirs(directoryCopy)) {
-          Files.writeString(directory.resolve(BootIdFile.FILE), "another start");
+          Files.writeString(directory.resolve(HostCrashDetector.FILE), "another start");
         }
       } else {
         replay.afterKill(directoryCopy);
@@ -399,7 +399,7 @@ class ReplicaAlterLogDirsManagerTest {
             copier.copyChunk(move, 0);
             assertEquals(14, copy.logEndOffset());
             copyAll(copier, move);
-            assertEquals(values.subList(0, 14), LogContents.values(copy.view()));
+            assertEquals(values.subList(0, 14), PartitionLogTestReader.values(copy.view()));
             copy.closeWithoutFlush();
           });
     }

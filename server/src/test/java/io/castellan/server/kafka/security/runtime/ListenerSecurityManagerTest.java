@@ -13,8 +13,8 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ListenerSettings;
 import io.castellan.server.config.dynamic.DynamicListenerConfig;
-import io.castellan.server.tls.Keytool;
-import io.castellan.server.tls.TlsPort;
+import io.castellan.server.tls.ListenerTlsMode;
+import io.castellan.server.tls.TestKeyStoreGenerator;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -31,8 +31,8 @@ class ListenerSecurityManagerTest {
    */
   @Test
   void appliesCoalescedChangesAndLaterOnes(@TempDir Path dir) throws Exception {
-    String keys = Keytool.make(dir.resolve("keys"), "CN=before", "").toString();
-    String renewed = Keytool.make(dir.resolve("renewed"), "CN=after", "").toString();
+    String keys = TestKeyStoreGenerator.make(dir.resolve("keys"), "CN=before", "").toString();
+    String renewed = TestKeyStoreGenerator.make(dir.resolve("renewed"), "CN=after", "").toString();
     String listeners = "PLAINTEXT://127.0.0.1:1,SAFE://127.0.0.1:2";
     BrokerConfig config =
         BrokerConfig.of(
@@ -44,7 +44,7 @@ class ListenerSecurityManagerTest {
                 "listener.security.protocol.map",
                 "PLAINTEXT:PLAINTEXT,SAFE:SSL,OUT:PLAINTEXT",
                 "ssl.keystore.password",
-                Keytool.PASSWORD,
+                TestKeyStoreGenerator.PASSWORD,
                 KEYS,
                 keys));
     ListenerSecurityFactory securityFactory =
@@ -60,7 +60,7 @@ class ListenerSecurityManagerTest {
     assertNotNull(both);
     assertEquals(3, both.listeners().size());
 
-    TlsPort before = security.guard("SAFE").tls();
+    ListenerTlsMode before = security.guard("SAFE").tls();
     stored.put(KEYS, renewed);
     ListenerSettings otherSubject = DynamicListenerConfig.of(config.settings(), stored);
     String rejection =

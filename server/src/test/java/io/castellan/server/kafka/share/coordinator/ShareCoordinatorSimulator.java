@@ -4,9 +4,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
-import io.castellan.server.kafka.share.partition.PersistedShareState;
-import io.castellan.server.kafka.share.partition.ShareInjectedBug;
+import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.partition.SharePartitionSimulationBug;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ public final class ShareCoordinatorSimulator {
 
   private final Random random;
   private final Set<SharePartitionKey> keys;
-  private final ShareInjectedBug mutation;
+  private final SharePartitionSimulationBug mutation;
 
   /** Disables fault injection. */
   public boolean faultsDisabled;
@@ -52,7 +52,7 @@ public final class ShareCoordinatorSimulator {
    * @param keys all share partitions that will be used
    */
   public ShareCoordinatorSimulator(
-      Random random, Set<SharePartitionKey> keys, ShareInjectedBug mutation) {
+      Random random, Set<SharePartitionKey> keys, SharePartitionSimulationBug mutation) {
     this.random = random;
     this.keys = keys;
     this.mutation = mutation;
@@ -132,12 +132,12 @@ public final class ShareCoordinatorSimulator {
   }
 
   private static boolean isSnapshot(CoordinatorRecord record) {
-    return Objects.requireNonNull(ShareStateRecords.readKey(ByteBuffer.wrap(record.key())))
+    return Objects.requireNonNull(ShareGroupStateRecordSerde.readKey(ByteBuffer.wrap(record.key())))
         .isSnapshot();
   }
 
   private static SharePartitionKey keyOf(CoordinatorRecord record) {
-    return Objects.requireNonNull(ShareStateRecords.readKey(ByteBuffer.wrap(record.key())))
+    return Objects.requireNonNull(ShareGroupStateRecordSerde.readKey(ByteBuffer.wrap(record.key())))
         .shareKey();
   }
 
@@ -188,7 +188,7 @@ public final class ShareCoordinatorSimulator {
   private ShareCoordinatorShard replayed() {
     ShareCoordinatorShard fresh = new ShareCoordinatorShard(UPDATES_PER_SNAPSHOT);
     for (CoordinatorRecord record : log) {
-      if (mutation != ShareInjectedBug.SKIP_UPDATES_ON_LOAD || isSnapshot(record)) {
+      if (mutation != SharePartitionSimulationBug.SKIP_UPDATES_ON_LOAD || isSnapshot(record)) {
         replay(record, fresh);
       }
     }
@@ -196,7 +196,7 @@ public final class ShareCoordinatorSimulator {
   }
 
   private void assertReplayMatches() {
-    if (!appends.isEmpty() || !logChanged || mutation != ShareInjectedBug.NONE) {
+    if (!appends.isEmpty() || !logChanged || mutation != SharePartitionSimulationBug.NONE) {
       return;
     }
     logChanged = false;
@@ -221,8 +221,8 @@ public final class ShareCoordinatorSimulator {
   }
 
   /** Returns the coordinator's state for a key, or null. */
-  public @Nullable PersistedShareState stored(SharePartitionKey key) {
-    PersistedShareState[] found = new PersistedShareState[1];
+  public @Nullable PersistedSharePartitionState stored(SharePartitionKey key) {
+    PersistedSharePartitionState[] found = new PersistedSharePartitionState[1];
     CoordinatorEffects out = new CoordinatorEffects();
     shard.read(key, -1, (error, state) -> found[0] = state, nowMs, out);
     out.responses().forEach(Runnable::run);

@@ -24,10 +24,10 @@ final class SharePartitionSimulator {
   private final SharePartitionConfig settings;
 
   /** The records being written to the dead-letter topic. */
-  private final List<DeadLetterRange> pendingDeadLetters = new ArrayList<>();
+  private final List<DeadLetterOffsetRange> pendingDeadLetters = new ArrayList<>();
 
   final Random random;
-  private final ShareInjectedBug mutation;
+  private final SharePartitionSimulationBug mutation;
   final SimulatedSharePartitionLog log;
   final ShareCoordinatorSimulator coordinator;
 
@@ -52,9 +52,10 @@ final class SharePartitionSimulator {
 
   private record Holder(String memberId, long untilMs) {}
 
-  private record InFlightWrite(ShareStateWrite write, SharePartition sender, boolean isDuplicate) {}
+  private record InFlightWrite(
+      SharePartitionStateUpdate write, SharePartition sender, boolean isDuplicate) {}
 
-  SharePartitionSimulator(long seed, ShareInjectedBug mutation) {
+  SharePartitionSimulator(long seed, SharePartitionSimulationBug mutation) {
     this.mutation = mutation;
     this.random = new Random(seed);
     this.settings =
@@ -79,7 +80,8 @@ final class SharePartitionSimulator {
   private void initializeState() {
     coordinator.submit(
         (shard, now, out) ->
-            shard.initialize(key, 1, PersistedShareState.NO_OFFSET, error -> {}, now, out));
+            shard.initialize(
+                key, 1, PersistedSharePartitionState.NO_OFFSET, error -> {}, now, out));
   }
 
   private void load() {
@@ -102,7 +104,7 @@ final class SharePartitionSimulator {
                 out));
   }
 
-  private void lead(int epoch, PersistedShareState state) {
+  private void lead(int epoch, PersistedSharePartitionState state) {
     boolean needsStartOffset = state.startOffset() < 0;
     SharePartition[] self = new SharePartition[1];
     SharePartition fresh =
@@ -145,7 +147,7 @@ final class SharePartitionSimulator {
     } else if (roll < 97 || faultsDisabled) {
       nowMs += random.nextInt(20);
       SharePartition current = leader;
-      long early = mutation == ShareInjectedBug.EXPIRE_LOCKS_EARLY ? LOCK_MS / 4 : 0;
+      long early = mutation == SharePartitionSimulationBug.EXPIRE_LOCKS_EARLY ? LOCK_MS / 4 : 0;
       if (current != null && current.wakeAtMs() <= nowMs + early) {
         current.onTime(nowMs + early);
       }
@@ -176,7 +178,7 @@ final class SharePartitionSimulator {
     InFlightWrite inFlight = inFlightWrites.remove(random.nextInt(inFlightWrites.size()));
     int roll = faultsDisabled ? 9 : random.nextInt(10);
     if (roll == 0 && !inFlight.isDuplicate) {
-      boolean fakesSuccess = mutation == ShareInjectedBug.ACKNOWLEDGE_LOST_WRITE;
+      boolean fakesSuccess = mutation == SharePartitionSimulationBug.ACKNOWLEDGE_LOST_WRITE;
       deliverResult(inFlight, fakesSuccess ? ErrorCode.NONE : ErrorCode.REQUEST_TIMED_OUT);
       return;
     }
@@ -211,8 +213,8 @@ final class SharePartitionSimulator {
       return List.of();
     }
     long offset = current.fetchOffset();
-    AcquireRequest request =
-        new AcquireRequest(
+    ShareFetchAcquireParams request =
+        new ShareFetchAcquireParams(
             memberId, 1 + random.nextInt(15), 1 + random.nextInt(5), random.nextBoolean());
     List<AcquiredRecords> acquired = current.acquire(request, offset, log.read(offset), nowMs);
     long count = 0;

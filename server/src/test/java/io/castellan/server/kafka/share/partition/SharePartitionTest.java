@@ -17,14 +17,14 @@ class SharePartitionTest {
   private static final byte RELEASE = 2;
   private static final byte RENEW = 4;
 
-  private final List<ShareStateWrite> writes = new ArrayList<>();
+  private final List<SharePartitionStateUpdate> writes = new ArrayList<>();
   private final List<ErrorCode> results = new ArrayList<>();
   private boolean deadLettersEnabled;
   private final SharePartition partition =
-      newSharePartition(new PersistedShareState(1, 0, List.of()));
+      newSharePartition(new PersistedSharePartitionState(1, 0, List.of()));
   private long nowMs = 5_000;
 
-  private SharePartition newSharePartition(PersistedShareState state) {
+  private SharePartition newSharePartition(PersistedSharePartitionState state) {
     SharePartitionConfig settings =
         new SharePartitionConfig(
             LOCK_MS,
@@ -45,13 +45,16 @@ class SharePartitionTest {
 
   private List<AcquiredRecords> acquire(String member, int maxRecords, boolean exact) {
     // Three batches of ten.
-    List<FetchedBatch> log =
+    List<ShareFetchBatchRange> log =
         List.of(
-            new FetchedBatch(0, 9, false),
-            new FetchedBatch(10, 19, false),
-            new FetchedBatch(20, 29, false));
+            new ShareFetchBatchRange(0, 9, false),
+            new ShareFetchBatchRange(10, 19, false),
+            new ShareFetchBatchRange(20, 29, false));
     return partition.acquire(
-        new AcquireRequest(member, maxRecords, 10, exact), partition.fetchOffset(), log, nowMs);
+        new ShareFetchAcquireParams(member, maxRecords, 10, exact),
+        partition.fetchOffset(),
+        log,
+        nowMs);
   }
 
   private void acknowledge(String member, long first, long last, byte... types) {
@@ -85,7 +88,8 @@ class SharePartitionTest {
 
     assertEquals(List.of(ErrorCode.NONE), results);
     assertEquals(10, partition.startOffset());
-    ShareStateBatch batch = new ShareStateBatch(0, 9, RecordState.ACKNOWLEDGED, (short) 1);
+    SharePartitionStateBatch batch =
+        new SharePartitionStateBatch(0, 9, RecordState.ACKNOWLEDGED, (short) 1);
     assertEquals(List.of(batch), writes.get(0).batches());
     assertEquals(10, writes.get(0).deliveryCompleteCount());
   }
@@ -189,9 +193,9 @@ class SharePartitionTest {
   @Test
   void deadLettersRejectedRecordsAndRepeatsAfterLeaderChange() {
     deadLettersEnabled = true;
-    SharePartition leader = newSharePartition(new PersistedShareState(1, 0, List.of()));
-    List<FetchedBatch> log = List.of(new FetchedBatch(0, 9, false));
-    leader.acquire(new AcquireRequest("a", 10, 10, true), 0, log, nowMs);
+    SharePartition leader = newSharePartition(new PersistedSharePartitionState(1, 0, List.of()));
+    List<ShareFetchBatchRange> log = List.of(new ShareFetchBatchRange(0, 9, false));
+    leader.acquire(new ShareFetchAcquireParams("a", 10, 10, true), 0, log, nowMs);
     leader.acknowledge(
         "a", List.of(new AcknowledgementBatch(0, 9, List.of((byte) 3))), results::add, nowMs);
     assertEquals(
@@ -199,14 +203,15 @@ class SharePartitionTest {
         leader.pollDeadLetters(),
         "no dead letters before the ARCHIVING state is persisted");
 
-    DeadLetterRange all = new DeadLetterRange(0, 9, (short) 1, true);
+    DeadLetterOffsetRange all = new DeadLetterOffsetRange(0, 9, (short) 1, true);
     assertEquals(List.of(all), completeWrite(leader, nowMs).pollDeadLetters());
     assertEquals(List.of(), leader.pollDeadLetters(), "once");
     assertEquals(List.of(ErrorCode.NONE), results);
     assertEquals(0, leader.startOffset());
     assertFalse(leader.isIdle());
 
-    SharePartition next = newSharePartition(new PersistedShareState(1, 0, writes.get(0).batches()));
+    SharePartition next =
+        newSharePartition(new PersistedSharePartitionState(1, 0, writes.get(0).batches()));
     assertEquals(10, next.pollDeadLetters().get(0).lastOffset() + 1);
     next.onDeadLettersWritten(all, nowMs);
     assertEquals(10, completeWrite(next, nowMs).startOffset());
@@ -216,9 +221,9 @@ class SharePartitionTest {
   @Test
   void doesNotDeadLetterGaps() {
     deadLettersEnabled = true;
-    SharePartition leader = newSharePartition(new PersistedShareState(1, 0, List.of()));
-    List<FetchedBatch> log = List.of(new FetchedBatch(0, 9, false));
-    leader.acquire(new AcquireRequest("a", 10, 10, true), 0, log, nowMs);
+    SharePartition leader = newSharePartition(new PersistedSharePartitionState(1, 0, List.of()));
+    List<ShareFetchBatchRange> log = List.of(new ShareFetchBatchRange(0, 9, false));
+    leader.acquire(new ShareFetchAcquireParams("a", 10, 10, true), 0, log, nowMs);
     leader.acknowledge(
         "a",
         List.of(new AcknowledgementBatch(0, 9, List.of(AcknowledgementBatch.GAP))),
@@ -232,13 +237,15 @@ class SharePartitionTest {
   void newLeaderResumesFromPersistedState() {
     SharePartition next =
         newSharePartition(
-            new PersistedShareState(
-                1, 3, List.of(new ShareStateBatch(5, 8, RecordState.ACKNOWLEDGED, (short) 1))));
-    List<FetchedBatch> log = List.of(new FetchedBatch(0, 9, false));
+            new PersistedSharePartitionState(
+                1,
+                3,
+                List.of(new SharePartitionStateBatch(5, 8, RecordState.ACKNOWLEDGED, (short) 1))));
+    List<ShareFetchBatchRange> log = List.of(new ShareFetchBatchRange(0, 9, false));
 
     assertEquals(3, next.fetchOffset());
     assertEquals(
         List.of(records(3, 4, 1), records(9, 9, 1)),
-        next.acquire(new AcquireRequest("a", 10, 10, true), 3, log, nowMs));
+        next.acquire(new ShareFetchAcquireParams("a", 10, 10, true), 3, log, nowMs));
   }
 }

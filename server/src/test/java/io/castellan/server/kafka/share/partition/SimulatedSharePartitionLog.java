@@ -9,7 +9,7 @@ import java.util.Set;
 /** A simulated partition log with data batches, undeliverable batches and compaction gaps. */
 final class SimulatedSharePartitionLog {
   private final Random random;
-  private final List<FetchedBatch> batches = new ArrayList<>();
+  private final List<ShareFetchBatchRange> batches = new ArrayList<>();
 
   /** The offsets that must be delivered. */
   final Set<Long> records = new HashSet<>();
@@ -27,7 +27,7 @@ final class SimulatedSharePartitionLog {
     }
     long last = roll == 1 ? end : end + random.nextInt(12);
     boolean skipped = roll == 1 || roll == 2;
-    batches.add(new FetchedBatch(end, last, skipped));
+    batches.add(new ShareFetchBatchRange(end, last, skipped));
     for (long offset = end; offset <= last && !skipped; offset++) {
       records.add(offset);
     }
@@ -35,10 +35,10 @@ final class SimulatedSharePartitionLog {
   }
 
   /** Returns a few whole batches, starting with the one that contains the offset. */
-  List<FetchedBatch> read(long offset) {
-    List<FetchedBatch> found = new ArrayList<>();
+  List<ShareFetchBatchRange> read(long offset) {
+    List<ShareFetchBatchRange> found = new ArrayList<>();
     int limit = 1 + random.nextInt(4);
-    for (FetchedBatch batch : batches) {
+    for (ShareFetchBatchRange batch : batches) {
       if (batch.lastOffset() >= offset && found.size() < limit) {
         found.add(batch);
       }

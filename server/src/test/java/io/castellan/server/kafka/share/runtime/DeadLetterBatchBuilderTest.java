@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.server.kafka.partition.PartitionProxy;
-import io.castellan.server.kafka.share.partition.DeadLetterRange;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
@@ -19,17 +19,17 @@ class DeadLetterBatchBuilderTest {
 
   @Test
   void copiesHighlyCompressedLargeRecordsInChunks(@TempDir Path directory) throws Exception {
-    try (LocalLeaderPartitions partitions = new LocalLeaderPartitions(directory)) {
-      PartitionProxy partition = partitions.lead(0, 1);
+    try (LeaderPartitionsFixture partitions = new LeaderPartitionsFixture(directory)) {
+      HostedPartitionHandle partition = partitions.lead(0, 1);
       ByteBuf compressed = Unpooled.directBuffer();
       RecordBatchBuilder builder = new RecordBatchBuilder(compressed).compression(Compression.ZSTD);
       for (int i = 0; i < RECORDS; i++) {
         builder.append(1000, null, new byte[VALUE_BYTES]);
       }
       builder.finish();
-      LocalLeaderPartitions.append(partition, compressed);
+      LeaderPartitionsFixture.append(partition, compressed);
 
-      DeadLetterRange all = new DeadLetterRange(0, RECORDS - 1, (short) 1, true);
+      DeadLetterOffsetRange all = new DeadLetterOffsetRange(0, RECORDS - 1, (short) 1, true);
       for (long next = 0; next < RECORDS; next += 2) {
         DeadLetterBatchBuilder batch =
             new DeadLetterBatchBuilder("g", partition.topicPartition(), all, 1 << 30);

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.share.runtime;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.share.partition.DeadLetterRange;
+import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -26,7 +26,7 @@ class DeadLetterTopicProducerTest {
     topics.write(
         new SharePartitionKey("g", new Uuid(0, 1), 0),
         null,
-        new DeadLetterRange(0, 9, (short) 5, false),
+        new DeadLetterOffsetRange(0, 9, (short) 5, false),
         completions::incrementAndGet);
     assertEquals(1, completions.get());
   }

@@ -3,10 +3,10 @@ package io.castellan.server.kafka.share.runtime;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.log.LogSlice;
-import io.castellan.server.kafka.partition.PartitionProxy;
+import io.castellan.server.kafka.log.LogSegmentSlice;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
-import io.castellan.server.kafka.share.partition.AcquireRequest;
+import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig.AutoOffsetReset;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
@@ -32,23 +32,23 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class SharePartitionManagerTest {
   private static final SharePartitionKey KEY =
-      new SharePartitionKey("g", LocalLeaderPartitions.TOPIC_ID, 0);
+      new SharePartitionKey("g", LeaderPartitionsFixture.TOPIC_ID, 0);
   private static final byte ACCEPT = 1;
   private static final byte RELEASE = 2;
   private static final int MAX_LOCKS = 100;
 
   @TempDir Path dir;
-  private LocalLeaderPartitions broker;
+  private LeaderPartitionsFixture broker;
   private SharePartitionManager manager;
   private volatile AutoOffsetReset reset = new AutoOffsetReset.Earliest();
 
   @BeforeEach
   void start() {
-    broker = new LocalLeaderPartitions(dir);
+    broker = new LeaderPartitionsFixture(dir);
     manager =
         new SharePartitionManager(
-            LocalLeaderPartitions.lanes("share"),
-            new EmptyShareStatePersister(),
+            LeaderPartitionsFixture.lanes("share"),
+            new NoOpShareStatePersister(),
             (key, from, records, done) -> done.run(),
             group -> new SharePartitionConfig(60_000, MAX_LOCKS, 5, true, false, reset));
   }
@@ -64,25 +64,25 @@ class SharePartitionManagerTest {
   }
 
   private SharePartitionFetchResult fetch(
-      PartitionProxy partition, String memberId, ShareFetchWaiter waiter) throws Exception {
+      HostedPartitionHandle partition, String memberId, ShareFetchWaiter waiter) throws Exception {
     CompletableFuture<SharePartitionFetchResult> found = new CompletableFuture<>();
     fetch(partition, memberId, waiter, found::complete);
     return await(found);
   }
 
   private void fetch(
-      PartitionProxy partition,
+      HostedPartitionHandle partition,
       String memberId,
       ShareFetchWaiter waiter,
       Consumer<SharePartitionFetchResult> found) {
     manager.fetch(
         KEY,
         partition,
-        new AcquireRequest(memberId, MAX_LOCKS, 10, true),
+        new ShareFetchAcquireParams(memberId, MAX_LOCKS, 10, true),
         100_000,
         waiter,
         result -> {
-          LogSlice slice = result.slice();
+          LogSegmentSlice slice = result.slice();
           if (slice != null) {
             slice.release();
           }
@@ -91,12 +91,12 @@ class SharePartitionManagerTest {
   }
 
   /** Fetches for a member and returns the number of acquired records. */
-  private long fetch(PartitionProxy partition, String memberId) throws Exception {
+  private long fetch(HostedPartitionHandle partition, String memberId) throws Exception {
     return fetch(partition, memberId, new ShareFetchWaiter(() -> {})).count();
   }
 
-  private ErrorCode acknowledge(PartitionProxy partition, String memberId, long offset, byte type)
-      throws Exception {
+  private ErrorCode acknowledge(
+      HostedPartitionHandle partition, String memberId, long offset, byte type) throws Exception {
     ErrorCode outcome =
         acknowledge(
             partition, memberId, List.of(new AcknowledgementBatch(offset, offset, List.of(type))));
@@ -106,7 +106,8 @@ class SharePartitionManagerTest {
   }
 
   private ErrorCode acknowledge(
-      PartitionProxy partition, String memberId, List<AcknowledgementBatch> all) throws Exception {
+      HostedPartitionHandle partition, String memberId, List<AcknowledgementBatch> all)
+      throws Exception {
     CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
     manager.acknowledge(KEY, partition, memberId, all, outcome::complete);
     return await(outcome);
@@ -114,8 +115,8 @@ class SharePartitionManagerTest {
 
   @Test
   void reloadsStateWhenLeaderEpochSkips() throws Exception {
-    PartitionProxy partition = broker.lead(0, 1);
-    LocalLeaderPartitions.append(partition);
+    HostedPartitionHandle partition = broker.lead(0, 1);
+    LeaderPartitionsFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
 
     broker.lead(0, 3);
@@ -127,8 +128,8 @@ class SharePartitionManagerTest {
 
   @Test
   void membersKeepAcquiredRecordsWhenFollowerStops() throws Exception {
-    PartitionProxy partition = broker.lead(0, 1);
-    LocalLeaderPartitions.append(partition);
+    HostedPartitionHandle partition = broker.lead(0, 1);
+    LeaderPartitionsFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
 
     broker.lead(0, 2); // the leader epoch rises when the controller changes the ISR
@@ -142,8 +143,8 @@ class SharePartitionManagerTest {
   @Test
   void returnsStorageErrorWhenStartOffsetLookupHitsCorruptRecord() throws Exception {
     reset = new AutoOffsetReset.ByDuration(Duration.ofDays(100_000));
-    PartitionProxy partition = broker.lead(0, 1);
-    LocalLeaderPartitions.append(partition);
+    HostedPartitionHandle partition = broker.lead(0, 1);
+    LeaderPartitionsFixture.append(partition);
     try (FileChannel file = FileChannel.open(broker.firstSegment(0), StandardOpenOption.WRITE)) {
       int headerBytes = 61;
       file.write(ByteBuffer.wrap(new byte[] {-1, -1, -1, -1, -1, -1}), headerBytes);
@@ -158,8 +159,8 @@ class SharePartitionManagerTest {
   /** The first member may have been satisfied by other partitions. */
   @Test
   void wakesNextWaiterWhenFirstDoesNotFetch() throws Exception {
-    PartitionProxy partition = broker.lead(0, 1);
-    LocalLeaderPartitions.append(partition);
+    HostedPartitionHandle partition = broker.lead(0, 1);
+    LeaderPartitionsFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
     CompletableFuture<String> first = new CompletableFuture<>();
     CompletableFuture<String> second = new CompletableFuture<>();
@@ -174,9 +175,9 @@ class SharePartitionManagerTest {
 
   @Test
   void doesNotWakeWaitersForAcceptedRecords() throws Exception {
-    PartitionProxy partition = broker.lead(0, 1);
+    HostedPartitionHandle partition = broker.lead(0, 1);
     for (int i = 0; i < MAX_LOCKS + 20; i++) {
-      LocalLeaderPartitions.append(partition);
+      LeaderPartitionsFixture.append(partition);
     }
     assertEquals(MAX_LOCKS, fetch(partition, "a"));
     AtomicInteger woken = new AtomicInteger();

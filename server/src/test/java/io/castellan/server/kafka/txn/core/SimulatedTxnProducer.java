@@ -41,7 +41,7 @@ final class SimulatedTxnProducer {
   private Phase phase = Phase.NEW;
   private boolean waiting;
   private int requests;
-  private TxnProducer self;
+  private TransactionalProducerIdentity self;
   private int count;
   private boolean committing;
 
@@ -62,7 +62,7 @@ final class SimulatedTxnProducer {
     this.world = world;
     this.id = id;
     this.name = name;
-    this.self = new TxnProducer(id, -1, (short) -1);
+    this.self = new TransactionalProducerIdentity(id, -1, (short) -1);
   }
 
   boolean isFenced() {
@@ -104,7 +104,7 @@ final class SimulatedTxnProducer {
   private void init(long spareProducerId) {
     InitProducerIdParams request =
         new InitProducerIdParams(id, 3_000, -1, (short) -1, spareProducerId);
-    Consumer<ProducerEpochResult> callback =
+    Consumer<ProducerIdAndEpochResult> callback =
         once(
             result -> {
               if (result.needsProducerId()) {
@@ -117,8 +117,8 @@ final class SimulatedTxnProducer {
     send((shard, now, out) -> shard.initProducerId(request, callback, now, out));
   }
 
-  private void adoptEpoch(ProducerEpochResult result) {
-    self = new TxnProducer(id, result.producerId(), result.epoch());
+  private void adoptEpoch(ProducerIdAndEpochResult result) {
+    self = new TransactionalProducerIdentity(id, result.producerId(), result.epoch());
     world.checkUniqueEpoch(name, self);
   }
 
@@ -146,7 +146,7 @@ final class SimulatedTxnProducer {
     if (done.size() < chosen.size()) {
       TopicPartition next = chosen.get(done.size());
       if (usesV2 && added == done.size()) {
-        TxnProducer identity = self;
+        TransactionalProducerIdentity identity = self;
         sendUntilSuccessful(
             callback ->
                 send(
@@ -166,7 +166,7 @@ final class SimulatedTxnProducer {
 
   private void end(long spareProducerId) {
     EndTxnParams request = new EndTxnParams(self, committing, usesV2, spareProducerId);
-    Consumer<ProducerEpochResult> callback =
+    Consumer<ProducerIdAndEpochResult> callback =
         once(
             result -> {
               if (result.needsProducerId()) {

@@ -56,21 +56,21 @@ class TransactionCoordinatorShardTest {
   private String init(long producerId, int epoch) {
     InitProducerIdParams request =
         new InitProducerIdParams("x", 3_000, producerId, (short) epoch, -1);
-    ProducerEpochResult result = init(request);
+    ProducerIdAndEpochResult result = init(request);
     if (result.needsProducerId()) {
       result = init(request.withSpareProducerId(nextProducerId++));
     }
     return text(result);
   }
 
-  private static String text(ProducerEpochResult result) {
+  private static String text(ProducerIdAndEpochResult result) {
     return result.error() == ErrorCode.NONE
         ? result.producerId() + " " + result.epoch()
         : result.error().name();
   }
 
-  private ProducerEpochResult init(InitProducerIdParams request) {
-    AtomicReference<ProducerEpochResult> response = new AtomicReference<>();
+  private ProducerIdAndEpochResult init(InitProducerIdParams request) {
+    AtomicReference<ProducerIdAndEpochResult> response = new AtomicReference<>();
     CoordinatorEffects out = new CoordinatorEffects();
     shard.initProducerId(request, response::set, nowMs, out);
     applyEffects(out);
@@ -84,7 +84,8 @@ class TransactionCoordinatorShardTest {
   private ErrorCode addPartition(long producerId, int epoch, boolean bumpsEpoch) {
     AtomicReference<ErrorCode> response = new AtomicReference<>();
     CoordinatorEffects out = new CoordinatorEffects();
-    TxnProducer producer = new TxnProducer("x", producerId, (short) epoch);
+    TransactionalProducerIdentity producer =
+        new TransactionalProducerIdentity("x", producerId, (short) epoch);
     shard.addPartitions(producer, List.of(T0), bumpsEpoch, response::set, nowMs, out);
     applyEffects(out);
     return Objects.requireNonNull(response.get());
@@ -93,14 +94,15 @@ class TransactionCoordinatorShardTest {
   /** Sends a transaction V2 EndTxn request. */
   private String end(long producerId, int epoch, boolean committed) {
     EndTxnParams request =
-        new EndTxnParams(new TxnProducer("x", producerId, (short) epoch), committed, true);
-    ProducerEpochResult result = end(request);
+        new EndTxnParams(
+            new TransactionalProducerIdentity("x", producerId, (short) epoch), committed, true);
+    ProducerIdAndEpochResult result = end(request);
     return text(
         result.needsProducerId() ? end(request.withSpareProducerId(nextProducerId++)) : result);
   }
 
-  private ProducerEpochResult end(EndTxnParams request) {
-    AtomicReference<ProducerEpochResult> response = new AtomicReference<>();
+  private ProducerIdAndEpochResult end(EndTxnParams request) {
+    AtomicReference<ProducerIdAndEpochResult> response = new AtomicReference<>();
     CoordinatorEffects out = new CoordinatorEffects();
     shard.endTransaction(request, response::set, nowMs, out);
     applyEffects(out);
@@ -168,7 +170,9 @@ class TransactionCoordinatorShardTest {
     assertEquals(1, sent.get(0).epoch());
     assertEquals(ErrorCode.PRODUCER_FENCED, addPartition(70, 0));
     writeMarkers();
-    assertEquals(TxnState.COMPLETE_ABORT, Objects.requireNonNull(shard.transaction("x")).state());
+    assertEquals(
+        KafkaTransactionState.COMPLETE_ABORT,
+        Objects.requireNonNull(shard.transaction("x")).state());
   }
 
   @Test
@@ -231,7 +235,11 @@ class TransactionCoordinatorShardTest {
     assertEquals("70 4", init(-1, NONE), "a successor that uses transaction V1");
     assertEquals(ErrorCode.NONE, addPartition(70, 4));
     assertEquals(
-        "70 4", text(end(new EndTxnParams(new TxnProducer("x", 70, (short) 4), true, false))));
+        "70 4",
+        text(
+            end(
+                new EndTxnParams(
+                    new TransactionalProducerIdentity("x", 70, (short) 4), true, false))));
     assertEquals("PRODUCER_FENCED", end(70, 3, true));
     writeMarkers();
     assertEquals("PRODUCER_FENCED", end(70, 3, true));
@@ -263,7 +271,9 @@ class TransactionCoordinatorShardTest {
     assertEquals(Short.MAX_VALUE, sent.get(0).epoch());
     assertEquals("PRODUCER_FENCED", end(9, TransactionMetadata.MAX_PRODUCER_EPOCH, false));
     writeMarkers();
-    assertEquals(TxnState.COMPLETE_ABORT, Objects.requireNonNull(shard.transaction("x")).state());
+    assertEquals(
+        KafkaTransactionState.COMPLETE_ABORT,
+        Objects.requireNonNull(shard.transaction("x")).state());
     assertEquals("PRODUCER_FENCED", end(9, TransactionMetadata.MAX_PRODUCER_EPOCH, false));
     assertEquals("70 0", init(-1, NONE));
   }
@@ -277,7 +287,8 @@ class TransactionCoordinatorShardTest {
     assertThrows(
         RuntimeException.class,
         () -> shard.replay(ByteBuffer.wrap(known.key()), ofLaterVersion, nowMs));
-    assertEquals(TxnState.ONGOING, Objects.requireNonNull(shard.transaction("x")).state());
+    assertEquals(
+        KafkaTransactionState.ONGOING, Objects.requireNonNull(shard.transaction("x")).state());
   }
 
   @Test
@@ -289,7 +300,7 @@ class TransactionCoordinatorShardTest {
     }
     CoordinatorEffects added = new CoordinatorEffects();
     List<ErrorCode> response = new ArrayList<>();
-    TxnProducer producer = new TxnProducer("x", 70, (short) 0);
+    TransactionalProducerIdentity producer = new TransactionalProducerIdentity("x", 70, (short) 0);
     shard.addPartitions(producer, all, false, response::add, nowMs, added);
     applyEffects(added);
     assertEquals(List.of(ErrorCode.NONE), response);
@@ -315,11 +326,13 @@ class TransactionCoordinatorShardTest {
     CoordinatorEffects rest = new CoordinatorEffects();
     shard.onMarkers(sent.remove(0), outcomes, nowMs, rest);
     applyEffects(rest);
-    assertEquals(TxnState.COMPLETE_COMMIT, Objects.requireNonNull(shard.transaction("x")).state());
+    assertEquals(
+        KafkaTransactionState.COMPLETE_COMMIT,
+        Objects.requireNonNull(shard.transaction("x")).state());
   }
 
   private void store(TransactionMetadata transaction) {
-    load(TransactionLogRecords.of(transaction, false));
+    load(TransactionStateRecordSerde.of(transaction, false));
     assertEquals(transaction, shard.transaction("x"));
   }
 

@@ -33,7 +33,7 @@ final class TxnCoordinatorSimulator {
       new TxnCoordinatorOptions(1_000, 10_000_000, 1_000_000);
 
   final Random random;
-  private final TxnInjectedBug mutation;
+  private final TxnCoordinatorSimulationBug mutation;
   final Map<TopicPartition, SimulatedTxnPartition> partitions = new TreeMap<>();
   long nowMs = 1_000_000;
 
@@ -67,13 +67,13 @@ final class TxnCoordinatorSimulator {
    * @param ids the transactional ids, which start close to epoch exhaustion
    */
   TxnCoordinatorSimulator(
-      long seed, int partitionCount, List<String> ids, TxnInjectedBug mutation) {
+      long seed, int partitionCount, List<String> ids, TxnCoordinatorSimulationBug mutation) {
     this.random = new Random(seed);
     this.mutation = mutation;
     for (String id : ids) {
       short epoch = (short) (TransactionMetadata.MAX_PRODUCER_EPOCH - random.nextInt(10));
       TransactionMetadata old = TransactionMetadata.empty(id, newProducerId(), epoch, 3_000, nowMs);
-      log.put(id, TransactionLogRecords.of(old, true));
+      log.put(id, TransactionStateRecordSerde.of(old, true));
     }
     for (int p = 0; p < partitionCount; p++) {
       partitions.put(new TopicPartition("t", p), new SimulatedTxnPartition(null));
@@ -119,7 +119,7 @@ final class TxnCoordinatorSimulator {
 
   /** Returns the partitions to add to a transaction, applying the injected bug. */
   List<TopicPartition> partitionsToAdd(List<TopicPartition> chosen) {
-    return mutation == TxnInjectedBug.ADD_ONLY_LAST_PARTITION
+    return mutation == TxnCoordinatorSimulationBug.ADD_ONLY_LAST_PARTITION
         ? chosen.subList(chosen.size() - 1, chosen.size())
         : chosen;
   }
@@ -153,7 +153,7 @@ final class TxnCoordinatorSimulator {
    * Checks that no two producers get the same producer id and epoch, which would make them
    * indistinguishable.
    */
-  void checkUniqueEpoch(String producer, TxnProducer identity) {
+  void checkUniqueEpoch(String producer, TransactionalProducerIdentity identity) {
     String owner = owners.putIfAbsent(identity.producerId() + " " + identity.epoch(), producer);
     if (owner != null && !owner.equals(producer)) {
       throw new AssertionError(
@@ -168,7 +168,7 @@ final class TxnCoordinatorSimulator {
   private void applyEffects(CoordinatorEffects out) {
     out.responses().forEach(Runnable::run);
     for (CoordinatorEffects.Append append : out.appends()) {
-      if (mutation == TxnInjectedBug.RESPOND_BEFORE_COMMIT) {
+      if (mutation == TxnCoordinatorSimulationBug.RESPOND_BEFORE_COMMIT) {
         appends.add(
             new CoordinatorEffects.Append(append.records(), null, (error, atMs, next) -> {}));
         completeAppend(append, ErrorCode.NONE);
@@ -240,7 +240,8 @@ final class TxnCoordinatorSimulator {
   }
 
   private static String idOf(CoordinatorRecord record) {
-    return Objects.requireNonNull(TransactionLogRecords.readKey(ByteBuffer.wrap(record.key())));
+    return Objects.requireNonNull(
+        TransactionStateRecordSerde.readKey(ByteBuffer.wrap(record.key())));
   }
 
   /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
@@ -323,7 +324,7 @@ final class TxnCoordinatorSimulator {
         && delayedRequests.isEmpty()
         && markers.isEmpty()
         && shard.transactions().stream()
-            .noneMatch(t -> t.state().isPrepared() || t.state() == TxnState.ONGOING);
+            .noneMatch(t -> t.state().isPrepared() || t.state() == KafkaTransactionState.ONGOING);
   }
 
   @Override
@@ -332,7 +333,7 @@ final class TxnCoordinatorSimulator {
   }
 
   private void assertReplayMatches() {
-    if (!appends.isEmpty() || mutation != TxnInjectedBug.NONE) {
+    if (!appends.isEmpty() || mutation != TxnCoordinatorSimulationBug.NONE) {
       return;
     }
     Map<String, TransactionMetadata> inMemory = byId(shard);

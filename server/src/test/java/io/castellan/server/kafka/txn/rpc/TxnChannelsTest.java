@@ -13,10 +13,10 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
+import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import io.castellan.server.kafka.txn.core.TxnMarkerOutcome;
 import io.castellan.server.kafka.txn.core.TxnMarkers;
-import io.castellan.server.kafka.txn.core.TxnProducer;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -42,7 +42,7 @@ class TxnChannelsTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
   private static final Codecs CODECS = Codecs.interpreted();
 
-  private final NetworkTransport transport = NetworkTransport.open("txn-channels-test", 1);
+  private final NettyTransport transport = NettyTransport.open("txn-channels-test", 1);
   private final EventLoop loop = transport.eventLoops().next();
   private ServerSocket broker;
   private InterBrokerClient client;
@@ -126,7 +126,8 @@ class TxnChannelsTest {
   private static Future<ErrorCode> submit(AddPartitionsToTxnChannel channel, boolean adds) {
     CompletableFuture<ErrorCode> result = new CompletableFuture<>();
     channel.submit(
-        new AddPartitionsBatcher.BatchKey(new TxnProducer("txn", 1, (short) 0), adds),
+        new AddPartitionsToTxnBatcher.BatchKey(
+            new TransactionalProducerIdentity("txn", 1, (short) 0), adds),
         List.of(PARTITION),
         errors -> result.complete(errors.apply(PARTITION)));
     return result;

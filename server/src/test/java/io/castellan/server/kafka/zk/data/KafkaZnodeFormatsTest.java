@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * named.
  */
 final class KafkaZnodeFormatsTest {
-  private static final ZnodeFormat V39 = ZnodeFormat.LATEST;
+  private static final KafkaZnodeVersions V39 = KafkaZnodeVersions.LATEST;
 
   @Test
   void encodesBrokerRegistrationLikeApacheKafka() {
@@ -42,7 +42,7 @@ final class KafkaZnodeFormatsTest {
     assertEquals(apacheJson, text(broker.encode(V39)));
     assertEquals(
         apacheJson.replace("\"features\":{},", "").replace("\"version\":5", "\"version\":4"),
-        text(broker.encode(ZnodeFormat.of("2.6"))));
+        text(broker.encode(KafkaZnodeVersions.of("2.6"))));
   }
 
   @Test
@@ -89,7 +89,8 @@ final class KafkaZnodeFormatsTest {
                 "{\"version\":7,\"endpoints\":[\"A://h:1\"],\"novelty\":{\"x\":[1,{}]},"
                     + "\"features\":{\"f\":{\"min_version\":1,\"max_version\":3}}}"));
     assertEquals(Map.of("f", new BrokerZnode.FeatureRange(1, 3)), later.features());
-    assertThrows(ZnodeFormatException.class, () -> BrokerZnode.decode(1, bytes("{\"version\":0}")));
+    assertThrows(
+        MalformedKafkaZnodeException.class, () -> BrokerZnode.decode(1, bytes("{\"version\":0}")));
   }
 
   @Test
@@ -134,7 +135,8 @@ final class KafkaZnodeFormatsTest {
     PartitionStateZnode recovering = new PartitionStateZnode(1, 2, 5, List.of(2), true);
     assertEquals(recovering, PartitionStateZnode.decode("t", 0, recovering.encode(V39)));
     assertFalse(
-        PartitionStateZnode.decode("t", 0, recovering.encode(ZnodeFormat.of("3.1"))).recovering());
+        PartitionStateZnode.decode("t", 0, recovering.encode(KafkaZnodeVersions.of("3.1")))
+            .recovering());
     PartitionStateZnode last = state.withIsr(List.of(2)).withEligible(List.of(1, 3));
     assertEquals(
         apacheJson.replace("[2,1]}", "[2],\"eligible_leader_replicas\":[1,3]}"),
@@ -154,7 +156,7 @@ final class KafkaZnodeFormatsTest {
             bytes("{\"version\":1,\"brokerid\":1,\"timestamp\":\"1795206168520\"}")));
     assertEquals("12", text(ControllerEpochZnode.encode(12)));
     assertEquals(12, ControllerEpochZnode.decode(bytes("12")));
-    assertThrows(ZnodeFormatException.class, () -> ControllerEpochZnode.decode(null));
+    assertThrows(MalformedKafkaZnodeException.class, () -> ControllerEpochZnode.decode(null));
   }
 
   @Test
@@ -166,7 +168,8 @@ final class KafkaZnodeFormatsTest {
     FeatureZnode none = new FeatureZnode(true, Map.of());
     assertEquals("{\"features\":{},\"version\":2,\"status\":1}", text(none.encode(V39)));
     assertEquals(
-        "{\"features\":{},\"version\":1,\"status\":1}", text(none.encode(ZnodeFormat.of("2.7"))));
+        "{\"features\":{},\"version\":1,\"status\":1}",
+        text(none.encode(KafkaZnodeVersions.of("2.7"))));
     FeatureZnode old =
         FeatureZnode.decode(
             bytes(
@@ -192,9 +195,9 @@ final class KafkaZnodeFormatsTest {
   @Test
   void roundTripsElectionReassignmentAndLogDirEventZnodes() {
     String election = "{\"version\":1,\"partitions\":[{\"topic\":\"t\",\"partition\":0}]}";
-    List<TopicPartition> partitions = PartitionListZnode.decode("/x", bytes(election));
+    List<TopicPartition> partitions = PartitionListZnodeFormat.decode("/x", bytes(election));
     assertEquals(List.of(new TopicPartition("t", 0)), partitions);
-    assertEquals(election, text(PartitionListZnode.encode(partitions)));
+    assertEquals(election, text(PartitionListZnodeFormat.encode(partitions)));
     String reassignments =
         "{\"version\":1,\"partitions\":[{\"topic\":\"t\",\"partition\":0,\"replicas\":[1,2]}]}";
     assertEquals(reassignments, text(ReassignmentZnode.decode(bytes(reassignments)).encode()));
@@ -211,10 +214,10 @@ final class KafkaZnodeFormatsTest {
     String apacheJson =
         "{\"version\":1,\"config\":{\"cleanup.policy\":\"compact\","
             + "\"segment.bytes\":\"104857600\"}}";
-    assertEquals(apacheJson, text(ConfigZnode.encode(config)));
-    assertEquals(config, ConfigZnode.decode("/x", bytes(apacheJson)));
-    assertTrue(ConfigZnode.decode("/x", null).isEmpty());
-    assertEquals("/config/brokers/<default>", ConfigZnode.brokerPath(""));
+    assertEquals(apacheJson, text(EntityConfigZnode.encode(config)));
+    assertEquals(config, EntityConfigZnode.decode("/x", bytes(apacheJson)));
+    assertTrue(EntityConfigZnode.decode("/x", null).isEmpty());
+    assertEquals("/config/brokers/<default>", EntityConfigZnode.brokerPath(""));
   }
 
   @Test
@@ -264,8 +267,9 @@ final class KafkaZnodeFormatsTest {
             "{\"partitions\":1}",
             "{\"partitions\":{\"a\":[1]}}",
             "{\"partitions\":{\"0\":[]}}")) {
-      ZnodeFormatException e =
-          assertThrows(ZnodeFormatException.class, () -> TopicZnode.decode("t", bytes(bad)), bad);
+      MalformedKafkaZnodeException e =
+          assertThrows(
+              MalformedKafkaZnodeException.class, () -> TopicZnode.decode("t", bytes(bad)), bad);
       assertTrue(
           requireNonNull(e.getMessage()).startsWith("Invalid znode /brokers/topics/t ("), bad);
     }
@@ -297,9 +301,9 @@ final class KafkaZnodeFormatsTest {
         ReassignmentZnode::decode);
     readers.put(
         "{\"partitions\":[{\"topic\":\"t\",\"partition\":0}]}",
-        data -> PartitionListZnode.decode("/x", data));
+        data -> PartitionListZnodeFormat.decode("/x", data));
     readers.put("{\"version\":1,\"broker\":1}", data -> LogDirEventZnode.decode("/x", data));
-    readers.put("{\"config\":{\"a\":\"b\"}}", data -> ConfigZnode.decode("/x", data));
+    readers.put("{\"config\":{\"a\":\"b\"}}", data -> EntityConfigZnode.decode("/x", data));
     readers.put(
         "{\"entity_path\":\"topics/t\"}", data -> ConfigChangeNotificationZnode.decode("/x", data));
     Random random = new Random(1);
@@ -310,7 +314,7 @@ final class KafkaZnodeFormatsTest {
             byte[] bad = corrupt(good, random);
             try {
               reader.accept(bad);
-            } catch (ZnodeFormatException expected) {
+            } catch (MalformedKafkaZnodeException expected) {
               assertTrue(
                   requireNonNull(expected.getMessage()).startsWith("Invalid znode /"), text(bad));
             } catch (RuntimeException other) {
@@ -338,12 +342,12 @@ final class KafkaZnodeFormatsTest {
 
   @Test
   void derivesFormatFromProtocolVersion() {
-    assertEquals(new ZnodeFormat(4, false, 0, false), ZnodeFormat.of("2.6-IV0"));
-    assertEquals(new ZnodeFormat(4, false, 0, false), ZnodeFormat.of("0.10.2"));
-    assertEquals(new ZnodeFormat(5, false, 1, false), ZnodeFormat.of("2.7"));
-    assertEquals(new ZnodeFormat(5, true, 1, false), ZnodeFormat.of("2.8-IV1"));
-    assertEquals(new ZnodeFormat(5, true, 2, true), ZnodeFormat.of("3.9-IV0"));
-    assertThrows(IllegalArgumentException.class, () -> ZnodeFormat.of("latest"));
+    assertEquals(new KafkaZnodeVersions(4, false, 0, false), KafkaZnodeVersions.of("2.6-IV0"));
+    assertEquals(new KafkaZnodeVersions(4, false, 0, false), KafkaZnodeVersions.of("0.10.2"));
+    assertEquals(new KafkaZnodeVersions(5, false, 1, false), KafkaZnodeVersions.of("2.7"));
+    assertEquals(new KafkaZnodeVersions(5, true, 1, false), KafkaZnodeVersions.of("2.8-IV1"));
+    assertEquals(new KafkaZnodeVersions(5, true, 2, true), KafkaZnodeVersions.of("3.9-IV0"));
+    assertThrows(IllegalArgumentException.class, () -> KafkaZnodeVersions.of("latest"));
   }
 
   private static byte[] bytes(String text) {

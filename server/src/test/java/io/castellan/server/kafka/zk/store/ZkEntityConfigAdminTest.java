@@ -2,14 +2,14 @@ package io.castellan.server.kafka.zk.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.kafka.controller.ClusterMemberTestBase;
+import io.castellan.server.kafka.controller.BrokerMembershipTestBase;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests concurrent updates of entity configs in ZooKeeper. */
-class ZkEntityConfigAdminTest extends ClusterMemberTestBase {
+class ZkEntityConfigAdminTest extends BrokerMembershipTestBase {
   private static final String USER = "users/alice";
 
   @Test

@@ -8,7 +8,7 @@ import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.NetworkTransport;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.quorum.ElectionHello;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
@@ -55,9 +55,9 @@ class ElectionConnectionManagerTest {
     Membership membership =
         Membership.parse("server.1=127.0.0.1:1:" + port + "\nserver.2=127.0.0.1:1:2");
     ServerLine own = Objects.requireNonNull(membership.find(1));
-    ElectionAddresses addresses = new ElectionAddresses(own, 1000, 0, false);
+    QuorumElectionAddresses addresses = new QuorumElectionAddresses(own, 1000, 0, false);
     addresses.update(membership, membership);
-    try (NetworkTransport transport = NetworkTransport.open("test", 1);
+    try (NettyTransport transport = NettyTransport.open("test", 1);
         ElectionConnectionManager election =
             new ElectionConnectionManager(lane, transport, addresses, new CountingListener());
         Socket peer = new Socket()) {
@@ -80,12 +80,12 @@ class ElectionConnectionManagerTest {
   @Test
   void reconnectsWhenResentVotesGoUnanswered() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-        NetworkTransport transport = NetworkTransport.open("test", 1)) {
+        NettyTransport transport = NettyTransport.open("test", 1)) {
       silent.setSoTimeout(60_000);
       Membership membership =
           Membership.parse("server.3=127.0.0.1:1:3\nserver.2=127.0.0.1:1:" + silent.getLocalPort());
       ServerLine own = Objects.requireNonNull(membership.find(3));
-      ElectionAddresses addresses = new ElectionAddresses(own, 60_000, 0, false);
+      QuorumElectionAddresses addresses = new QuorumElectionAddresses(own, 60_000, 0, false);
       addresses.update(membership, membership);
       try (ElectionConnectionManager election =
           new ElectionConnectionManager(lane, transport, addresses, new CountingListener())) {

@@ -170,23 +170,25 @@ class FastLeaderElectionSimulationTest {
 
   @Test
   void avoidsNotificationLoopWithUnknownServer() {
-    ElectionCandidateState threeVoterState =
-        new ElectionCandidateState(majority(3), 0, 0, false, "");
-    ElectionCandidateState fourVoterState =
-        new ElectionCandidateState(majority(4), 0, 0, false, "");
-    FastLeaderElection one = new FastLeaderElection(1, threeVoterState, ElectionTimeouts.DEFAULT);
-    FastLeaderElection four = new FastLeaderElection(4, fourVoterState, ElectionTimeouts.DEFAULT);
+    ZkElectionCandidateState threeVoterState =
+        new ZkElectionCandidateState(majority(3), 0, 0, false, "");
+    ZkElectionCandidateState fourVoterState =
+        new ZkElectionCandidateState(majority(4), 0, 0, false, "");
+    FastLeaderElection one =
+        new FastLeaderElection(1, threeVoterState, FastLeaderElectionTimeouts.DEFAULT);
+    FastLeaderElection four =
+        new FastLeaderElection(4, fourVoterState, FastLeaderElectionTimeouts.DEFAULT);
     one.lookForLeader(threeVoterState, 0);
     four.lookForLeader(fourVoterState, 0);
     // server 4 moves to round 2, which server 1 will not adopt
-    Deque<OutboundNotification> toOne = new ArrayDeque<>();
+    Deque<OutboundElectionNotification> toOne = new ArrayDeque<>();
     four.lookForLeader(fourVoterState, 0).notifications().stream()
         .filter(b -> b.to() == 1)
         .forEach(toOne::add);
     int exchanged = 0;
     while (!toOne.isEmpty() && exchanged < 1000) {
       exchanged++;
-      for (OutboundNotification response :
+      for (OutboundElectionNotification response :
           one.onMessage(4, toOne.remove().message(), 0).notifications()) {
         four.onMessage(1, response.message(), 0).notifications().stream()
             .filter(b -> b.to() == 1)

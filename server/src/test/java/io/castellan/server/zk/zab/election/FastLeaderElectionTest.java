@@ -52,7 +52,7 @@ class FastLeaderElectionTest {
   void joinsExistingLeaderWhenOnlyThisServerSawProposedConfig() {
     JointQuorumVerifier joint = JointQuorumVerifier.between(majorityOf(3), majorityOf(5));
     FastLeaderElection election =
-        new FastLeaderElection(1, candidateState(joint), ElectionTimeouts.DEFAULT);
+        new FastLeaderElection(1, candidateState(joint), FastLeaderElectionTimeouts.DEFAULT);
     election.lookForLeader(candidateState(joint), NOW_MS);
     ElectionMessage leaderMessage = new ElectionMessage(PeerState.LEADING, 3, 9, 3, 7, 2, "");
     assertNull(election.onMessage(3, leaderMessage, NOW_MS).result());
@@ -67,10 +67,11 @@ class FastLeaderElectionTest {
     FastLeaderElection election = looking(1, 3);
     election.onMessage(2, vote(2, 1), NOW_MS);
     assertEquals(NOW_MS + 200, election.deadlineMs());
-    List<OutboundNotification> sent =
+    List<OutboundElectionNotification> sent =
         election.onMessage(3, vote(3, 1), NOW_MS + 150).notifications();
     assertEquals(
-        Set.of(2L, 3L), sent.stream().map(OutboundNotification::to).collect(Collectors.toSet()));
+        Set.of(2L, 3L),
+        sent.stream().map(OutboundElectionNotification::to).collect(Collectors.toSet()));
     assertNull(election.onTimer(NOW_MS + 200).result());
     assertEquals(
         new ZabElectionResult(PeerState.FOLLOWING, new Vote(3, 0, 0), 1),
@@ -121,8 +122,9 @@ class FastLeaderElectionTest {
   void respondsToServerInEarlierRoundWithoutCountingItsVote() {
     FastLeaderElection election = looking(2, 3);
     election.lookForLeader(candidateState(3), NOW_MS);
-    List<OutboundNotification> sent = election.onMessage(1, vote(2, 1), NOW_MS).notifications();
-    assertEquals(List.of(1L), sent.stream().map(OutboundNotification::to).toList());
+    List<OutboundElectionNotification> sent =
+        election.onMessage(1, vote(2, 1), NOW_MS).notifications();
+    assertEquals(List.of(1L), sent.stream().map(OutboundElectionNotification::to).toList());
     assertEquals(2, sent.get(0).message().round());
     assertNull(election.onTimer(NOW_MS + 200).result());
   }
@@ -148,15 +150,15 @@ class FastLeaderElectionTest {
     election.onTimer(NOW_MS + 200);
     assertEquals(FastLeaderElection.NO_DEADLINE, election.deadlineMs());
     election.onEpochEstablished(4);
-    List<OutboundNotification> sent =
+    List<OutboundElectionNotification> sent =
         election.onMessage(3, vote(3, 7), NOW_MS + 300).notifications();
     assertEquals(
         List.of(
-            new OutboundNotification(
+            new OutboundElectionNotification(
                 3, new ElectionMessage(PeerState.FOLLOWING, 2, 0, 1, 4, 2, "config"))),
         sent);
     assertEquals(
-        ElectionStep.NONE,
+        FastLeaderElectionOutput.NONE,
         election.onMessage(
             3, new ElectionMessage(PeerState.LEADING, 3, 0, 7, 4, 2, ""), NOW_MS + 300));
   }
@@ -174,17 +176,17 @@ class FastLeaderElectionTest {
 
   private static FastLeaderElection looking(long id, int voters) {
     FastLeaderElection election =
-        new FastLeaderElection(id, candidateState(voters), ElectionTimeouts.DEFAULT);
+        new FastLeaderElection(id, candidateState(voters), FastLeaderElectionTimeouts.DEFAULT);
     election.lookForLeader(candidateState(voters), NOW_MS);
     return election;
   }
 
-  private static ElectionCandidateState candidateState(int voters) {
+  private static ZkElectionCandidateState candidateState(int voters) {
     return candidateState(JointQuorumVerifier.of(majorityOf(voters)));
   }
 
-  private static ElectionCandidateState candidateState(JointQuorumVerifier quorumVerifier) {
-    return new ElectionCandidateState(quorumVerifier, 0, 0, false, "config");
+  private static ZkElectionCandidateState candidateState(JointQuorumVerifier quorumVerifier) {
+    return new ZkElectionCandidateState(quorumVerifier, 0, 0, false, "config");
   }
 
   private static MajorityQuorumVerifier majorityOf(int voters) {

@@ -11,7 +11,8 @@ import java.util.List;
  * Invariant: a LOOKING server never votes for a log older than its own. The winner's log is then at
  * least as recent as a quorum's and contains every committed transaction.
  */
-record NoVoteForOlderLogInvariant(List<SimulatedElectionPeer> servers, ElectionRecorder checker)
+record NoVoteForOlderLogInvariant(
+    List<SimulatedElectionPeer> servers, SimulatedElectionRecorder checker)
     implements SimulationInvariant {
   /** The ordering that safety requires, stated independently of the production code. */
   static final Comparator<Vote> BY_LOG =
@@ -21,7 +22,7 @@ record NoVoteForOlderLogInvariant(List<SimulatedElectionPeer> servers, ElectionR
   public void check() {
     for (SimulatedElectionPeer server : servers) {
       FastLeaderElection election = server.election();
-      ElectionCandidateState candidateState = checker.candidateStates.get(server.host.id());
+      ZkElectionCandidateState candidateState = checker.candidateStates.get(server.host.id());
       if (election == null || candidateState == null || server.isObserver()) {
         continue;
       }

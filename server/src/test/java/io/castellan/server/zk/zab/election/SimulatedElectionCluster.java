@@ -1,10 +1,10 @@
 package io.castellan.server.zk.zab.election;
 
+import io.castellan.server.simulation.DiscreteEventSimulation;
 import io.castellan.server.simulation.FaultInjector;
 import io.castellan.server.simulation.NetworkFaults;
 import io.castellan.server.simulation.SimulatedHost;
 import io.castellan.server.simulation.SimulatedNetwork;
-import io.castellan.server.simulation.Simulation;
 import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,13 +14,13 @@ import java.util.List;
  * 1.
  */
 final class SimulatedElectionCluster {
-  final Simulation simulation;
+  final DiscreteEventSimulation simulation;
   final SimulatedNetwork<SimulatedElectionPeer.Message> links;
-  final ElectionRecorder checker = new ElectionRecorder();
+  final SimulatedElectionRecorder checker = new SimulatedElectionRecorder();
   final List<SimulatedElectionPeer> servers = new ArrayList<>();
 
   SimulatedElectionCluster(long seed, JointQuorumVerifier quorumVerifier, int observers) {
-    simulation = new Simulation(seed);
+    simulation = new DiscreteEventSimulation(seed);
     links =
         new SimulatedNetwork<>(
             simulation,

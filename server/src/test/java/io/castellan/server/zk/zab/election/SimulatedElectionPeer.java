@@ -1,9 +1,9 @@
 package io.castellan.server.zk.zab.election;
 
+import io.castellan.server.simulation.DiscreteEventSimulation;
 import io.castellan.server.simulation.SimulatedDisk;
 import io.castellan.server.simulation.SimulatedHost;
 import io.castellan.server.simulation.SimulatedNetwork;
-import io.castellan.server.simulation.Simulation;
 import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.castellan.zk.protocol.quorum.PeerState;
@@ -25,13 +25,14 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
   private static final int EPOCH_SHIFT = 32;
 
   /** A low resend limit, so that lost notifications are resent before a test times out. */
-  private static final ElectionTimeouts TIMES = new ElectionTimeouts(200, 200, 2000);
+  private static final FastLeaderElectionTimeouts TIMES =
+      new FastLeaderElectionTimeouts(200, 200, 2000);
 
-  private final Simulation simulation;
+  private final DiscreteEventSimulation simulation;
   private final JointQuorumVerifier quorumVerifier;
   private final boolean observer;
   private final SimulatedNetwork<Message> links;
-  private final ElectionRecorder checker;
+  private final SimulatedElectionRecorder checker;
   private final SimulatedDisk<Void> disk;
   final SimulatedHost host;
   private @Nullable FastLeaderElection election;
@@ -54,12 +55,12 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
   record PingResponse(long epoch, long zxid) implements Message {}
 
   SimulatedElectionPeer(
-      Simulation simulation,
+      DiscreteEventSimulation simulation,
       int id,
       JointQuorumVerifier quorumVerifier,
       boolean observer,
       SimulatedNetwork<Message> links,
-      ElectionRecorder checker) {
+      SimulatedElectionRecorder checker) {
     this.simulation = simulation;
     this.quorumVerifier = quorumVerifier;
     this.observer = observer;
@@ -133,8 +134,8 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
     }
   }
 
-  private ElectionCandidateState candidateState() {
-    return new ElectionCandidateState(
+  private ZkElectionCandidateState candidateState() {
+    return new ZkElectionCandidateState(
         quorumVerifier, readLong("zxid"), readLong("epoch"), observer, "");
   }
 
@@ -142,12 +143,12 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
     term++;
     established = false;
     lastPingMs.clear();
-    ElectionCandidateState candidateState = candidateState();
+    ZkElectionCandidateState candidateState = candidateState();
     checker.onElectionStarted(host.id(), candidateState);
     execute(current, current.lookForLeader(candidateState, host.nowMs()));
   }
 
-  private void execute(FastLeaderElection current, ElectionStep step) {
+  private void execute(FastLeaderElection current, FastLeaderElectionOutput step) {
     checker.onVote(host.id(), current);
     step.notifications()
         .forEach(b -> links.send(host.id(), (int) b.to(), new Notification(b.message())));

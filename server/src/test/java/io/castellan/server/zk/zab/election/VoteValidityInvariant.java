@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * Invariant: every vote names a server together with an epoch and zxid that this server really had.
  */
-record VoteValidityInvariant(List<SimulatedElectionPeer> servers, ElectionRecorder checker)
+record VoteValidityInvariant(List<SimulatedElectionPeer> servers, SimulatedElectionRecorder checker)
     implements SimulationInvariant {
   @Override
   public void check() {

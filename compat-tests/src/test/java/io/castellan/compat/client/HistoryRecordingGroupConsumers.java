@@ -1,0 +1,158 @@
+package io.castellan.compat.client;
+
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Runs {@code COUNT} consumers of one group, which read and commit their assigned partitions until
+ * the file {@code NAME.stop} appears in the directory. Arguments: {@code BOOTSTRAP TOPIC GROUP NAME
+ * COUNT DIRECTORY [KEY=VALUE…]}. The file {@code NAME.journal} in that directory gets one line per
+ * event:
+ *
+ * <pre>
+ * holds MEMBER P,P,P     the member's new assignment
+ * starts P OFFSET        the initial position in a newly assigned partition
+ * read P OFFSET          a record was consumed
+ * committed P OFFSET     the coordinator acknowledged this offset
+ * </pre>
+ *
+ * <p>It runs with every client library from 0.9 on.
+ */
+public final class HistoryRecordingGroupConsumers {
+  private static final int MEMBERS_PER_THREAD = 25;
+  private static final long POLL_MS = 20;
+
+  private final String topic;
+  private final PrintWriter journal;
+  private final Map<String, KafkaConsumer<byte[], byte[]>> members = new HashMap<>();
+  private final Map<String, String> lastAssignments = new HashMap<>();
+
+  private HistoryRecordingGroupConsumers(String topic, PrintWriter journal) {
+    this.topic = topic;
+    this.journal = journal;
+  }
+
+  /** Exits after the stop file appears and all consumers have left the group. */
+  public static void main(String[] args) throws Exception {
+    Path directory = Path.of(args[5]);
+    int count = Integer.parseInt(args[4]);
+    try (PrintWriter journal =
+        new PrintWriter(Files.newBufferedWriter(directory.resolve(args[3] + ".journal")), true)) {
+      List<Thread> threads = new ArrayList<>();
+      for (int first = 0; first < count; first += MEMBERS_PER_THREAD) {
+        HistoryRecordingGroupConsumers batch = new HistoryRecordingGroupConsumers(args[1], journal);
+        for (int i = first; i < Math.min(count, first + MEMBERS_PER_THREAD); i++) {
+          batch.add(args[3] + "/" + i, ByteArrayKafkaClients.consumer(args[0], settings(args)));
+        }
+        Thread thread = new Thread(() -> batch.consumeUntil(directory.resolve(args[3] + ".stop")));
+        thread.start();
+        threads.add(thread);
+      }
+      for (Thread thread : threads) {
+        thread.join();
+      }
+    }
+  }
+
+  private static Map<String, String> settings(String[] args) {
+    Map<String, String> config = new HashMap<>();
+    config.put("group.id", args[2]);
+    config.put("enable.auto.commit", "false");
+    config.put("auto.offset.reset", "earliest");
+    config.put("heartbeat.interval.ms", "300");
+    Arrays.stream(args)
+        .skip(6)
+        .map(setting -> setting.split("=", 2))
+        .forEach(setting -> config.put(setting[0], setting[1]));
+    if ("consumer".equals(config.get("group.protocol"))) {
+      // the broker sets it under the consumer protocol
+      config.remove("heartbeat.interval.ms");
+    }
+    return config;
+  }
+
+  private void add(String name, KafkaConsumer<byte[], byte[]> member)
+      throws ReflectiveOperationException {
+    members.put(name, member);
+    ConsumerRebalanceListener listener =
+        new ConsumerRebalanceListener() {
+          @Override
+          public void onPartitionsAssigned(Collection<TopicPartition> assigned) {
+            for (TopicPartition each : assigned) {
+              journal.println("starts " + each.partition() + " " + member.position(each));
+            }
+          }
+
+          @Override
+          public void onPartitionsRevoked(Collection<TopicPartition> revoked) {}
+        };
+    // Its first parameter was a List before 0.10.
+    for (var method : KafkaConsumer.class.getMethods()) {
+      if (method.getName().equals("subscribe")
+          && method.getParameterCount() == 2
+          && method.getParameterTypes()[0].isAssignableFrom(List.class)) {
+        method.invoke(member, List.of(topic), listener);
+        return;
+      }
+    }
+    throw new NoSuchMethodException("subscribe");
+  }
+
+  private void consumeUntil(Path stop) {
+    while (!Files.exists(stop)) {
+      members.forEach(this::consume);
+    }
+    members.values().forEach(KafkaConsumer::close);
+    members.keySet().forEach(name -> journal.println("holds " + name + " "));
+  }
+
+  private void consume(String name, KafkaConsumer<byte[], byte[]> member) {
+    ConsumerRecords<byte[], byte[]> records = CrossVersionConsumerPoller.poll(member, POLL_MS);
+    for (ConsumerRecord<byte[], byte[]> record : records) {
+      journal.println("read " + record.partition() + " " + record.offset());
+    }
+    String now = text(member.assignment());
+    if (!now.equals(lastAssignments.put(name, now))) {
+      journal.println("holds " + name + " " + now);
+    }
+    if (!records.isEmpty()) {
+      commit(member, records.partitions());
+    }
+  }
+
+  private void commit(KafkaConsumer<byte[], byte[]> member, Set<TopicPartition> read) {
+    try {
+      member.commitSync();
+    } catch (KafkaException rebalanced) {
+      return; // The next owner of the partitions resumes from the last committed offset.
+    }
+    for (TopicPartition each : read) {
+      journal.println("committed " + each.partition() + " " + member.position(each));
+    }
+  }
+
+  private static String text(Set<TopicPartition> partitions) {
+    return partitions.stream()
+        .map(TopicPartition::partition)
+        .collect(Collectors.toCollection(TreeSet::new))
+        .stream()
+        .map(String::valueOf)
+        .collect(Collectors.joining(","));
+  }
+}

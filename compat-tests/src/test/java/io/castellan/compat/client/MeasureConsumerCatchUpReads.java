@@ -1,0 +1,45 @@
+package io.castellan.compat.client;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * At each given {@link System#nanoTime} value, reads a single-partition topic from the beginning
+ * until it has {@code RECORDS} records or {@code SECONDS} have passed. Prints the start time, end
+ * time and record count of each pass. Arguments: {@code BOOTSTRAP TOPIC RECORDS SECONDS
+ * BEGIN_NANOS…}.
+ */
+public final class MeasureConsumerCatchUpReads {
+  /** The same config as kafka-consumer-perf-test.sh. */
+  private static final Map<String, String> CONFIG =
+      Map.of(
+          "enable.auto.commit", "false", "receive.buffer.bytes", "2097152", "check.crcs", "false");
+
+  private MeasureConsumerCatchUpReads() {}
+
+  public static void main(String[] args) {
+    TopicPartition partition = new TopicPartition(args[1], 0);
+    long maxRecords = Long.parseLong(args[2]);
+    long maxNanos = Duration.ofSeconds(Long.parseLong(args[3])).toNanos();
+    try (KafkaConsumer<byte[], byte[]> consumer = ByteArrayKafkaClients.consumer(args[0], CONFIG)) {
+      consumer.assign(List.of(partition));
+      for (int i = 4; i < args.length; i++) {
+        long due = Long.parseLong(args[i]);
+        for (long now = System.nanoTime(); now < due; now = System.nanoTime()) {
+          LockSupport.parkNanos(due - now);
+        }
+        long startNanos = System.nanoTime();
+        consumer.seek(partition, 0);
+        long records = 0;
+        while (records < maxRecords && System.nanoTime() - due < maxNanos) {
+          records += consumer.poll(Duration.ofMillis(100)).count();
+        }
+        System.out.println(startNanos + " " + System.nanoTime() + " " + records);
+      }
+    }
+  }
+}

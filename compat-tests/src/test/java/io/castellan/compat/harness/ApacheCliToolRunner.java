@@ -1,0 +1,202 @@
+package io.castellan.compat.harness;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the tools of one Apache release, one at a time, in a shared JVM.
+ *
+ * <p>The JVM starts on the first run and restarts after a run that hangs. It relies on JDK 17's
+ * security manager to survive a tool's exit; the Apache releases also need a JDK of that age.
+ */
+public final class ApacheCliToolRunner implements AutoCloseable {
+  private static final Duration TOOL_TIMEOUT = Await.scaledTimeout(60);
+  private static final Duration LOAD_TIMEOUT = Duration.ofMinutes(10);
+
+  /**
+   * JVM options for fast startup and low resource use. Tools do not run long enough to benefit from
+   * the optimizing compiler.
+   */
+  private static final List<String> TOOL_JVM =
+      List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
+
+  private static final List<String> LOAD_JVM =
+      List.of("-Xms512m", "-Xmx512m", "-XX:+UseParallelGC");
+
+  private final ApacheRelease release;
+  private final String extraClassPath;
+  private final List<String> jvm;
+  private final Duration timeout;
+  private @Nullable HostProcess host;
+
+  /** Creates a runner for the tools of {@code release}. */
+  public ApacheCliToolRunner(ApacheRelease release) {
+    this(release, "", TOOL_JVM, TOOL_TIMEOUT);
+  }
+
+  private ApacheCliToolRunner(
+      ApacheRelease release, String extraClassPath, List<String> jvm, Duration timeout) {
+    this.release = release;
+    this.extraClassPath = extraClassPath;
+    this.jvm = jvm;
+    this.timeout = timeout;
+  }
+
+  /**
+   * Returns a runner that can also run this module's main classes against the release's client
+   * libraries.
+   */
+  public static ApacheCliToolRunner withTestClients(ApacheRelease release) {
+    return new ApacheCliToolRunner(
+        release, File.pathSeparator + TestResourceLocator.classes(), TOOL_JVM, TOOL_TIMEOUT);
+  }
+
+  /**
+   * Returns a runner like {@link #withTestClients}, with a JVM sized for load generation and a
+   * ten-minute timeout.
+   */
+  public static ApacheCliToolRunner forLoad(ApacheRelease release) {
+    return new ApacheCliToolRunner(
+        release, File.pathSeparator + TestResourceLocator.classes(), LOAD_JVM, LOAD_TIMEOUT);
+  }
+
+  /** Returns a copy of this runner with additional JVM options. */
+  public ApacheCliToolRunner withJvmOptions(List<String> options) {
+    List<String> all = new ArrayList<>(jvm);
+    all.addAll(options);
+    return new ApacheCliToolRunner(release, extraClassPath, all, timeout);
+  }
+
+  /** Returns the process id of the tool JVM, starting it if necessary. */
+  public long pid() {
+    return ensureHostRunning().process.pid();
+  }
+
+  public ApacheRelease release() {
+    return release;
+  }
+
+  /** Runs a tool with an empty standard input. */
+  public CliToolResult run(ApacheCliTool tool, String... arguments) {
+    return run(tool.mainClass(release), List.of(arguments), List.of(), false);
+  }
+
+  /** Runs a tool with the given lines as its standard input. */
+  public CliToolResult runWithInput(ApacheCliTool tool, List<String> input, String... arguments) {
+    return run(tool.mainClass(release), List.of(arguments), input, false);
+  }
+
+  /**
+   * Runs an interactive tool and captures its output as a terminal would show it. Standard error is
+   * included, and each input line is echoed after {@code "> "} when the tool reads it.
+   */
+  public CliToolResult runInteractive(ApacheCliTool tool, List<String> input, String... arguments) {
+    return run(tool.mainClass(release), List.of(arguments), input, true);
+  }
+
+  /**
+   * Runs a main class.
+   *
+   * @return the result, with exit code {@link CliToolResult#HUNG} if the run timed out
+   */
+  public CliToolResult run(
+      String mainClass, List<String> arguments, List<String> input, boolean echo) {
+    CliToolRunRequest request =
+        new CliToolRunRequest(mainClass, arguments, input, echo, timeout.toMillis());
+    HostProcess running = ensureHostRunning();
+    try {
+      CliToolResult run = running.run(request);
+      if (run.exitCode() == CliToolResult.HUNG) {
+        close();
+      }
+      return run;
+    } catch (IOException e) {
+      String log = ServerOutputTailReader.of(running.log, 40);
+      close();
+      throw new UncheckedIOException(release.id() + " tool host JVM exited: " + log, e);
+    }
+  }
+
+  private HostProcess ensureHostRunning() {
+    if (host == null || !host.process.isAlive()) {
+      host = HostProcess.start(release, extraClassPath, jvm);
+    }
+    return host;
+  }
+
+  @Override
+  public void close() {
+    if (host != null) {
+      host.close();
+      host = null;
+    }
+  }
+
+  /** A running {@link CliToolJvmMain} JVM and its streams. */
+  private record HostProcess(
+      Process process, DataOutputStream requests, DataInputStream responses, Path log) {
+    static HostProcess start(ApacheRelease release, String extraClassPath, List<String> jvm) {
+      List<String> flags = new ArrayList<>(jvm);
+      flags.addAll(
+          List.of(
+              "-Xshare:auto",
+              // Skip bytecode verification: every run reloads its classes, and they come from
+              // published jars.
+              "-XX:+UnlockDiagnosticVMOptions",
+              "-XX:-BytecodeVerificationRemote",
+              "-Djava.security.manager=allow",
+              "--add-opens=java.base/java.lang=ALL-UNNAMED"));
+      flags.addAll(release.jvmFlags("ERROR"));
+      try {
+        Path log = Files.createTempFile("castellan-tools-" + release.id() + "-", ".log");
+        List<String> command =
+            JavaCommandBuilder.command(
+                flags,
+                TestResourceLocator.classes().toString(),
+                CliToolJvmMain.class.getName(),
+                List.of(release.classPath() + extraClassPath));
+        Process process = new ProcessBuilder(command).redirectError(log.toFile()).start();
+        return new HostProcess(
+            process,
+            new DataOutputStream(new BufferedOutputStream(process.getOutputStream())),
+            new DataInputStream(new BufferedInputStream(process.getInputStream())),
+            log);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    CliToolResult run(CliToolRunRequest request) throws IOException {
+      request.write(requests);
+      requests.flush();
+      return CliToolResult.read(responses);
+    }
+
+    void close() {
+      try {
+        requests.close();
+        if (!process.waitFor(5, TimeUnit.SECONDS)) {
+          process.destroyForcibly().waitFor();
+        }
+        Files.deleteIfExists(log);
+      } catch (IOException e) {
+        process.destroyForcibly();
+      } catch (InterruptedException e) {
+        process.destroyForcibly();
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package io.castellan.compat.harness;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.jar.Attributes;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A copy of the {@code bin/} scripts in a separate directory, next to a simulated build output that
+ * points to the classes under test. The scripts then run without Maven and keep their state in that
+ * directory.
+ */
+public final class BinScriptsFixture {
+  private static final String BUILD = "tested";
+
+  private final Path home;
+
+  private BinScriptsFixture(Path home) {
+    this.home = home;
+  }
+
+  /** Creates an installation in an empty directory. */
+  public static BinScriptsFixture create(Path home) {
+    try {
+      Path bin = Files.createDirectory(home.resolve("bin"));
+      Path source = CastellanProcessLauncher.home().resolve("bin");
+      try (Stream<Path> scripts = Files.list(source)) {
+        for (Path script : scripts.toList()) {
+          Path copy = bin.resolve(source.relativize(script));
+          Files.copy(script, copy, StandardCopyOption.COPY_ATTRIBUTES);
+        }
+      }
+      Path target = home.resolve("server").resolve("target");
+      Files.createDirectories(target.resolve("lib"));
+      Path build = Files.createDirectories(target.resolve("dist").resolve(BUILD));
+      writeJar(target.resolve("castellan-server.jar"));
+      writeJar(build.resolve("castellan-server.jar"));
+      Files.writeString(build.resolve("version"), BUILD + "\n");
+      // Mark the class-data archive as failed, because classes in directories cannot be archived.
+      String java = Runtime.version().toString().replaceAll("[^0-9A-Za-z.]", "_");
+      Files.createFile(build.resolve("classes-" + java + ".jsa.failed"));
+      Files.writeString(target.resolve("dist").resolve("current"), BUILD + "\n");
+      return new BinScriptsFixture(home);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Writes a jar that contains only a manifest with the main class and class path. */
+  private static void writeJar(Path jar) throws IOException {
+    Manifest manifest = new Manifest();
+    Attributes attributes = manifest.getMainAttributes();
+    attributes.put(Attributes.Name.MANIFEST_VERSION, "1.0");
+    attributes.put(Attributes.Name.MAIN_CLASS, CastellanProcessLauncher.MAIN_CLASS);
+    attributes.put(
+        Attributes.Name.CLASS_PATH,
+        Stream.of(CastellanProcessLauncher.classPath().split(File.pathSeparator))
+            .map(entry -> Path.of(entry).toUri().toString())
+            .collect(Collectors.joining(" ")));
+    try (OutputStream out = Files.newOutputStream(jar);
+        JarOutputStream written = new JarOutputStream(out, manifest)) {
+      written.finish();
+    }
+  }
+
+  /** Returns the command line that runs a script with the given arguments. */
+  public List<String> command(String script, String... arguments) {
+    return Stream.concat(
+            Stream.of(home.resolve("bin").resolve(script).toString()), Stream.of(arguments))
+        .toList();
+  }
+}

@@ -1,0 +1,200 @@
+package io.castellan.compat.harness;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Starts Castellan from config files and a command line, as users do.
+ *
+ * <p>By default it runs from the class path that the build wrote. If the {@code castellan.command}
+ * system property names a script ({@code bin/castellan}), that script is used instead, with its
+ * class-data archive and its own JVM options in place of {@link
+ * JavaCommandBuilder#LIGHTWEIGHT_OPTIONS}. With {@code castellan.subject=stock}, Apache ZooKeeper
+ * 3.9.6 or Apache Kafka 3.4.1 is started instead, to check that a test's expectations hold for the
+ * Apache servers.
+ */
+public final class CastellanProcessLauncher {
+  static final String MAIN_CLASS = "io.castellan.server.Castellan";
+
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+
+  static final boolean USE_APACHE = System.getProperty("castellan.subject", "").equals("stock");
+
+  private CastellanProcessLauncher() {}
+
+  /**
+   * Starts only the ZooKeeper server, with the same files as {@link
+   * ApacheServerLauncher#zooKeeper(ApacheRelease, Path, int, String...)}.
+   */
+  public static ServerProcess zooKeeper(Path directory, int port, String... lines) {
+    return zooKeeper(directory, port, List.of(lines), JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+  }
+
+  /** Starts only the ZooKeeper server, with the given JVM options. */
+  public static ServerProcess zooKeeper(
+      Path directory, int port, List<String> lines, List<String> jvm) {
+    if (USE_APACHE) {
+      return ApacheServerLauncher.zooKeeper(
+          ApacheRelease.ZOOKEEPER_3_9_6, directory, port, lines, jvm);
+    }
+    return zooKeeper(ApacheServerLauncher.zooCfg(directory, port, lines), port, jvm);
+  }
+
+  /**
+   * Starts only the ZooKeeper server from an existing zoo.cfg, which the server may have rewritten.
+   */
+  public static ServerProcess zooKeeper(Path zooCfg, int port, List<String> jvm) {
+    if (USE_APACHE) {
+      return ApacheServerLauncher.zooKeeper(ApacheRelease.ZOOKEEPER_3_9_6, zooCfg, port, jvm);
+    }
+    return start(
+        zooCfg.resolveSibling(""),
+        ReadinessProbe.zooKeeper(port),
+        jvm,
+        "--zoo-cfg",
+        zooCfg.toString());
+  }
+
+  /** Starts only the broker, connected to an external ZooKeeper. */
+  public static ServerProcess kafka(
+      Path directory, int port, String zooKeeperConnect, String... lines) {
+    return kafka(
+        directory, port, zooKeeperConnect, List.of(lines), JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+  }
+
+  /** Starts only the broker, with the given JVM options. */
+  public static ServerProcess kafka(
+      Path directory, int port, String zooKeeperConnect, List<String> lines, List<String> jvm) {
+    if (USE_APACHE) {
+      return ApacheServerLauncher.kafka(
+          ApacheRelease.KAFKA_3_4_1, directory, port, zooKeeperConnect, lines, jvm);
+    }
+    Path properties =
+        ApacheServerLauncher.serverProperties(directory, port, zooKeeperConnect, lines);
+    return start(
+        directory, ReadinessProbe.kafka(port), jvm, "--server-properties", properties.toString());
+  }
+
+  /**
+   * Starts ZooKeeper and the broker in one process, using the same directories as the two Apache
+   * servers would.
+   */
+  public static ServerProcess combined(
+      Path directory, int zooKeeperPort, int kafkaPort, List<String> lines, List<String> jvm) {
+    return start(
+        directory,
+        ReadinessProbe.zooKeeper(zooKeeperPort).and(ReadinessProbe.kafka(kafkaPort)),
+        jvm,
+        writeConfigs(directory, zooKeeperPort, kafkaPort, lines).toArray(String[]::new));
+  }
+
+  /** Writes zoo.cfg and server.properties, and returns the options that name them. */
+  static List<String> writeConfigs(
+      Path directory, int zooKeeperPort, int kafkaPort, List<String> lines) {
+    Path cfg =
+        ApacheServerLauncher.zooCfg(
+            ZkAndBrokerProcesses.subdirectory(directory, "zookeeper"), zooKeeperPort, List.of());
+    Path properties =
+        ApacheServerLauncher.serverProperties(
+            ZkAndBrokerProcesses.subdirectory(directory, "kafka"),
+            kafkaPort,
+            "127.0.0.1:" + zooKeeperPort,
+            lines);
+    return List.of("--zoo-cfg", cfg.toString(), "--server-properties", properties.toString());
+  }
+
+  /** Returns the root of the source tree in which these classes were built. */
+  public static Path home() {
+    Path target = TestResourceLocator.classes().getParent();
+    Path module = target == null ? null : target.getParent();
+    Path home = module == null ? null : module.getParent();
+    if (home == null) {
+      throw new IllegalStateException(
+          "Cannot find the source tree above " + TestResourceLocator.classes());
+    }
+    return home;
+  }
+
+  private static ServerProcess start(
+      Path directory, ReadinessProbe ready, List<String> jvm, String... arguments) {
+    List<String> all = new ArrayList<>(List.of("run"));
+    all.addAll(List.of(arguments));
+    String script = System.getProperty("castellan.command", "");
+    if (!script.isEmpty()) {
+      all.add(0, script);
+      return ServerProcess.start(
+              "castellan",
+              all,
+              directory,
+              Map.of(
+                  "CASTELLAN_OPTS",
+                  jvm.equals(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS) ? "" : String.join(" ", jvm)),
+              ready,
+              START_TIMEOUT)
+          .withLogErrorCheck(ServerOutputErrorCheck.of());
+    }
+    return start(classPath(), directory, ready, jvm, all);
+  }
+
+  /** Runs the main class from the given class path. */
+  static ServerProcess start(
+      String classPath,
+      Path directory,
+      ReadinessProbe ready,
+      List<String> jvm,
+      List<String> arguments) {
+    List<String> flags = new ArrayList<>(jvm);
+    if (jvm.equals(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
+      flags.add("-Dio.netty.leakDetection.level=paranoid"); // tracks every buffer
+    }
+    List<String> command = JavaCommandBuilder.command(flags, classPath, MAIN_CLASS, arguments);
+    return ServerProcess.start("castellan", command, directory, Map.of(), ready, START_TIMEOUT)
+        .withLogErrorCheck(ServerOutputErrorCheck.of());
+  }
+
+  /** Runs a Castellan command-line tool, such as {@code lag}, and waits for it to exit. */
+  public static CliToolResult tool(String... arguments) {
+    List<String> command =
+        JavaCommandBuilder.command(
+            JavaCommandBuilder.LIGHTWEIGHT_OPTIONS,
+            classPath(),
+            "io.castellan.server.main.KafkaTools",
+            List.of(arguments));
+    try {
+      Path errors = Files.createTempFile("castellan-tool-", ".log");
+      Process process = new ProcessBuilder(command).redirectError(errors.toFile()).start();
+      process.getOutputStream().close();
+      String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      CliToolResult run = new CliToolResult(process.waitFor(), out, Files.readString(errors), "");
+      Files.delete(errors);
+      return run;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Returns the Castellan server's class path. */
+  static String classPath() {
+    Path file =
+        Path.of(
+            System.getProperty(
+                "castellan.classpath.file",
+                TestResourceLocator.classes().resolveSibling("castellan.classpath").toString()));
+    try {
+      return Files.readString(file).strip();
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "Cannot read the server's class path file; run the Maven build first", e);
+    }
+  }
+}

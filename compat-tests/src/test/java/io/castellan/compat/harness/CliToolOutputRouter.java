@@ -1,0 +1,47 @@
+package io.castellan.compat.harness;
+
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Routes standard output and standard error to the tool that the writing thread belongs to.
+ *
+ * <p>Output from threads that a finished tool left running is discarded. Output from the host's own
+ * threads goes to the host's standard error.
+ */
+final class CliToolOutputRouter extends OutputStream {
+  private final boolean error;
+  private final PrintStream host;
+
+  private CliToolOutputRouter(boolean error, PrintStream host) {
+    this.error = error;
+    this.host = host;
+  }
+
+  /** Replaces {@code System.out} and {@code System.err}, and returns the new standard output. */
+  static PrintStream install(PrintStream host) {
+    PrintStream out =
+        new PrintStream(new CliToolOutputRouter(false, host), true, StandardCharsets.UTF_8);
+    System.setOut(out);
+    System.setErr(
+        new PrintStream(new CliToolOutputRouter(true, host), true, StandardCharsets.UTF_8));
+    return out;
+  }
+
+  @Override
+  public void write(int b) {
+    write(new byte[] {(byte) b}, 0, 1);
+  }
+
+  @Override
+  public void write(byte[] bytes, int offset, int length) {
+    @Nullable InProcessCliToolInvocation invocation = InProcessCliToolInvocation.current();
+    if (invocation == null) {
+      host.write(bytes, offset, length);
+    } else {
+      invocation.captureOutput(error, bytes, offset, length);
+    }
+  }
+}

@@ -1,0 +1,253 @@
+package io.castellan.compat.harness;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.InvocationTargetException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one tool inside the {@link CliToolJvmMain} with the lifecycle of a separate JVM. The tool
+ * ends when its last non-daemon thread ends or a thread calls exit, and its shutdown hooks then
+ * run.
+ *
+ * <p>A tool's threads are identified by their thread group. Its class loader's parent is the
+ * platform class loader, so the harness is not visible to it.
+ */
+final class InProcessCliToolInvocation {
+  private static final long HOOK_TIMEOUT_MS = 10_000;
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  private final CliToolRunRequest request;
+  private final URL[] jars;
+  private final ToolThreadGroup group = new ToolThreadGroup(this);
+  private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+  private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+  private final ByteArrayOutputStream events = new ByteArrayOutputStream();
+  private final CountDownLatch exited = new CountDownLatch(1);
+  private volatile int status;
+  private volatile boolean finished;
+
+  InProcessCliToolInvocation(CliToolRunRequest request, URL[] jars) {
+    this.request = request;
+    this.jars = jars;
+  }
+
+  /**
+   * Returns the invocation that the calling thread belongs to, or null for the host's own threads.
+   */
+  static @Nullable InProcessCliToolInvocation current() {
+    for (ThreadGroup g = Thread.currentThread().getThreadGroup(); g != null; g = g.getParent()) {
+      if (g instanceof ToolThreadGroup group) {
+        return group.owner;
+      }
+    }
+    return null;
+  }
+
+  CliToolResult run() throws IOException {
+    Set<Thread> hooksBefore = new HashSet<>(hooks().keySet());
+    System.setIn(new LineByLineInput(request.input().iterator()));
+    try (URLClassLoader loader = new URLClassLoader(jars, ClassLoader.getPlatformClassLoader())) {
+      Thread main = new Thread(group, () -> main(loader), "main");
+      main.setContextClassLoader(loader);
+      main.start();
+      boolean ended = awaitEnd();
+      if (ended) {
+        runHooks(hooksBefore);
+      } else {
+        captureOutput(true, threadDump().getBytes(StandardCharsets.UTF_8));
+      }
+      finished = true;
+      hooks().keySet().retainAll(hooksBefore);
+      group.interrupt();
+      return new CliToolResult(
+          ended ? status : CliToolResult.HUNG, text(out), text(err), text(events));
+    }
+  }
+
+  private void main(ClassLoader loader) {
+    try {
+      Class<?> tool = Class.forName(request.mainClass(), true, loader);
+      tool.getMethod("main", String[].class)
+          .invoke(null, (Object) request.arguments().toArray(String[]::new));
+    } catch (InvocationTargetException e) {
+      reportFailure(e.getCause() == null ? e : e.getCause());
+    } catch (ReflectiveOperationException | LinkageError e) {
+      reportFailure(e);
+    }
+  }
+
+  private void reportFailure(Throwable e) {
+    if (!finished) {
+      System.err.print("Exception in thread \"main\" ");
+      e.printStackTrace();
+      status = 1;
+    }
+  }
+
+  /**
+   * Simulates {@code System.exit} for the tool. Like the real method, it never returns normally.
+   */
+  void exit(int code) {
+    synchronized (this) {
+      if (exited.getCount() > 0) {
+        status = code;
+        exited.countDown();
+      }
+    }
+    while (!finished) {
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+    throw new ThreadDeath();
+  }
+
+  void captureOutput(boolean error, byte[] bytes, int offset, int length) {
+    if (!finished) {
+      boolean event = Thread.currentThread().getName().endsWith("-EventThread");
+      ByteArrayOutputStream stream = event ? events : error && !request.echo() ? err : out;
+      stream.write(bytes, offset, length);
+    }
+  }
+
+  private void captureOutput(boolean error, byte[] bytes) {
+    captureOutput(error, bytes, 0, bytes.length);
+  }
+
+  private boolean awaitEnd() {
+    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.timeoutMs());
+    while (exited.getCount() > 0 && nonDaemonThreadCount() > 0) {
+      if (System.nanoTime() > deadline) {
+        return false;
+      }
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+    return true;
+  }
+
+  private int nonDaemonThreadCount() {
+    int count = 0;
+    for (Thread thread : toolThreads()) {
+      count += thread.isDaemon() ? 0 : 1;
+    }
+    return count;
+  }
+
+  private List<Thread> toolThreads() {
+    Thread[] threads = new Thread[group.activeCount() + 16];
+    return Arrays.asList(Arrays.copyOf(threads, group.enumerate(threads)));
+  }
+
+  private void runHooks(Set<Thread> before) {
+    List<Thread> toolHooks = new ArrayList<>(hooks().keySet());
+    toolHooks.removeAll(before);
+    toolHooks.forEach(Thread::start);
+    for (Thread hook : toolHooks) {
+      try {
+        hook.join(HOOK_TIMEOUT_MS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private String threadDump() {
+    StringBuilder dump =
+        new StringBuilder("Tool hung; thread dump after " + request.timeoutMs() + " ms:\n");
+    for (Thread thread : toolThreads()) {
+      dump.append(thread.getName()).append('\n');
+      for (StackTraceElement frame : thread.getStackTrace()) {
+        dump.append("    at ").append(frame).append('\n');
+      }
+    }
+    return dump.toString();
+  }
+
+  private static String text(ByteArrayOutputStream stream) {
+    return stream.toString(StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Returns the JVM's internal map of shutdown hooks. The host JVM is started with {@code
+   * --add-opens} to allow this.
+   */
+  @SuppressWarnings("unchecked") // This is the field's declared type.
+  private static Map<Thread, Thread> hooks() {
+    try {
+      var field = Class.forName("java.lang.ApplicationShutdownHooks").getDeclaredField("hooks");
+      field.setAccessible(true);
+      return (Map<Thread, Thread>) field.get(null);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("Cannot access the JVM's shutdown hooks", e);
+    }
+  }
+
+  /** The thread group that identifies one tool's threads. */
+  private static final class ToolThreadGroup extends ThreadGroup {
+    private final InProcessCliToolInvocation owner;
+
+    ToolThreadGroup(InProcessCliToolInvocation owner) {
+      super("tool");
+      this.owner = owner;
+    }
+
+    @Override
+    public void uncaughtException(Thread thread, Throwable e) {
+      if (!owner.finished && !(e instanceof ThreadDeath)) {
+        super.uncaughtException(thread, e);
+      }
+    }
+  }
+
+  /**
+   * A standard input that returns one line per read, so that a read shows that the tool has
+   * finished the previous line.
+   */
+  private final class LineByLineInput extends InputStream {
+    private final Iterator<String> lines;
+    private byte[] line = {};
+    private int position;
+
+    LineByLineInput(Iterator<String> lines) {
+      this.lines = lines;
+    }
+
+    @Override
+    public int read() {
+      byte[] singleByte = new byte[1];
+      return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] bytes, int offset, int length) {
+      if (position == line.length) {
+        if (!lines.hasNext()) {
+          return -1;
+        }
+        line = (lines.next() + "\n").getBytes(StandardCharsets.UTF_8);
+        position = 0;
+        if (request.echo()) {
+          captureOutput(false, "> ".getBytes(StandardCharsets.UTF_8));
+          captureOutput(false, line);
+        }
+      }
+      int count = Math.min(length, line.length - position);
+      System.arraycopy(line, position, bytes, offset, count);
+      position += count;
+      return count;
+    }
+  }
+}

@@ -1,0 +1,30 @@
+package io.castellan.compat.harness;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Builds command lines for Java processes, using the JDK that runs the tests. */
+public final class JavaCommandBuilder {
+  /**
+   * JVM options for short-lived or lightly loaded processes, chosen for fast startup and low
+   * resource use.
+   */
+  public static final List<String> LIGHTWEIGHT_OPTIONS =
+      List.of("-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto");
+
+  private JavaCommandBuilder() {}
+
+  /** Returns {@code java <flags> -cp <classPath> <mainClass> <arguments>}. */
+  public static List<String> command(
+      List<String> flags, String classPath, String mainClass, List<String> arguments) {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(flags);
+    command.add("-cp");
+    command.add(classPath);
+    command.add(mainClass);
+    command.addAll(arguments);
+    return command;
+  }
+}

@@ -1,0 +1,122 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.zk.ZkEnsembleProcesses;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Tests the common setup of three ZooKeeper servers and three brokers with a topic of three
+ * replicas. While producers write, a partition leader is killed, another is shut down, and the
+ * ZooKeeper leader is killed. The default build runs only {@link BrokerFailoverTest}, which uses
+ * one ZooKeeper server.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class BrokerAndZkFailoverTest {
+  private static final int BROKERS = 3;
+  private static final int PARTITIONS = 3;
+  private static final long PROGRESS = 100;
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "zookeeper.session.timeout.ms=6000",
+          "auto.leader.rebalance.enable=false",
+          "offsets.topic.replication.factor=3");
+  private static final Pattern WHITESPACE = Pattern.compile("\\s+");
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void losesNoAcknowledgedRecords(ZkAndBrokerImplementationChoice layout, @TempDir Path directory) {
+    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
+      layout.start(ensemble, ensemble.ids());
+      String connect =
+          ensemble.ports().stream()
+              .map(port -> "127.0.0.1:" + port)
+              .collect(Collectors.joining(","));
+      try (MixedApacheCastellanKafkaCluster cluster =
+          new MixedApacheCastellanKafkaCluster(
+              directory, connect, BROKER_CONFIG, ApacheRelease.KAFKA_2_7_2)) {
+        Map<Integer, ServerProcess> brokers = new TreeMap<>();
+        for (int id = 0; id < BROKERS; id++) {
+          brokers.put(id, layout.start(cluster, id));
+        }
+        cluster.runOnZooKeeper(
+            ApacheCliTool.TOPICS, "--create --topic t --partitions 3 --replication-factor 3");
+        cluster.awaitInSync("t", BROKERS, PARTITIONS);
+        assertDescribeOutputsMatch(cluster, 0);
+        try (VerifyingProducers records =
+            new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
+          for (boolean killed : new boolean[] {true, false}) {
+            records.awaitMore(PROGRESS);
+            int leader = cluster.leader("t");
+            ServerProcess victim = brokers.remove(leader);
+            if (killed) {
+              victim.kill();
+            } else {
+              victim.stop();
+            }
+            cluster.awaitInSync("t", BROKERS - 1, PARTITIONS);
+            assertDescribeOutputsMatch(cluster, brokers.keySet().iterator().next());
+            records.awaitMore(PROGRESS);
+            brokers.put(leader, layout.start(cluster, leader));
+            cluster.awaitInSync("t", BROKERS, PARTITIONS);
+          }
+          int zkLeader = ensemble.awaitLeader();
+          ensemble.kill(zkLeader);
+          ensemble.awaitLeader();
+          records.awaitMore(PROGRESS);
+          cluster.run(0, ApacheCliTool.TOPICS, "--create --topic late --partitions 3");
+          cluster.awaitInSync("late", 1, PARTITIONS);
+          layout.start(ensemble, List.of(zkLeader));
+          records.stopAndVerify();
+        }
+        cluster.awaitInSync("t", BROKERS, PARTITIONS);
+        brokers.values().forEach(ServerProcess::stop);
+        ReplicaLogAssertions.assertReplicasIdentical(
+            List.of(cluster.directory(0), cluster.directory(1), cluster.directory(2)),
+            "t",
+            PARTITIONS);
+      }
+      ensemble.ids().forEach(ensemble::stop);
+    }
+  }
+
+  /**
+   * Asserts that the 2.7 topics tool prints the same partitions through ZooKeeper as through a
+   * broker.
+   */
+  private static void assertDescribeOutputsMatch(
+      MixedApacheCastellanKafkaCluster cluster, int broker) {
+    String describe = "--describe --topic t";
+    assertEquals(
+        partitions(cluster.runOnZooKeeper(ApacheCliTool.TOPICS, describe)),
+        partitions(cluster.run(broker, ApacheCliTool.TOPICS, describe)));
+  }
+
+  private static List<String> partitions(String described) {
+    return described
+        .lines()
+        .filter(line -> line.contains("Leader:"))
+        .map(line -> WHITESPACE.matcher(line).replaceAll(" "))
+        .toList();
+  }
+}

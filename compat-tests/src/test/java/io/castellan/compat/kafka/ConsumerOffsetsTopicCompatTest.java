@@ -1,0 +1,212 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Moves {@code __consumer_offsets} from a Castellan broker to an Apache Kafka broker and back, each
+ * time by killing the broker while members are active. Every group must resume where it stopped,
+ * including one of a type that the Apache broker does not support.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class ConsumerOffsetsTopicCompatTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  private static final String TOPIC = "t";
+  private static final int PARTITIONS = 6;
+  private static final int RECORDS = 1_200;
+  private static final int SHARE_GROUP_RECORDS = 500;
+
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "zookeeper.session.timeout.ms=6000",
+          "offsets.topic.num.partitions=3",
+          "share.coordinator.state.topic.replication.factor=1",
+          "share.coordinator.state.topic.min.isr=1",
+          "share.coordinator.state.topic.num.partitions=3",
+          "group.consumer.min.heartbeat.interval.ms=300",
+          "group.consumer.heartbeat.interval.ms=300");
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  static List<ApacheRelease> releases() {
+    return List.of(ApacheRelease.KAFKA_3_4_1, ApacheRelease.KAFKA_3_9_2);
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void everyGroupResumesFromCommittedOffsets(ApacheRelease release, @TempDir Path directory)
+      throws IOException {
+    int port = PortAllocator.free();
+    try (ServerProcess zooKeeper =
+            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
+                directory, "127.0.0.1:" + port, BROKER_CONFIG, ApacheRelease.KAFKA_3_4_1);
+        KafkaTestSetupClient testClient = new KafkaTestSetupClient();
+        KafkaTestSetupClient kafka4Client = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+      ServerProcess broker = cluster.startCastellan(0);
+      String bootstrap = cluster.bootstrap();
+      testClient.createTopic(bootstrap, TOPIC, PARTITIONS);
+      kafka4Client.run(
+          ApacheCliTool.CONFIGS,
+          bootstrap,
+          "--alter --entity-type groups --entity-name shared --add-config"
+              + " share.auto.offset.reset=earliest");
+      testClient.write(bootstrap, TOPIC, RECORDS);
+      List<String> shared =
+          new ArrayList<>(consumeWithShareGroup(kafka4Client, bootstrap, SHARE_GROUP_RECORDS));
+      try (ConsumerGroupUnderTest classic =
+              new ConsumerGroupUnderTest(directory, bootstrap, "classic");
+          ConsumerGroupUnderTest assigned =
+              new ConsumerGroupUnderTest(directory, bootstrap, "assigned")) {
+        classic.join("all-along", "session.timeout.ms=6000");
+        assigned.join("first", "group.protocol=consumer");
+        awaitRead(RECORDS, classic, assigned);
+        broker.kill();
+
+        assigned.killAll(); // the Apache broker does not serve KIP-848 members
+        broker = cluster.startApache(0, release);
+        assigned.join("second", "session.timeout.ms=6000");
+        testClient.write(bootstrap, TOPIC, RECORDS);
+        awaitRead(2 * RECORDS, classic, assigned);
+        broker.kill();
+
+        broker = cluster.startCastellan(0);
+        testClient.write(bootstrap, TOPIC, RECORDS);
+        awaitRead(3 * RECORDS, classic, assigned);
+        assigned.join("third", "group.protocol=consumer");
+        assigned.leave("second");
+        testClient.write(bootstrap, TOPIC, RECORDS);
+        awaitRead(4 * RECORDS, classic, assigned);
+      }
+      shared.addAll(
+          consumeWithShareGroup(kafka4Client, bootstrap, 4 * RECORDS - SHARE_GROUP_RECORDS));
+      Map<String, Long> deliveryCounts =
+          shared.stream().collect(Collectors.groupingBy(value -> value, Collectors.counting()));
+      assertEquals(RECORDS, deliveryCounts.size());
+      assertEquals(
+          Set.of(4L), Set.copyOf(deliveryCounts.values()), "how often each value was read");
+      broker.stop();
+      zooKeeper.stop();
+    }
+  }
+
+  private static void awaitRead(int count, ConsumerGroupUnderTest... groups) {
+    Stream.of(groups).forEach(group -> group.awaitRead(count));
+  }
+
+  /** The members of one group, with their journals. */
+  private static final class ConsumerGroupUnderTest implements AutoCloseable {
+    private final String bootstrap;
+    private final String group;
+    private final Path directory;
+    private final ConsumerHistoryReader journals;
+    private ConsumerProcessLauncher consumers;
+    private Map<Integer, Long> committed = new TreeMap<>();
+    private Map<Path, Integer> before;
+
+    ConsumerGroupUnderTest(Path directory, String bootstrap, String group) throws IOException {
+      this.bootstrap = bootstrap;
+      this.group = group;
+      this.directory = Files.createDirectory(directory.resolve(group));
+      this.journals = new ConsumerHistoryReader(this.directory);
+      this.consumers = new ConsumerProcessLauncher(bootstrap, TOPIC, group, this.directory);
+      this.before = journals.lengths();
+    }
+
+    /** Starts two more members in one process. */
+    void join(String name, String config) {
+      consumers.join(ApacheRelease.KAFKA_4_4_0, name, 2, config);
+    }
+
+    void leave(String name) {
+      journals.stop(name);
+      consumers.awaitExit(name);
+    }
+
+    void killAll() {
+      consumers.close();
+      consumers = new ConsumerProcessLauncher(bootstrap, TOPIC, group, directory);
+    }
+
+    /**
+     * Waits until all records are read and committed, and asserts that no member started before the
+     * previously committed offsets.
+     */
+    void awaitRead(int count) {
+      Await.until(
+          count + " records read by " + group,
+          TIMEOUT,
+          () -> {
+            if (!consumers.allRunning()) {
+              throw new IllegalStateException(consumers.exitErrors());
+            }
+            return journals.readCount() == count && journals.isCommitted(count);
+          });
+      List<long[]> starts = journals.starts(before);
+      for (long[] start : starts) {
+        long committedOffset = committed.getOrDefault((int) start[0], 0L);
+        assertTrue(
+            start[1] >= committedOffset,
+            () ->
+                group
+                    + ": partition "
+                    + start[0]
+                    + " started at offset "
+                    + start[1]
+                    + ", before the committed offset "
+                    + committedOffset);
+      }
+      committed = journals.committed();
+      before = journals.lengths();
+    }
+
+    @Override
+    public void close() {
+      consumers.names().forEach(this::leave);
+      consumers.close();
+    }
+  }
+
+  private static List<String> consumeWithShareGroup(
+      KafkaTestSetupClient kafka4Client, String bootstrap, int count) {
+    List<String> values =
+        kafka4Client
+            .run(
+                ApacheCliTool.CONSOLE_SHARE_CONSUMER,
+                bootstrap,
+                "--group shared --timeout-ms 25000 --topic " + TOPIC + " --max-messages " + count)
+            .lines()
+            .toList();
+    assertEquals(count, values.size());
+    return values;
+  }
+}

@@ -1,0 +1,135 @@
+package io.castellan.compat.kafka;
+
+import io.castellan.compat.client.HistoryRecordingGroupConsumers;
+import io.castellan.compat.harness.ApacheCliToolRunner;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.libraries.ExternalProgramRunner;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Runs the members of a consumer group, with one process for each client release or library. */
+final class ConsumerProcessLauncher implements AutoCloseable {
+  private static final long EXIT_TIMEOUT_SECONDS = 60;
+
+  private final String bootstrap;
+  private final String topic;
+  private final String group;
+  private final Path directory;
+  private final Map<String, CompletableFuture<String>> running = new LinkedHashMap<>();
+  private final List<AutoCloseable> processes = new ArrayList<>();
+
+  /**
+   * Creates the group without starting a member.
+   *
+   * @param directory the directory for the members' journals
+   */
+  ConsumerProcessLauncher(String bootstrap, String topic, String group, Path directory) {
+    this.bootstrap = bootstrap;
+    this.topic = topic;
+    this.group = group;
+    this.directory = directory;
+  }
+
+  /** Starts {@code count} members with the given Java client release in one process. */
+  void join(ApacheRelease release, String name, int count, String... configs) {
+    ApacheCliToolRunner runner = ApacheCliToolRunner.forLoad(release);
+    processes.add(runner);
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(bootstrap, topic, group, name, String.valueOf(count), directory.toString()));
+    arguments.addAll(List.of(configs));
+    running.put(
+        name,
+        CompletableFuture.supplyAsync(
+            () -> {
+              CliToolResult run =
+                  runner.run(
+                      HistoryRecordingGroupConsumers.class.getName(), arguments, List.of(), false);
+              runner.close();
+              return run.exitCode() == 0 ? "" : name + ": " + run.err();
+            },
+            task -> new Thread(task, name).start()));
+  }
+
+  /** Starts a librdkafka member. Returns false if the library is not installed. */
+  boolean joinLibrdkafka(String name) throws Exception {
+    String python =
+        ExternalProgramRunner.firstThatRuns(
+                "python3", "/usr/bin/python3", "-c", "import confluent_kafka")
+            .orElse("");
+    if (!ExternalProgramRunner.checkInstalled(
+        !python.isEmpty(), "no librdkafka (Debian: python3-confluent-kafka)")) {
+      return false;
+    }
+    Process process =
+        new ProcessBuilder(
+                python,
+                ExternalProgramRunner.script("group_member.py"),
+                bootstrap,
+                topic,
+                group,
+                name,
+                directory.toString())
+            .redirectErrorStream(true)
+            .redirectOutput(directory.resolve(name + ".out").toFile())
+            .start();
+    processes.add(() -> process.destroyForcibly().waitFor());
+    running.put(
+        name,
+        process.onExit().thenApply(p -> p.exitValue() == 0 ? "" : name + ": " + p.exitValue()));
+    return true;
+  }
+
+  /** Returns the names of the processes that have been started and not yet awaited. */
+  Set<String> names() {
+    return Set.copyOf(running.keySet());
+  }
+
+  /** Returns whether all processes are still running. */
+  boolean allRunning() {
+    return running.values().stream().noneMatch(CompletableFuture::isDone);
+  }
+
+  /** Returns the error output of the processes that have exited. */
+  String exitErrors() {
+    return String.join(
+        "\n",
+        running.values().stream()
+            .filter(CompletableFuture::isDone)
+            .map(CompletableFuture::join)
+            .toList());
+  }
+
+  /** Waits for a process that was signalled to stop, and asserts that it exits cleanly. */
+  void awaitExit(String name) {
+    try {
+      String error = running.remove(name).get(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      if (!error.isEmpty()) {
+        throw new AssertionError(error);
+      }
+    } catch (TimeoutException e) {
+      throw new AssertionError(name + " did not exit", e);
+    } catch (Exception e) {
+      throw new AssertionError(name, e);
+    }
+  }
+
+  @Override
+  public void close() {
+    for (AutoCloseable process : processes) {
+      try {
+        process.close();
+      } catch (Exception e) {
+        throw new IllegalStateException(e);
+      }
+    }
+  }
+}

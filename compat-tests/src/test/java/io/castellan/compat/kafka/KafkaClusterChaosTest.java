@@ -1,0 +1,172 @@
+package io.castellan.compat.kafka;
+
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Injects random faults for ten minutes while idempotent producers write with acks=all, another
+ * producer writes in transactions, and read_committed consumers read. The default build runs only
+ * {@link BrokerFailoverTest}.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class KafkaClusterChaosTest {
+  private static final Duration TEST_DURATION =
+      Duration.ofSeconds(Integer.getInteger("castellan.seconds", 600));
+  private static final int PARTITIONS = 3;
+
+  /**
+   * The maximum fault duration, chosen so that some faults outlast the ZooKeeper session timeout.
+   */
+  private static final int MAX_FAULT_MS = 12_000;
+
+  /** The faults to inject. */
+  private enum Fault {
+    KILL,
+    KILL_ALL,
+    REPLACE_DISK,
+    STOP,
+    PAUSE,
+    UNREACHABLE,
+    RESPONSES_DROPPED,
+    ZOOKEEPER_UNREACHABLE,
+    KILL_ZOOKEEPER
+  }
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  @Test
+  void recordsAreNotLostDuplicatedOrReordered(@TempDir Path directory) {
+    long seed = Long.getLong("castellan.seed", System.nanoTime());
+    Random random = new Random(seed);
+    List<String> history = new ArrayList<>();
+    try (FaultInjectionKafkaCluster faultCluster = new FaultInjectionKafkaCluster(directory)) {
+      MixedApacheCastellanKafkaCluster cluster = faultCluster.cluster();
+      cluster.createFullyReplicatedTopic("t", PARTITIONS);
+      cluster.createFullyReplicatedTopic("tx", PARTITIONS);
+      try (VerifyingProducers records =
+              new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS);
+          VerifyingConsumer reader = new VerifyingConsumer(cluster.bootstrap(), "t", PARTITIONS);
+          VerifyingTransactionalProducer transactions =
+              new VerifyingTransactionalProducer(cluster.bootstrap(), "tx", PARTITIONS);
+          VerifyingConsumer transactionReader =
+              new VerifyingConsumer(cluster.bootstrap(), "tx", PARTITIONS)) {
+        // create the transaction state topic while all brokers are up
+        transactions.awaitCommit();
+        long end = System.nanoTime() + TEST_DURATION.toNanos();
+        while (System.nanoTime() < end) {
+          Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
+          int broker = random.nextInt(FaultInjectionKafkaCluster.BROKERS);
+          int durationMs = random.nextInt(MAX_FAULT_MS);
+          history.add(records.count() + ": " + fault + " " + broker + " " + durationMs + " ms");
+          injectFault(faultCluster, fault, broker, durationMs);
+          records.awaitMore(1 + random.nextInt(500));
+          transactions.awaitCommit();
+        }
+        reader.stopAndVerify(records.stopAndVerify());
+        transactionReader.stopAndVerify(transactions.stopAndVerify());
+      }
+      awaitInSync(cluster);
+      faultCluster.stopAll();
+      List<Path> brokers =
+          IntStream.range(0, FaultInjectionKafkaCluster.BROKERS)
+              .mapToObj(cluster::directory)
+              .toList();
+      ReplicaLogAssertions.assertReplicasIdentical(brokers, "t", PARTITIONS);
+      ReplicaLogAssertions.assertReplicasIdentical(brokers, "tx", PARTITIONS);
+    } catch (RuntimeException | AssertionError e) {
+      throw new AssertionError("seed " + seed + "\n" + String.join("\n", history), e);
+    }
+  }
+
+  private static void awaitInSync(MixedApacheCastellanKafkaCluster cluster) {
+    for (String topic : List.of("t", "tx", "__transaction_state")) {
+      cluster.awaitInSync(topic, FaultInjectionKafkaCluster.BROKERS, PARTITIONS);
+    }
+  }
+
+  /** Injects a fault for the given time and then repairs it. */
+  private static void injectFault(
+      FaultInjectionKafkaCluster cluster, Fault fault, int broker, int durationMs) {
+    switch (fault) {
+      case KILL -> {
+        cluster.kill(broker);
+        sleep(durationMs);
+        cluster.start(broker);
+      }
+      case KILL_ALL -> {
+        for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
+          cluster.kill(id);
+        }
+        for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
+          cluster.start((broker + id) % FaultInjectionKafkaCluster.BROKERS);
+        }
+      }
+      case REPLACE_DISK -> { // kill all; the broker with the empty disk restarts first
+        awaitInSync(cluster.cluster());
+        for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
+          cluster.kill(id);
+        }
+        cluster.replaceDisk(broker);
+        for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
+          cluster.start((broker + id) % FaultInjectionKafkaCluster.BROKERS);
+        }
+      }
+      case STOP -> {
+        cluster.stop(broker);
+        sleep(durationMs);
+        cluster.start(broker);
+      }
+      case PAUSE -> {
+        ServerProcess paused = cluster.broker(broker);
+        if (paused != null) {
+          paused.pause();
+          sleep(durationMs);
+          paused.resume();
+        }
+      }
+      case UNREACHABLE -> {
+        cluster.interBrokerProxy(broker).dropAllTraffic();
+        sleep(durationMs);
+        cluster.interBrokerProxy(broker).restore();
+      }
+      case RESPONSES_DROPPED -> {
+        cluster.interBrokerProxy(broker).dropResponses();
+        sleep(durationMs);
+        cluster.interBrokerProxy(broker).restore();
+      }
+      case ZOOKEEPER_UNREACHABLE -> {
+        cluster.zooKeeperProxy(broker).dropAllTraffic();
+        sleep(durationMs);
+        cluster.zooKeeperProxy(broker).restore();
+      }
+      case KILL_ZOOKEEPER -> {
+        cluster.killZooKeeper();
+        sleep(durationMs);
+        cluster.startZooKeeper();
+      }
+    }
+  }
+
+  /** Sleeps for the fault's duration. There is no condition to wait for. */
+  private static void sleep(int millis) {
+    long deadlineNanos = System.nanoTime() + Duration.ofMillis(millis).toNanos();
+    for (long now = System.nanoTime(); now < deadlineNanos; now = System.nanoTime()) {
+      LockSupport.parkNanos(deadlineNanos - now);
+    }
+  }
+}

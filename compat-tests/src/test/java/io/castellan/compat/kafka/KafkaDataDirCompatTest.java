@@ -1,0 +1,242 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.client.PrintTopicRecordsAndOffsets;
+import io.castellan.compat.client.ProduceSampleRecords;
+import io.castellan.compat.client.TopicTestDataWriter;
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Tests that ZooKeeper and broker data directories can move between Apache and Castellan in both
+ * directions with the same records and committed offsets.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class KafkaDataDirCompatTest {
+  private static final List<String> TOPICS =
+      List.of("plain", "gzipped", "lz4-ed", "zstd-ed", "snappy-ed");
+
+  /** Each codec name is also used as a topic name. */
+  private static final List<String> OLD_CODECS = List.of("none", "gzip", "snappy", "lz4");
+
+  private static final int RECORDS = 1_500;
+
+  /** Gives each partition several segments, and expires a killed broker's session quickly. */
+  private static final List<String> BROKER_CONFIG =
+      List.of("log.segment.bytes=50000", "zookeeper.session.timeout.ms=4000");
+
+  private static final ApacheCliToolRunner CLIENT =
+      ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
+
+  @AfterAll
+  static void closeClient() {
+    CLIENT.close();
+  }
+
+  @Test
+  void opensApacheDirectoriesAndApacheReopensThem(@TempDir Path directory) {
+    createTopics(ZkAndBrokerProcesses::apache, directory);
+    String written = fillAndList(ZkAndBrokerProcesses::apache, directory);
+    assertEquals(written, list(ZkAndBrokerProcesses::castellan, directory));
+    String more = fillAndList(ZkAndBrokerProcesses::castellan, directory);
+    assertEquals(more, list(ZkAndBrokerProcesses::apache, directory));
+    assertEquals(
+        2L * TOPICS.size() * RECORDS,
+        more.lines().filter(line -> line.contains(" epoch ")).count());
+  }
+
+  /**
+   * Returns the Apache releases to test. Another test already covers 3.4.1 in the default build.
+   */
+  static List<ApacheRelease> receivers() {
+    return CompatibilityMatrix.isFull()
+        ? List.of(ApacheRelease.KAFKA_2_7_2, ApacheRelease.KAFKA_3_4_1)
+        : List.of(ApacheRelease.KAFKA_2_7_2);
+  }
+
+  @ParameterizedTest
+  @MethodSource("receivers")
+  void apacheKafkaOpensDirectoriesCreatedByCastellan(
+      ApacheRelease release, @TempDir Path directory) {
+    BiFunction<Path, List<String>, ZkAndBrokerProcesses> apache =
+        (path, lines) -> ZkAndBrokerProcesses.apache(release, path, lines);
+    createTopics(ZkAndBrokerProcesses::castellan, directory);
+    String written = fillAndList(ZkAndBrokerProcesses::castellan, directory);
+    assertEquals(written, list(apache, directory));
+    String more = fillAndList(apache, directory);
+    assertEquals(more, list(ZkAndBrokerProcesses::castellan, directory));
+    assertTrue(more.contains("plain-2 end 1000 committed 216 'by fill'"), more::toString);
+  }
+
+  /** All acknowledged records must be present, and partial writes must not prevent startup. */
+  @Test
+  void opensDirectoriesAfterUncleanShutdown(@TempDir Path directory) {
+    if (CompatibilityMatrix.isFull()) {
+      createTopics(ZkAndBrokerProcesses::apache, directory);
+      String written = fillAndKill(ZkAndBrokerProcesses::apache, directory);
+      assertEquals(written, list(ZkAndBrokerProcesses::castellan, directory));
+      String more = fillAndKill(ZkAndBrokerProcesses::castellan, directory);
+      assertEquals(more, list(ZkAndBrokerProcesses::apache, directory));
+      assertEquals(more, list(ZkAndBrokerProcesses::castellan, directory));
+    }
+  }
+
+  /**
+   * Only brokers before 3.0 write these formats. Castellan appends batches in the current format
+   * after them.
+   */
+  @ParameterizedTest
+  @CsvSource({"0.9.0, false", "0.9.0, true", "0.10.2, false", "0.10.2, true"})
+  void swapsOldMessageFormatsInEveryCodec(String format, boolean killed, @TempDir Path directory) {
+    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
+    List<String> old = new ArrayList<>(BROKER_CONFIG);
+    old.add("log.message.format.version=" + format);
+    BiFunction<Path, List<String>, ZkAndBrokerProcesses> apache =
+        (path, lines) -> ZkAndBrokerProcesses.apache(ApacheRelease.KAFKA_2_7_2, path, old);
+    String written = writeOldCodecs(apache, directory, killed);
+    assertEquals(written, list(ZkAndBrokerProcesses::castellan, directory, OLD_CODECS));
+    String more = writeOldCodecs(ZkAndBrokerProcesses::castellan, directory, killed);
+    assertEquals(more, list(apache, directory, OLD_CODECS));
+    assertTrue(more.contains("lz4-0 end " + 2 * RECORDS), more::toString);
+  }
+
+  private static String writeOldCodecs(
+      BiFunction<Path, List<String>, ZkAndBrokerProcesses> start, Path directory, boolean killed) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, BROKER_CONFIG);
+        ApacheCliToolRunner old =
+            ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_0_10_2_2)) {
+      List<String> arguments = new ArrayList<>(List.of(servers.bootstrap(), "old"));
+      arguments.addAll(
+          List.of(Integer.toString(RECORDS), Long.toString(System.currentTimeMillis())));
+      OLD_CODECS.forEach(codec -> arguments.add(codec + "=" + codec));
+      CliToolResult run =
+          old.run(ProduceSampleRecords.class.getName(), arguments, List.of(), false);
+      assertEquals(0, run.exitCode(), run::err);
+      String listed = run(PrintTopicRecordsAndOffsets.class, servers, OLD_CODECS);
+      if (killed) {
+        kill(servers, directory);
+      }
+      return listed;
+    }
+  }
+
+  /** Such offsets exist in clusters that never finished an upgrade from 0.10. */
+  @Test
+  void loadsCommittedOffsetsInPre011MessageFormat(@TempDir Path directory) {
+    if (CompatibilityMatrix.isFull()) {
+      List<String> old =
+          List.of("inter.broker.protocol.version=0.10.2", "log.message.format.version=0.10.2");
+      BiFunction<Path, List<String>, ZkAndBrokerProcesses> apache =
+          (path, lines) -> ZkAndBrokerProcesses.apache(ApacheRelease.KAFKA_2_7_2, path, old);
+      createTopics(apache, directory);
+      try (ZkAndBrokerProcesses servers = apache.apply(directory, old)) {
+        run(TopicTestDataWriter.class, servers, "0");
+      }
+      String listing = list(ZkAndBrokerProcesses::castellan, directory);
+      assertTrue(listing.contains("plain-2 end 0 committed 2 'by fill'"), listing::toString);
+    }
+  }
+
+  private static void createTopics(
+      BiFunction<Path, List<String>, ZkAndBrokerProcesses> start, Path directory) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, BROKER_CONFIG)) {
+      for (String topic : TOPICS) {
+        CliToolResult created =
+            CLIENT.run(
+                ApacheCliTool.TOPICS,
+                "--bootstrap-server",
+                servers.bootstrap(),
+                "--create",
+                "--topic",
+                topic,
+                "--partitions",
+                "3");
+        assertEquals(0, created.exitCode(), created::err);
+      }
+    }
+  }
+
+  private static String fillAndList(
+      BiFunction<Path, List<String>, ZkAndBrokerProcesses> start, Path directory) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, BROKER_CONFIG)) {
+      run(TopicTestDataWriter.class, servers, Integer.toString(RECORDS));
+      return run(PrintTopicRecordsAndOffsets.class, servers);
+    }
+  }
+
+  private static String fillAndKill(
+      BiFunction<Path, List<String>, ZkAndBrokerProcesses> start, Path directory) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, BROKER_CONFIG)) {
+      run(TopicTestDataWriter.class, servers, Integer.toString(RECORDS));
+      String listed = run(PrintTopicRecordsAndOffsets.class, servers);
+      kill(servers, directory);
+      return listed;
+    }
+  }
+
+  /**
+   * Kills both servers, then runs ZooKeeper until the broker's session expires, because no broker
+   * with that id can start before then.
+   */
+  private static void kill(ZkAndBrokerProcesses servers, Path directory) {
+    servers.kafka().kill();
+    servers.zooKeeper().kill();
+    int port = PortAllocator.free();
+    try (ServerProcess zooKeeper =
+        CastellanProcessLauncher.zooKeeper(
+            directory.resolve("zookeeper"), port, "minSessionTimeout=1000")) {
+      MixedApacheCastellanKafkaCluster.awaitUnregistered(port, 0);
+      zooKeeper.stop();
+    }
+  }
+
+  private static String list(
+      BiFunction<Path, List<String>, ZkAndBrokerProcesses> start, Path directory) {
+    return list(start, directory, TOPICS);
+  }
+
+  private static String list(
+      BiFunction<Path, List<String>, ZkAndBrokerProcesses> start,
+      Path directory,
+      List<String> topics) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, BROKER_CONFIG)) {
+      return run(PrintTopicRecordsAndOffsets.class, servers, topics);
+    }
+  }
+
+  private static String run(Class<?> client, ZkAndBrokerProcesses servers, String... arguments) {
+    return run(client, servers, TOPICS, arguments);
+  }
+
+  private static String run(
+      Class<?> client, ZkAndBrokerProcesses servers, List<String> topics, String... arguments) {
+    List<String> all = new ArrayList<>(List.of(servers.bootstrap()));
+    all.addAll(List.of(arguments));
+    all.addAll(topics);
+    CliToolResult run = CLIENT.run(client.getName(), all, List.of(), false);
+    assertEquals(0, run.exitCode(), run::err);
+    return run.out();
+  }
+}

@@ -1,0 +1,239 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertAll;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CliTranscriptAssertions;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.JavaCommandBuilder;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.ApiVersions;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Checks that every response field of every API version matches Apache Kafka, for Produce, Fetch,
+ * the classic group APIs, the log APIs and DescribeConfigs.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@SuppressWarnings("NullAway") // the fields are set in @BeforeAll
+class KafkaResponseFieldsParityTest {
+  private static final List<String> BROKER_CONFIG = List.of("group.max.size=3");
+
+  /** The highest version of any group API. The default build runs only three of the rounds. */
+  private static final int ROUNDS = 10;
+
+  private static @Nullable TempWorkspace workspace;
+  private static @Nullable ZkAndBrokerProcesses apache;
+  private static @Nullable ZkAndBrokerProcesses castellan;
+
+  @BeforeAll
+  static void start() throws IOException {
+    workspace = new TempWorkspace("fields");
+    apache =
+        ZkAndBrokerProcesses.apache(
+            ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), BROKER_CONFIG);
+    castellan = ZkAndBrokerProcesses.castellan(workspace.directory("castellan"), BROKER_CONFIG);
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    for (AutoCloseable resource : Arrays.asList(castellan, apache, workspace)) {
+      if (resource != null) {
+        resource.close();
+      }
+    }
+  }
+
+  @Test
+  void produceAndFetchResponsesMatchKafka392() throws Exception {
+    CliTranscriptAssertions.assertEqual(
+        "? ",
+        runProduceAndFetch(apache, 0, 11, 0, 17),
+        runProduceAndFetch(castellan, 0, 11, 0, 17));
+  }
+
+  @Test
+  void groupResponsesMatchKafka392() throws Exception {
+    Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(apache);
+    CliTranscriptAssertions.assertEqual(
+        "? ",
+        runGroupScenarios(apache, supported, true),
+        runGroupScenarios(castellan, supported, true));
+  }
+
+  @Test
+  void logApiResponsesMatchKafka392() throws Exception {
+    Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(apache);
+    CliTranscriptAssertions.assertEqual(
+        "? ", runLogScenarios(apache, supported), runLogScenarios(castellan, supported));
+  }
+
+  @Test
+  void describeConfigsResponsesMatchKafka392() throws Exception {
+    Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(apache);
+    CliTranscriptAssertions.assertEqual(
+        "? ", runConfigScenarios(apache, supported), runConfigScenarios(castellan, supported));
+  }
+
+  /** Kafka 4.4.0 runs in KRaft mode and no longer supports the oldest API versions. */
+  @Test
+  void responsesMatchKafka440() throws Exception {
+    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
+    try (TempWorkspace newest = new TempWorkspace("fields-4.4");
+        ZkAndBrokerProcesses kraft =
+            ZkAndBrokerProcesses.kraft(
+                ApacheRelease.KAFKA_4_4_0,
+                newest.directory("apache"),
+                JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+        ZkAndBrokerProcesses fresh =
+            ZkAndBrokerProcesses.castellan(newest.directory("castellan"), List.of())) {
+      Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(kraft);
+      assertAll(
+          () ->
+              CliTranscriptAssertions.assertEqual(
+                  "? ",
+                  withoutEndpoints(runProduceAndFetch(kraft, 3, 13, 4, 18)),
+                  withoutEndpoints(runProduceAndFetch(fresh, 3, 13, 4, 18))),
+          () ->
+              CliTranscriptAssertions.assertEqual(
+                  "? ",
+                  normalizeTo392(runGroupScenarios(kraft, supported, false)),
+                  normalizeTo392(runGroupScenarios(fresh, supported, false))),
+          () ->
+              CliTranscriptAssertions.assertEqual(
+                  "? ",
+                  normalizeTo392(runLogScenarios(kraft, supported)),
+                  normalizeTo392(runLogScenarios(fresh, supported))));
+    }
+  }
+
+  /**
+   * Removes the places where 4.4.0 differs from 3.9.2. In 4.4.0, groups have config operations,
+   * show the previous member state during a rebalance, and are reported as missing on a commit by
+   * an unknown member; and a partition listed twice gets one response.
+   */
+  private static String normalizeTo392(String transcript) {
+    return transcript
+        .replace("perations=3400", "perations=328")
+        .replaceAll("(Rebalance type=.*) members=.*", "$1")
+        .replaceAll(
+            "(?s)\\? (unknown group, commit of a member|ListOffsets, the same partition twice)\n"
+                + ".*?(?=\\? )",
+            "");
+  }
+
+  /**
+   * Removes the node endpoints, which 4.4.0 omits when the responding broker is the leader and
+   * 3.9.2 does not.
+   */
+  private static String withoutEndpoints(String transcript) {
+    return transcript.replaceAll("nodeEndpoints=\\[NodeEndpoint\\[[^]]*\\]\\]", "nodeEndpoints=[]");
+  }
+
+  private static String runProduceAndFetch(
+      ZkAndBrokerProcesses servers,
+      int firstProduce,
+      int lastProduce,
+      int firstFetch,
+      int lastFetch)
+      throws IOException {
+    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
+      ProduceFetchScenarios scenarios = new ProduceFetchScenarios(session);
+      for (int version = firstProduce; version <= lastProduce; version++) {
+        scenarios.produce(version);
+      }
+      for (int version = firstFetch; version <= lastFetch; version++) {
+        scenarios.fetch(version);
+      }
+      return scenarios.description();
+    }
+  }
+
+  private static String runGroupScenarios(
+      ZkAndBrokerProcesses servers,
+      Map<ApiKey, ApiVersions.Response.ApiVersion> supported,
+      boolean groupMaxSizeIsThree)
+      throws IOException {
+    try (ClassicGroupScenarios scenarios =
+        new ClassicGroupScenarios(servers.kafkaPort(), groupMaxSizeIsThree)) {
+      for (int round = 0; round <= ROUNDS; round += CompatibilityMatrix.isFull() ? 1 : 5) {
+        scenarios.runRound(round, nearestVersion(round, supported));
+      }
+      return scenarios.transcript();
+    }
+  }
+
+  private static String runLogScenarios(
+      ZkAndBrokerProcesses servers, Map<ApiKey, ApiVersions.Response.ApiVersion> supported)
+      throws IOException {
+    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
+      PartitionLogApiScenarios scenarios = new PartitionLogApiScenarios(session);
+      forEachVersion(supported.get(ApiKey.LIST_OFFSETS), scenarios::listOffsets);
+      forEachVersion(
+          supported.get(ApiKey.OFFSET_FOR_LEADER_EPOCH), scenarios::offsetsForLeaderEpochs);
+      forEachVersion(supported.get(ApiKey.DESCRIBE_LOG_DIRS), scenarios::logDirs);
+      forEachVersion(supported.get(ApiKey.DELETE_RECORDS), scenarios::deleteRecords);
+      return scenarios.descriptions();
+    }
+  }
+
+  private static String runConfigScenarios(
+      ZkAndBrokerProcesses servers, Map<ApiKey, ApiVersions.Response.ApiVersion> supported)
+      throws IOException {
+    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
+      DescribeConfigsScenarios scenarios = new DescribeConfigsScenarios(session);
+      forEachVersion(supported.get(ApiKey.DESCRIBE_CONFIGS), scenarios::describe);
+      return scenarios.description();
+    }
+  }
+
+  /** Runs scenarios with one API version. */
+  private interface VersionedScenario {
+    void run(int version) throws IOException;
+  }
+
+  private static void forEachVersion(
+      ApiVersions.Response.ApiVersion versions, VersionedScenario scenarios) throws IOException {
+    for (int version = versions.minVersion(); version <= versions.maxVersion(); version++) {
+      scenarios.run(version);
+    }
+  }
+
+  /** Returns the API versions that a broker supports. */
+  private static Map<ApiKey, ApiVersions.Response.ApiVersion> versions(ZkAndBrokerProcesses servers)
+      throws IOException {
+    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
+      Map<ApiKey, ApiVersions.Response.ApiVersion> supported = new HashMap<>();
+      session
+          .sendAndReceive(
+              ApiKey.API_VERSIONS,
+              0,
+              new ApiVersions.Request("", "", null, -1),
+              ApiVersions.Response.class)
+          .apiKeys()
+          .forEach(api -> supported.put(ApiKey.forId(api.apiKey()), api));
+      return supported;
+    }
+  }
+
+  private static ToIntFunction<ApiKey> nearestVersion(
+      int version, Map<ApiKey, ApiVersions.Response.ApiVersion> supported) {
+    return api ->
+        Math.max(
+            supported.get(api).minVersion(), Math.min(version, supported.get(api).maxVersion()));
+  }
+}

@@ -1,0 +1,79 @@
+package io.castellan.compat.kafka;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Migrates an Apache Kafka cluster to Castellan broker by broker on the same data directories, and
+ * back again, while producers keep writing. It takes minutes, so the default build runs only {@link
+ * ReplicaInApacheClusterTest} and {@link ControllerOfApacheBrokersTest}.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class KafkaRollingMigrationTest {
+  private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_4_1;
+  private static final int BROKERS = 3;
+  private static final int PARTITIONS = 6;
+  private static final long PROGRESS = 500;
+
+  /** The usual config of a durable cluster. Everything else is left at its default. */
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "min.insync.replicas=2",
+          "default.replication.factor=3",
+          "offsets.topic.replication.factor=3");
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  @Test
+  void rollingMigrationAndRollbackLoseAndDuplicateNoRecords(@TempDir Path directory) {
+    int port = PortAllocator.free();
+    try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port);
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
+                directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
+      Map<Integer, ServerProcess> brokers = new TreeMap<>();
+      for (int id = 0; id < BROKERS; id++) {
+        brokers.put(id, cluster.startApache(id, APACHE_RELEASE));
+      }
+      cluster.createFullyReplicatedTopic("t", PARTITIONS);
+      cluster.createFullyReplicatedTopic("never-written", PARTITIONS);
+      try (VerifyingProducers records =
+          new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
+        for (boolean toCastellan : new boolean[] {true, false}) {
+          for (Map.Entry<Integer, ServerProcess> broker : brokers.entrySet()) {
+            records.awaitMore(PROGRESS);
+            broker.getValue().stop();
+            records.awaitMore(PROGRESS);
+            int id = broker.getKey();
+            broker.setValue(
+                toCastellan ? cluster.startCastellan(id) : cluster.startApache(id, APACHE_RELEASE));
+            cluster.awaitInSync("t", BROKERS, PARTITIONS);
+            cluster.awaitInSync("never-written", BROKERS, PARTITIONS);
+          }
+        }
+        records.stopAndVerify();
+      }
+      cluster.awaitInSync("t", BROKERS, PARTITIONS);
+      brokers.values().forEach(ServerProcess::stop);
+      ReplicaLogAssertions.assertReplicasIdentical(
+          IntStream.range(0, BROKERS).mapToObj(cluster::directory).toList(), "t", PARTITIONS);
+      zooKeeper.stop();
+    }
+  }
+}

@@ -1,0 +1,101 @@
+package io.castellan.compat.kafka;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests a cluster with a broker that is too old to read the coordinator records of KIP-848 groups.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class Kip848WithOldBrokerTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  @Test
+  void kip848GroupsAreRejectedUntilOldBrokerIsUpgraded(@TempDir Path directory) throws IOException {
+    int port = PortAllocator.free();
+    try (ServerProcess zooKeeper =
+            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
+                directory,
+                "127.0.0.1:" + port,
+                List.of("zookeeper.session.timeout.ms=6000"),
+                ApacheRelease.KAFKA_2_7_2)) {
+      ServerProcess castellan = cluster.startCastellan(0);
+      ServerProcess old = cluster.startApache(1, ApacheRelease.KAFKA_2_7_2);
+      Await.until(
+          "the offsets topic to be created on both brokers",
+          TIMEOUT,
+          () -> createOffsetsTopic(cluster));
+      awaitJoinResult(cluster, ErrorCode.UNSUPPORTED_VERSION);
+
+      old.stop();
+      cluster.awaitOnlyIsrMember("__consumer_offsets", 0);
+      assertEquals(ErrorCode.UNSUPPORTED_VERSION, join(cluster.port(0)));
+
+      ServerProcess newer = cluster.startApache(1, ApacheRelease.KAFKA_3_9_2);
+      awaitJoinResult(cluster, ErrorCode.NONE);
+      newer.stop();
+      castellan.stop();
+      zooKeeper.stop();
+    }
+  }
+
+  private static boolean createOffsetsTopic(MixedApacheCastellanKafkaCluster cluster) {
+    cluster.createFullyReplicatedTopic("__consumer_offsets", 1);
+    return true;
+  }
+
+  /**
+   * Retries the join until it returns the expected error or succeeds, and asserts that the result
+   * is the expected one.
+   */
+  private static void awaitJoinResult(
+      MixedApacheCastellanKafkaCluster cluster, ErrorCode expected) {
+    AtomicReference<ErrorCode> lastError = new AtomicReference<>();
+    Await.until(
+        "a join to return " + expected,
+        TIMEOUT,
+        () -> {
+          ErrorCode error = join(cluster.port(0));
+          lastError.set(error);
+          return error == expected || error == ErrorCode.NONE;
+        });
+    assertEquals(expected, lastError.get());
+  }
+
+  /** Joins a new KIP-848 group and returns the error code. */
+  private static ErrorCode join(int port) throws IOException {
+    try (RawKafkaConnection session = new RawKafkaConnection(port)) {
+      ConsumerGroupHeartbeat.Response response =
+          session.sendAndReceive(
+              ApiKey.CONSUMER_GROUP_HEARTBEAT,
+              0,
+              new ConsumerGroupHeartbeat.Request(
+                  "g", "", 0, null, null, 60_000, List.of("t"), null, null, List.of()),
+              ConsumerGroupHeartbeat.Response.class);
+      if (response == null) {
+        throw new IOException("connection closed");
+      }
+      return requireNonNull(ErrorCode.forCode(response.errorCode()));
+    }
+  }
+}

@@ -1,0 +1,217 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.client.PartitionLogAdminScenario;
+import io.castellan.compat.harness.ApacheCliToolRunner;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.JmxClient;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.management.JMException;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Performs the same log operations on an Apache Kafka broker and a Castellan broker, each with two
+ * log directories, and compares the responses, the log files byte for byte, and the MBeans.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class LogSegmentFilesParityTest {
+  private static final int ATTEMPTS = 3;
+
+  @Test
+  void responsesLogFilesAndMBeansMatchApacheKafka(@TempDir Path root) throws Exception {
+    Path apacheDir = root.resolve("apache");
+    Path castellan = Files.createDirectory(root.resolve("castellan"));
+    try (ApacheCliToolRunner client = ApacheCliToolRunner.forLoad(ApacheRelease.KAFKA_3_9_2)) {
+      Outcome expected = runOnApacheKafka(client, apacheDir);
+      Outcome found =
+          runScenario(
+              client,
+              ZkAndBrokerProcesses::castellan,
+              castellan,
+              beanValues -> {
+                requireNoExtraMBeans(expected.beans, beanValues);
+                requireEqualCounts(expected.beans, beanValues);
+              });
+      assertEquals(expected.responses, found.responses);
+    }
+    SortedMap<String, Path> apacheFiles = files(apacheDir);
+    SortedMap<String, Path> found = files(castellan);
+    assertEquals(apacheFiles.keySet(), found.keySet());
+    assertTrue(apacheFiles.size() > 50, () -> "files: " + apacheFiles.keySet());
+    for (String name : apacheFiles.keySet()) {
+      assertArrayEquals(
+          Files.readAllBytes(apacheFiles.get(name)), Files.readAllBytes(found.get(name)), name);
+    }
+  }
+
+  private record Outcome(List<String> responses, Map<String, String> beans) {}
+
+  /**
+   * Runs the scenario on Apache Kafka with retries, because its broker occasionally never finishes
+   * a log move or does not close a directory's logs at shutdown.
+   */
+  private static Outcome runOnApacheKafka(ApacheCliToolRunner client, Path directory)
+      throws IOException, JMException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        Outcome outcome =
+            runScenario(
+                client,
+                ZkAndBrokerProcesses::apache,
+                Files.createDirectory(directory),
+                beanValues -> {});
+        if (attempt == ATTEMPTS
+            || (wasCleanlyShutDown(directory, "a") && wasCleanlyShutDown(directory, "b"))) {
+          return outcome;
+        }
+      } catch (AssertionError e) {
+        if (attempt == ATTEMPTS || !String.valueOf(e.getMessage()).contains("the move did not")) {
+          throw e;
+        }
+      }
+      Files.move(directory, directory.resolveSibling("apache-" + attempt));
+    }
+  }
+
+  private static boolean wasCleanlyShutDown(Path directory, String logDir) {
+    return Files.exists(directory.resolve(logDir).resolve(".kafka_cleanshutdown"));
+  }
+
+  /** Matches MBeans that are newer than the Apache Kafka release under test. */
+  private static final String NEWER_MBEANS = ".*AddPartitionsToTxnManager.*";
+
+  /** Checks that every Castellan MBean and attribute also exists in Apache Kafka. */
+  private static void requireNoExtraMBeans(
+      Map<String, String> apache, Map<String, String> castellan) {
+    Set<String> unknown = normalizedNames(castellan);
+    unknown.removeAll(normalizedNames(apache));
+    unknown.removeIf(kind -> kind.matches(NEWER_MBEANS));
+    if (!unknown.isEmpty()) {
+      throw new IllegalStateException("MBeans that Apache Kafka does not have: " + unknown);
+    }
+  }
+
+  /**
+   * Checks that the counts are equal. A log's MBeans may be registered slightly after the log, so
+   * the caller retries.
+   */
+  private static void requireEqualCounts(
+      Map<String, String> apache, Map<String, String> castellan) {
+    int equal = 0;
+    for (var entry : castellan.entrySet()) {
+      String name = entry.getKey();
+      if (apache.containsKey(name)
+          && name.matches(".*(name=LogEndOffset|ReplicasCount|MessagesInPerSec,type.*/Count).*")) {
+        String expected = number(apache.get(name));
+        if (!expected.equals(number(entry.getValue()))) {
+          throw new IllegalStateException(
+              name + ": " + entry.getValue() + " (expected: " + expected + ")");
+        }
+        equal++;
+      }
+    }
+    if (equal <= 8) {
+      throw new IllegalStateException("too few comparable MBeans: " + castellan);
+    }
+  }
+
+  /**
+   * Returns the MBean names with request, version and topic replaced by wildcards. Castellan serves
+   * newer requests than the Apache broker, and Apache Kafka loses the MBeans of a log that it has
+   * moved to another directory, and occasionally those of the directory.
+   */
+  private static Set<String> normalizedNames(Map<String, String> beans) {
+    return beans.keySet().stream()
+        .map(name -> name.replaceAll("(request|version|topic)=[^,/]+", "$1=*"))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private static String number(@Nullable String beanValues) {
+    return String.valueOf(beanValues).replaceFirst(".* ", "");
+  }
+
+  private static Outcome runScenario(
+      ApacheCliToolRunner client,
+      BiFunction<Path, List<String>, ZkAndBrokerProcesses> start,
+      Path directory,
+      Consumer<Map<String, String>> verifier)
+      throws IOException, JMException {
+    Path a = Files.createDirectories(directory.resolve("a"));
+    Path b = Files.createDirectories(directory.resolve("b"));
+    List<String> broker = List.of("log.dirs=" + a + "," + b, "log.retention.check.interval.ms=500");
+    try (ZkAndBrokerProcesses servers = start.apply(directory, broker)) {
+      List<String> arguments =
+          new ArrayList<>(List.of(servers.bootstrap(), a.toString(), b.toString()));
+      if (CompatibilityMatrix.isFull()) {
+        arguments.add("retention");
+      }
+      CliToolResult run =
+          client.run(PartitionLogAdminScenario.class.getName(), arguments, List.of(), false);
+      assertEquals(0, run.exitCode(), run::toString);
+      try (JmxClient beans = JmxClient.attach(servers.kafka().pid(), "kafka.*:*")) {
+        Map<String, String> beanValues = new TreeMap<>();
+        Await.until(
+            "the MBeans to match",
+            Duration.ofSeconds(90),
+            () -> {
+              beanValues.clear();
+              beanValues.putAll(beans.describe());
+              verifier.accept(beanValues);
+              return beanValues.size() > 100;
+            });
+        return new Outcome(run.lines(), beanValues);
+      }
+    }
+  }
+
+  /** Returns the files of the logs with deterministic contents, from either log directory. */
+  @SuppressWarnings("NullAway") // a file in a directory has a parent
+  private static SortedMap<String, Path> files(Path directory) throws IOException {
+    TreeMap<String, Path> found = new TreeMap<>();
+    for (String dir : List.of("a", "b")) {
+      try (Stream<Path> all = Files.walk(directory.resolve(dir))) {
+        all.filter(Files::isRegularFile)
+            .filter(file -> isCompared(file.getParent().getFileName().toString()))
+            .filter(file -> !file.getFileName().toString().equals("partition.metadata"))
+            .filter(file -> !file.toString().endsWith(".deleted"))
+            .forEach(
+                file -> found.put(file.getParent().getFileName() + "/" + file.getFileName(), file));
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Returns whether a log's files are compared. The moved log is excluded because it is copied in
+   * different chunks and so has other segment boundaries. The log trimmed by DeleteRecords is
+   * excluded because Apache Kafka deletes its segments only at the next retention check.
+   */
+  private static boolean isCompared(String log) {
+    return log.matches("(files-(gzip|snappy|lz4|zstd)|changed|kept)-0");
+  }
+}

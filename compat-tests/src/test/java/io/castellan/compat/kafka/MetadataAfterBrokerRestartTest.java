@@ -1,0 +1,113 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Metadata;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests that a restarting broker returns all topics and leaders from the moment that its port
+ * accepts connections. Clients fail their queued records if a topic is reported as unknown.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class MetadataAfterBrokerRestartTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final int PARTITIONS = 100;
+
+  private final int zooKeeperPort = PortAllocator.free();
+  private final int controllerPort = PortAllocator.free();
+  private final int port = PortAllocator.free();
+  @TempDir private Path directory;
+
+  /**
+   * Starts a broker. The first one becomes the controller, from which the second must get its
+   * metadata.
+   */
+  private ServerProcess start(int id, int port) {
+    return CastellanProcessLauncher.kafka(
+        directory.resolve("broker-" + id),
+        port,
+        "127.0.0.1:" + zooKeeperPort,
+        "broker.id=" + id,
+        "zookeeper.session.timeout.ms=6000");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void firstMetadataResponseListsAllLeaders(boolean killed) throws Exception {
+    for (String name : List.of("zookeeper", "broker-0", "broker-1")) {
+      Files.createDirectory(directory.resolve(name));
+    }
+    try (ServerProcess zooKeeper =
+            CastellanProcessLauncher.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort);
+        ServerProcess controller = start(0, controllerPort)) {
+      try (RawKafkaConnection session = new RawKafkaConnection(controllerPort)) {
+        RawProtocolTopicCreator.create(session, Map.of("t", Map.of()), PARTITIONS);
+      }
+      try (ServerProcess first = start(1, port)) {
+        if (killed) {
+          first.kill();
+        }
+      }
+      CompletableFuture<String> result =
+          CompletableFuture.supplyAsync(this::fetchMetadataOnceListening);
+      try (ServerProcess second = start(1, port)) {
+        assertEquals("error 0, led " + PARTITIONS, result.join(), second::output);
+      }
+      assertTrue(controller.isAlive() && zooKeeper.isAlive());
+    }
+  }
+
+  /**
+   * Sends Metadata as the very first request, as soon as the port is open, so that the broker gets
+   * no extra time.
+   */
+  private String fetchMetadataOnceListening() {
+    String[] result = new String[1];
+    Await.until(
+        "the broker's port to open",
+        TIMEOUT,
+        () -> {
+          try (RawKafkaConnection session = new RawKafkaConnection(port)) {
+            result[0] = leaders(session);
+          }
+          return true;
+        });
+    return result[0];
+  }
+
+  private static String leaders(RawKafkaConnection session) throws IOException {
+    Metadata.Response response =
+        session.sendAndReceive(
+            ApiKey.METADATA,
+            9,
+            new Metadata.Request(
+                List.of(new Metadata.Request.Topic(Uuid.ZERO, "t")), false, false, false),
+            Metadata.Response.class);
+    if (response == null) {
+      return "closed";
+    }
+    Metadata.Response.Topic topic = response.topics().get(0);
+    long partitionsWithLeader =
+        topic.partitions().stream().filter(partition -> partition.leaderId() >= 0).count();
+    return "error " + topic.errorCode() + ", led " + partitionsWithLeader;
+  }
+}

@@ -1,0 +1,229 @@
+package io.castellan.compat.kafka;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Tests Castellan and Apache Kafka brokers in every role: controller, leader and follower. While
+ * producers write, leaders are killed and shut down, partitions are reassigned and moved back, and
+ * a topic is deleted. No record may be lost, and the replicas must be byte-identical. It takes many
+ * minutes, so the default build runs only {@link ReplicaInApacheClusterTest} and {@link
+ * ControllerOfApacheBrokersTest}.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class MixedClusterBrokerFailoverTest {
+  private static final long PROGRESS = 200;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "zookeeper.session.timeout.ms=10000",
+          "auto.leader.rebalance.enable=false",
+          "offsets.topic.replication.factor=3");
+
+  /**
+   * The replicas of each partition. Brokers 0 and 1 run the controller's implementation, and 2 and
+   * 3 the other one. Brokers 1 and 2 each lead one follower of either implementation.
+   */
+  private static final List<List<Integer>> INITIAL_ASSIGNMENT =
+      List.of(List.of(1, 0), List.of(1, 2), List.of(2, 1), List.of(2, 3));
+
+  private static final List<List<Integer>> REASSIGNMENT =
+      List.of(List.of(2, 3), List.of(0, 3), List.of(3, 0), List.of(0, 1));
+
+  /**
+   * The brokers of a test cluster.
+   *
+   * @param apacheRelease the release of the Apache Kafka brokers
+   * @param castellanIsController whether the controller is a Castellan broker
+   */
+  record ClusterLayout(ApacheRelease apacheRelease, boolean castellanIsController) {
+    ServerProcess start(MixedApacheCastellanKafkaCluster cluster, int id) {
+      return id < 2 == castellanIsController
+          ? cluster.startCastellan(id)
+          : cluster.startApache(id, apacheRelease);
+    }
+  }
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  static List<ClusterLayout> layouts() {
+    String filter = System.getProperty("castellan.cast", "");
+    List<ClusterLayout> layouts = new ArrayList<>();
+    for (ApacheRelease apacheRelease :
+        List.of(ApacheRelease.KAFKA_2_7_2, ApacheRelease.KAFKA_3_4_1, ApacheRelease.KAFKA_3_9_2)) {
+      layouts.add(new ClusterLayout(apacheRelease, true));
+      layouts.add(new ClusterLayout(apacheRelease, false));
+    }
+    layouts.removeIf(layout -> !layout.toString().contains(filter));
+    return layouts;
+  }
+
+  @ParameterizedTest
+  @MethodSource("layouts")
+  void losesNoRecordsWithEitherImplementationInAnyRole(
+      ClusterLayout layout, @TempDir Path directory) {
+    int port = PortAllocator.free();
+    try (ServerProcess zooKeeper =
+            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
+                directory, "127.0.0.1:" + port, BROKER_CONFIG, layout.apacheRelease)) {
+      Map<Integer, ServerProcess> brokers = new TreeMap<>();
+      for (int id = 0; id < 4; id++) {
+        brokers.put(id, layout.start(cluster, id));
+      }
+      create(cluster, "t");
+      create(cluster, "gone");
+      try (VerifyingProducers records =
+              new VerifyingProducers(cluster.bootstrap(), "t", INITIAL_ASSIGNMENT.size());
+          VerifyingProducers deletedTopicRecords =
+              new VerifyingProducers(cluster.bootstrap(), "gone", INITIAL_ASSIGNMENT.size())) {
+        for (int leader : new int[] {1, 2}) {
+          for (boolean killed : new boolean[] {true, false}) {
+            records.awaitMore(PROGRESS);
+            stopOrKill(requireNonNull(brokers.get(leader)), killed);
+            records.awaitMore(PROGRESS);
+            brokers.put(leader, layout.start(cluster, leader));
+            cluster.awaitInSync("t", 2, INITIAL_ASSIGNMENT.size());
+            // or the preferred leader election fails
+            cluster.awaitInSync("gone", 2, INITIAL_ASSIGNMENT.size());
+            cluster.run(
+                0,
+                ApacheCliTool.LEADER_ELECTION,
+                "--election-type preferred --all-topic-partitions");
+            awaitAssignment(cluster, "t", INITIAL_ASSIGNMENT);
+          }
+        }
+        reassign(cluster, REASSIGNMENT);
+        records.awaitMore(PROGRESS);
+        reassign(cluster, INITIAL_ASSIGNMENT);
+        records.awaitMore(PROGRESS);
+        deletedTopicRecords.stopAndVerify();
+        delete(cluster, "gone");
+        records.awaitMore(PROGRESS);
+        records.stopAndVerify();
+      }
+      brokers.values().forEach(ServerProcess::stop);
+      for (int partition = 0; partition < INITIAL_ASSIGNMENT.size(); partition++) {
+        ReplicaLogAssertions.assertReplicasIdentical(
+            INITIAL_ASSIGNMENT.get(partition).stream().map(cluster::directory).toList(),
+            "t-" + partition);
+      }
+      zooKeeper.stop();
+    }
+  }
+
+  private static void stopOrKill(ServerProcess broker, boolean killed) {
+    if (killed) {
+      broker.kill();
+    } else {
+      broker.stop();
+    }
+  }
+
+  private static void create(MixedApacheCastellanKafkaCluster cluster, String topic) {
+    cluster.run(
+        0,
+        ApacheCliTool.TOPICS,
+        "--create --topic "
+            + topic
+            + " --replica-assignment "
+            + INITIAL_ASSIGNMENT.stream()
+                .map(ids -> joined(ids, ":"))
+                .collect(Collectors.joining(",")));
+    awaitAssignment(cluster, topic, INITIAL_ASSIGNMENT);
+  }
+
+  private static String joined(List<Integer> ids, String separator) {
+    return ids.stream().map(String::valueOf).collect(Collectors.joining(separator));
+  }
+
+  /** Waits until each partition has the given replicas and the first one is its leader. */
+  private static void awaitAssignment(
+      MixedApacheCastellanKafkaCluster cluster, String topic, List<List<Integer>> assignment) {
+    cluster.awaitDescribed(
+        3,
+        topic,
+        assignment.stream()
+            .map(ids -> "Leader: " + ids.get(0) + " Replicas: " + joined(ids, ","))
+            .toArray(String[]::new));
+    cluster.awaitInSync(topic, 2, assignment.size());
+  }
+
+  private static void reassign(
+      MixedApacheCastellanKafkaCluster cluster, List<List<Integer>> assignment) {
+    String plan =
+        IntStream.range(0, assignment.size())
+            .mapToObj(
+                partition ->
+                    "{\"topic\":\"t\",\"partition\":"
+                        + partition
+                        + ",\"replicas\":["
+                        + joined(assignment.get(partition), ",")
+                        + "]}")
+            .collect(Collectors.joining(",", "{\"version\":1,\"partitions\":[", "]}"));
+    Path file = cluster.directory(0).resolve("plan.json");
+    try {
+      Files.writeString(file, plan);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    cluster.run(3, ApacheCliTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
+    Await.until(
+        "partitions to be reassigned to " + assignment,
+        TIMEOUT,
+        () ->
+            !cluster
+                .run(
+                    3,
+                    ApacheCliTool.REASSIGN_PARTITIONS,
+                    "--verify --preserve-throttles --reassignment-json-file " + file)
+                .contains("still in progress"));
+    cluster.run(
+        0, ApacheCliTool.LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
+    awaitAssignment(cluster, "t", assignment);
+  }
+
+  private static void delete(MixedApacheCastellanKafkaCluster cluster, String topic) {
+    cluster.run(3, ApacheCliTool.TOPICS, "--delete --topic " + topic);
+    Await.until(
+        "all replicas of " + topic + " to be deleted",
+        TIMEOUT,
+        () ->
+            IntStream.range(0, INITIAL_ASSIGNMENT.size())
+                .noneMatch(
+                    partition ->
+                        INITIAL_ASSIGNMENT.get(partition).stream()
+                            .anyMatch(
+                                id ->
+                                    ReplicaLogAssertions.hasReplica(
+                                        cluster.directory(id), topic + "-" + partition))));
+  }
+}

@@ -1,0 +1,91 @@
+package io.castellan.compat.kafka;
+
+import io.castellan.compat.client.EndTransactionsAfterLeaderKill;
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Tests transactions in a PrepareCommit or PrepareAbort state whose markers have not been written.
+ * The broker that takes over the coordinator's directory must complete them as decided, from
+ * Castellan to Apache Kafka and the other way round. It takes minutes, so the default build runs
+ * only {@link TransactionStateTopicCompatTest}.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class PreparedTxnCoordinatorFailoverTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "zookeeper.session.timeout.ms=6000",
+          "auto.leader.rebalance.enable=false",
+          "transaction.state.log.num.partitions=1");
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  static List<ApacheRelease> releases() {
+    return List.of(ApacheRelease.KAFKA_2_7_2, ApacheRelease.KAFKA_3_4_1, ApacheRelease.KAFKA_3_9_2);
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void otherImplementationCompletesPreparedTransactions(
+      ApacheRelease release, @TempDir Path directory) {
+    int port = PortAllocator.free();
+    try (ServerProcess zooKeeper =
+            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
+        MixedApacheCastellanKafkaCluster cluster =
+            new MixedApacheCastellanKafkaCluster(
+                directory, "127.0.0.1:" + port, BROKER_CONFIG, ApacheRelease.KAFKA_3_4_1);
+        KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
+      List<ServerProcess> brokers = List.of(cluster.startCastellan(0), cluster.startCastellan(1));
+      String bootstrap = cluster.bootstrap();
+      testClient.createTopic(
+          bootstrap, "__transaction_state", 1, "--config", "cleanup.policy=compact");
+      int coordinator = cluster.leader("__transaction_state");
+      int leader = 1 - coordinator;
+      testClient.run(
+          ApacheCliTool.TOPICS, bootstrap, "--create --topic t --replica-assignment " + leader);
+      List<String> committed = new ArrayList<>();
+      for (String preparedBy : List.of("castellan", "apache")) {
+        testClient.run(
+            EndTransactionsAfterLeaderKill.class,
+            bootstrap,
+            "t",
+            String.valueOf(brokers.get(leader).pid()),
+            preparedBy);
+        brokers.get(leader).kill();
+        brokers.get(coordinator).kill();
+        committed.add(preparedBy + "-committed");
+        brokers =
+            preparedBy.equals("castellan")
+                ? List.of(cluster.startApache(0, release), cluster.startApache(1, release))
+                : List.of(cluster.startCastellan(0), cluster.startCastellan(1));
+        Await.until(
+            "completion of the transactions prepared in round '" + preparedBy + "'",
+            TIMEOUT,
+            () -> testClient.values(bootstrap, "t").equals(Map.of(0, committed)));
+      }
+      brokers.forEach(ServerProcess::stop);
+      zooKeeper.stop();
+    }
+  }
+}

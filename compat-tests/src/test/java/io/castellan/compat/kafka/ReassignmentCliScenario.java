@@ -1,0 +1,210 @@
+package io.castellan.compat.kafka;
+
+import static io.castellan.compat.harness.ApacheCliTool.CONFIGS;
+import static io.castellan.compat.harness.ApacheCliTool.LEADER_ELECTION;
+import static io.castellan.compat.harness.ApacheCliTool.PREFERRED_REPLICA_ELECTION;
+import static io.castellan.compat.harness.ApacheCliTool.PRODUCER_PERF;
+import static io.castellan.compat.harness.ApacheCliTool.REASSIGN_PARTITIONS;
+import static io.castellan.compat.harness.ApacheCliTool.TOPICS;
+
+import io.castellan.compat.harness.ApacheServerLauncher;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Runs one release's reassignment and leader election tools on three brokers: it generates, starts,
+ * throttles, lists and cancels reassignments, and elects leaders.
+ */
+final class ReassignmentCliScenario {
+  /** At this rate, moving a replica takes more than half an hour. */
+  private static final int SLOW_BYTES_PER_SECOND = 1000;
+
+  private final KafkaCliTranscriptRecorder session;
+  private final Path directory;
+  private final String topic;
+
+  private ReassignmentCliScenario(KafkaCliTranscriptRecorder session, Path directory) {
+    this.session = session;
+    this.directory = directory;
+    this.topic = "m" + session.release().version().replace('.', '-');
+  }
+
+  /**
+   * Runs the whole script.
+   *
+   * @param directory an empty directory for temporary files
+   */
+  static void run(KafkaCliTranscriptRecorder session, Path directory) {
+    ReassignmentCliScenario script = new ReassignmentCliScenario(session, directory);
+    script.write();
+    script.setReplicationThrottles();
+    script.generateAssignments();
+    script.reassignThrottledAndCancel();
+    script.reassignAndVerify();
+    script.tryInvalidReassignments();
+    if (!session.release().isAtLeast(3, 0)) {
+      script.reassignThroughZooKeeper();
+    }
+    script.electLeaders();
+    session.run(TOPICS, "--delete --topic " + script.topic);
+  }
+
+  private void write() {
+    session.run(TOPICS, "--create --topic " + topic + " --replica-assignment 0:1");
+    session.runPerfTool(
+        PRODUCER_PERF,
+        "--num-records 3000 --record-size 1000 --throughput -1 --producer-props acks=all"
+            + " bootstrap.servers=BROKER --topic "
+            + topic);
+  }
+
+  /**
+   * Sets the throttles in advance. The tool sets a throttle just before it starts a reassignment,
+   * so a broker that sees the throttle late may already have copied everything.
+   */
+  private void setReplicationThrottles() {
+    String rates =
+        "leader.replication.throttled.rate=%1$d,follower.replication.throttled.rate=%1$d";
+    for (int broker = 0; broker < 3; broker++) {
+      session.await(
+          CONFIGS,
+          "--alter --entity-type brokers --entity-name "
+              + broker
+              + " --add-config "
+              + rates.formatted(SLOW_BYTES_PER_SECOND),
+          "Completed");
+    }
+    session.await(
+        CONFIGS,
+        "--alter --entity-type topics --entity-name "
+            + topic
+            + " --add-config"
+            + " leader.replication.throttled.replicas=*,follower.replication.throttled.replicas=*",
+        "Completed");
+  }
+
+  private void generateAssignments() {
+    String generate =
+        "--generate --topics-to-move-json-file "
+            + file("topics", "{\"version\":1,\"topics\":[{\"topic\":\"" + topic + "\"}]}");
+    // The proposed brokers are random, so they are not compared.
+    session.run(
+        REASSIGN_PARTITIONS, generate + " --broker-list 0,1,2", "(?m)^[A-Z].*|^\\{.*\"replicas\":");
+    reassign(generate + " --broker-list 2");
+    reassign(generate + " --broker-list 0,7");
+    reassign(generate);
+    reassign(
+        "--generate --broker-list 0,1 --topics-to-move-json-file "
+            + file("none", "{\"version\":1,\"topics\":[{\"topic\":\"no-such-topic\"}]}"));
+  }
+
+  private void reassignThrottledAndCancel() {
+    String plan = plan("slow", topic, 0, "[2,1]");
+    reassign("--execute --throttle " + SLOW_BYTES_PER_SECOND + plan);
+    session.await(REASSIGN_PARTITIONS, "--list", topic + "-0: replicas: 2,1,0. adding: 2.");
+    reassign("--list");
+    reassign("--verify" + plan);
+    reassign("--execute" + plan("other", topic, 0, "[1,2]"));
+    reassign("--execute --additional --throttle " + 2 * SLOW_BYTES_PER_SECOND + plan);
+    showThrottles();
+    session.run(TOPICS, "--describe --topic " + topic);
+    reassign("--cancel --preserve-throttles" + plan);
+    showThrottles();
+    reassign("--cancel" + plan);
+    showThrottles();
+    reassign("--list");
+    reassign("--verify" + plan);
+    session.run(TOPICS, "--describe --topic " + topic);
+  }
+
+  private void showThrottles() {
+    session.run(CONFIGS, "--describe --entity-type topics --entity-name " + topic);
+    for (int broker = 0; broker < 3; broker++) {
+      session.run(CONFIGS, "--describe --entity-type brokers --entity-name " + broker);
+    }
+  }
+
+  private void reassignAndVerify() {
+    String plan = plan("quick", topic, 0, "[2,1]");
+    reassign("--execute --throttle 100000000" + plan);
+    session.await(REASSIGN_PARTITIONS, "--verify --preserve-throttles" + plan, "is complete");
+    showThrottles();
+    reassign("--verify" + plan);
+    showThrottles();
+    session.run(TOPICS, "--describe --topic " + topic);
+  }
+
+  private void tryInvalidReassignments() {
+    reassign("--execute" + plan("wrong", topic, 0, "[2,7]"));
+    reassign("--execute" + plan("wrong", topic, 0, "[]"));
+    reassign("--execute" + plan("wrong", topic, 5, "[0,1]"));
+    reassign("--execute" + plan("wrong", "no-such-topic", 0, "[0,1]"));
+    reassign("--verify" + plan("wrong", "no-such-topic", 0, "[0,1]"));
+    reassign("--verify" + plan("wrong", topic, 0, "[0,1]"));
+    reassign("--cancel" + plan("wrong", topic, 0, "[0,1]"));
+  }
+
+  /** The tool writes the znodes directly, and the controller must react to them. */
+  private void reassignThroughZooKeeper() {
+    String plan = plan("zookeeper", topic, 0, "[0,1]");
+    session.runOnZooKeeper(REASSIGN_PARTITIONS, "--execute --throttle 100000000" + plan);
+    session.await(REASSIGN_PARTITIONS, "--verify --preserve-throttles" + plan, "is complete");
+    session.runOnZooKeeper(REASSIGN_PARTITIONS, "--verify" + plan);
+    showThrottles();
+    session.run(TOPICS, "--describe --topic " + topic);
+    session.runOnZooKeeper(REASSIGN_PARTITIONS, "--execute" + plan("wrong", topic, 0, "[0,7]"));
+    reassign("--execute" + plan("back", topic, 0, "[2,1]"));
+    session.await(REASSIGN_PARTITIONS, "--verify" + plan("back", topic, 0, "[2,1]"), "is complete");
+  }
+
+  private void electLeaders() {
+    String partitionOptions = " --topic " + topic + " --partition 0";
+    session.run(LEADER_ELECTION, "--election-type preferred" + partitionOptions);
+    session.run(LEADER_ELECTION, "--election-type unclean" + partitionOptions);
+    session.run(LEADER_ELECTION, "--election-type preferred --partition 5 --topic " + topic);
+    session.run(LEADER_ELECTION, "--election-type preferred --partition 0 --topic no-such-topic");
+    // Reorder the replicas so that the preferred leader is not the current leader.
+    String plan = plan("turned", topic, 0, "[1,2]");
+    reassign("--execute" + plan);
+    session.await(REASSIGN_PARTITIONS, "--verify" + plan, "is complete");
+    session.run(TOPICS, "--describe --topic " + topic);
+    if (session.release().isAtLeast(3, 0)) {
+      session.run(
+          LEADER_ELECTION, "--election-type preferred --path-to-json-file " + partitions("one"));
+    } else {
+      session.run(PREFERRED_REPLICA_ELECTION, "--path-to-json-file " + partitions("one"));
+      session.run(PREFERRED_REPLICA_ELECTION, "--path-to-json-file " + partitions("one"));
+    }
+    session.run(TOPICS, "--describe --topic " + topic);
+    if (!session.release().isAtLeast(3, 0)) {
+      String back = plan("turned back", topic, 0, "[2,1]");
+      reassign("--execute" + back);
+      session.await(REASSIGN_PARTITIONS, "--verify" + back, "is complete");
+      session.runOnZooKeeper(
+          PREFERRED_REPLICA_ELECTION, "--path-to-json-file " + partitions("one"));
+      session.await(TOPICS, "--describe --topic " + topic, "Leader: 2");
+    }
+    session.run(LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
+  }
+
+  private Path partitions(String name) {
+    return file(name, "{\"partitions\":[{\"topic\":\"" + topic + "\",\"partition\":0}]}");
+  }
+
+  private String plan(String name, String topic, int partition, String replicas) {
+    return " --reassignment-json-file "
+        + file(
+            name,
+            "{\"version\":1,\"partitions\":[{\"topic\":\"%s\",\"partition\":%d,\"replicas\":%s}]}"
+                .formatted(topic, partition, replicas));
+  }
+
+  private Path file(String name, String json) {
+    return ApacheServerLauncher.write(
+        directory.resolve(name.replace(' ', '-') + ".json"), List.of(json));
+  }
+
+  private void reassign(String options) {
+    session.run(REASSIGN_PARTITIONS, options);
+  }
+}

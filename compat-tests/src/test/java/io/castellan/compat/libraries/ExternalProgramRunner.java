@@ -1,0 +1,125 @@
+package io.castellan.compat.libraries;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** Finds and runs the non-Java programs and libraries that are installed on this machine. */
+public final class ExternalProgramRunner {
+  private static final long TIMEOUT_SECONDS = 60;
+  private static final long BUILD_TIMEOUT_SECONDS = 600;
+
+  private ExternalProgramRunner() {}
+
+  /** Skips the test if a dependency is not installed; see {@link #checkInstalled}. */
+  public static void assumeInstalled(boolean installed, String missingMessage) {
+    assumeTrue(checkInstalled(installed, missingMessage), missingMessage);
+  }
+
+  /**
+   * Returns {@code installed}. With {@code -Dcastellan.libraries=all} a missing dependency fails
+   * the test instead, so that a passing run has covered every library.
+   *
+   * @param missingMessage a message that names the dependency and how to install it
+   */
+  public static boolean checkInstalled(boolean installed, String missingMessage) {
+    boolean all = System.getProperty("castellan.libraries", "").equals("all");
+    assertTrue(installed || !all, missingMessage);
+    return installed;
+  }
+
+  /** Returns the first of two programs that exits with status 0 for the given arguments. */
+  public static Optional<String> firstThatRuns(String first, String second, String... arguments)
+      throws Exception {
+    for (String program : new String[] {first, second}) {
+      List<String> command = new ArrayList<>(List.of(program));
+      command.addAll(List.of(arguments));
+      if (run(command).status() == 0) {
+        return Optional.of(program);
+      }
+    }
+    return Optional.empty();
+  }
+
+  static String nodeLibrary(String name) throws Exception {
+    ProgramResult root = run(List.of("npm", "root", "-g"));
+    for (String place : new String[] {root.lastLine(), "/usr/share/nodejs"}) {
+      Path library = Path.of(place, name);
+      if (Files.isDirectory(library)) {
+        return library.toString();
+      }
+    }
+    return "";
+  }
+
+  /** Returns the path of a script in this package's resources. */
+  public static String script(String name) throws URISyntaxException {
+    URL script = Objects.requireNonNull(ExternalProgramRunner.class.getResource(name), name);
+    return Path.of(script.toURI()).toString();
+  }
+
+  /**
+   * Builds a Go program from this package's resources, using the libraries from Debian's packages.
+   *
+   * @param directory an empty directory for the build
+   * @return the path of the executable, or empty if Go or a library is missing
+   */
+  static Optional<String> buildGo(String source, Path directory) throws Exception {
+    String program = directory.resolve("program").toString();
+    ProgramResult built =
+        run(
+            BUILD_TIMEOUT_SECONDS,
+            List.of(
+                "env",
+                "GO111MODULE=off",
+                "GOPATH=/usr/share/gocode",
+                "GOCACHE=" + directory.resolve("cache"),
+                "go",
+                "build",
+                "-o",
+                program,
+                script(source)));
+    return built.status() == 0 ? Optional.of(program) : Optional.empty();
+  }
+
+  /** A program's exit status and output. The status is 127 if the program does not exist. */
+  record ProgramResult(int status, String output) {
+    String lastLine() {
+      String text = output.strip();
+      return text.substring(text.lastIndexOf('\n') + 1);
+    }
+  }
+
+  static ProgramResult run(List<String> command) throws Exception {
+    return run(TIMEOUT_SECONDS, command);
+  }
+
+  private static ProgramResult run(long timeoutSeconds, List<String> command) throws Exception {
+    Path output = Files.createTempFile("castellan-library-", ".out");
+    try {
+      Process process =
+          new ProcessBuilder(command)
+              .redirectErrorStream(true)
+              .redirectOutput(output.toFile())
+              .start();
+      process.getOutputStream().close();
+      boolean ended = process.waitFor(timeoutSeconds, TimeUnit.SECONDS);
+      process.destroyForcibly().waitFor();
+      return new ProgramResult(ended ? process.exitValue() : -1, Files.readString(output));
+    } catch (IOException noSuchProgram) {
+      return new ProgramResult(127, String.valueOf(noSuchProgram.getMessage()));
+    } finally {
+      Files.deleteIfExists(output);
+    }
+  }
+}

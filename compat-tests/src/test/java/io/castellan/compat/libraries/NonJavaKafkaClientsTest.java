@@ -1,0 +1,234 @@
+package io.castellan.compat.libraries;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.client.ConsumeAndPrintRecords;
+import io.castellan.compat.harness.ApacheCliToolRunner;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Tests non-Java Kafka client libraries, where they are installed. Each library produces with every
+ * codec that it supports and consumes the records in a group, and Apache Kafka's Java client reads
+ * them too.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+class NonJavaKafkaClientsTest {
+  private static final int COUNT = 5;
+  private static final TempWorkspace WORKSPACE = new TempWorkspace("kafka-libraries");
+  private static ZkAndBrokerProcesses servers;
+  private static ApacheCliToolRunner javaClient;
+
+  @BeforeAll
+  static void start() {
+    servers = ZkAndBrokerProcesses.castellan(WORKSPACE.directory("castellan"), List.of());
+    javaClient = ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_4_4_0);
+  }
+
+  @AfterAll
+  static void stop() {
+    javaClient.close();
+    servers.close();
+    WORKSPACE.close();
+  }
+
+  @Test
+  void confluentKafkaPythonProducesAndConsumes() throws Exception {
+    String python =
+        ExternalProgramRunner.firstThatRuns(
+                "python3", "/usr/bin/python3", "-c", "import confluent_kafka")
+            .orElse("");
+    ExternalProgramRunner.assumeInstalled(
+        !python.isEmpty(),
+        "librdkafka for Python is not installed (Debian: python3-confluent-kafka)");
+    assertRoundTrip(
+        "librdkafka",
+        List.of(python, ExternalProgramRunner.script("confluent.py")),
+        "none",
+        "gzip",
+        "snappy",
+        "lz4",
+        "zstd");
+  }
+
+  @Test
+  void kafkaPythonProducesAndConsumes() throws Exception {
+    String python =
+        ExternalProgramRunner.firstThatRuns("python3", "/usr/bin/python3", "-c", "import kafka")
+            .orElse("");
+    ExternalProgramRunner.assumeInstalled(
+        !python.isEmpty(), "kafka-python is not installed (Debian: python3-kafka)");
+    List<String> codecs = new ArrayList<>(List.of("none", "gzip"));
+    for (String[] codec :
+        new String[][] {{"snappy", "snappy"}, {"lz4", "lz4"}, {"zstd", "zstandard"}}) {
+      boolean installed =
+          ExternalProgramRunner.run(List.of(python, "-c", "import " + codec[1])).status() == 0;
+      if (ExternalProgramRunner.checkInstalled(
+          installed,
+          "Module " + codec[1] + " for Python is not installed (Debian: python3-" + codec[1])) {
+        codecs.add(codec[0]);
+      }
+    }
+    assertRoundTrip(
+        "kafka-python",
+        List.of(python, ExternalProgramRunner.script("kafka_python.py")),
+        codecs.toArray(new String[0]));
+  }
+
+  @Test
+  void kafkaJsProducesAndConsumes() throws Exception {
+    String library = ExternalProgramRunner.nodeLibrary("kafkajs");
+    ExternalProgramRunner.assumeInstalled(
+        !library.isEmpty(), "kafkajs for Node.js is not installed (npm -g)");
+    List<String> codecs = new ArrayList<>(List.of("none", "gzip"));
+    for (String codec : List.of("snappy", "lz4")) {
+      String plugin = "kafkajs-" + codec;
+      if (ExternalProgramRunner.checkInstalled(
+          !ExternalProgramRunner.nodeLibrary(plugin).isEmpty(),
+          "Plugin " + plugin + " is not installed (npm -g)")) {
+        codecs.add(codec);
+      }
+    }
+    assertRoundTrip(
+        "kafkajs",
+        List.of("node", ExternalProgramRunner.script("kafkajs.js"), library),
+        codecs.toArray(new String[0]));
+  }
+
+  /**
+   * Sarama chooses request versions from its configured Kafka version, regardless of what the
+   * broker supports.
+   */
+  @Test
+  void saramaProducesAndConsumesAtEachConfiguredVersion() throws Exception {
+    Assumptions.assumeTrue(CompatibilityMatrix.isFull()); // building the Go program is slow
+    String program =
+        ExternalProgramRunner.buildGo("sarama.go", WORKSPACE.directory("sarama")).orElse("");
+    ExternalProgramRunner.assumeInstalled(
+        !program.isEmpty(),
+        "Sarama for Go is not installed (Debian: golang-go, golang-github-shopify-sarama-dev)");
+    for (String version : List.of("0.8.2.0", "0.9.0.0", "0.10.0.0", "0.10.2.0")) {
+      String[] codecs =
+          version.startsWith("0.10")
+              ? new String[] {"none", "gzip", "snappy", "lz4"}
+              : new String[] {"none", "gzip", "snappy"};
+      assertRoundTrip("sarama-" + version, "", List.of(program, version), codecs);
+    }
+    // Skip zstd: Sarama uses it with request versions that do not support it, which brokers reject.
+    for (String version : List.of("0.11.0.0", "1.0.0", "2.1.0")) {
+      assertRoundTrip(
+          "sarama-" + version, List.of(program, version), "none", "gzip", "snappy", "lz4");
+    }
+  }
+
+  @Test
+  void kcatProducesConsumesAndQueriesOffsets() throws Exception {
+    ExternalProgramRunner.assumeInstalled(
+        ExternalProgramRunner.run(List.of("kcat", "-V")).status() == 0,
+        "kcat is not installed (Debian: kcat)");
+    String broker = servers.bootstrap();
+    List<String> expected = new ArrayList<>();
+    for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
+      String line = codec + " key:" + codec + " value";
+      ExternalProgramRunner.ProgramResult sent =
+          ExternalProgramRunner.run(
+              List.of(
+                  "sh",
+                  "-c",
+                  "echo '"
+                      + line
+                      + "' | kcat -P -K: -H from=kcat -t kcat -z "
+                      + codec
+                      + " -b "
+                      + broker));
+      assertEquals(0, sent.status(), sent::output);
+      expected.add(codec + " key|" + codec + " value|from=kcat");
+    }
+    ExternalProgramRunner.ProgramResult read =
+        ExternalProgramRunner.run(
+            List.of(
+                "kcat",
+                "-C",
+                "-q",
+                "-e",
+                "-b",
+                broker,
+                "-t",
+                "kcat",
+                "-o",
+                "beginning",
+                "-f",
+                "%k|%s|%h\\n"));
+    assertEquals(expected, read.output().lines().toList());
+    ExternalProgramRunner.ProgramResult times =
+        ExternalProgramRunner.run(
+            List.of("kcat", "-Q", "-b", broker, "-t", "kcat:0:-1", "-t", "kcat:0:1"));
+    assertEquals(0, times.status(), times::output);
+  }
+
+  private static void assertRoundTrip(String name, List<String> program, String... codecs)
+      throws Exception {
+    assertRoundTrip(name, "from=" + name, program, codecs);
+  }
+
+  /**
+   * Runs a client program and checks the records that it and the Java client read back.
+   *
+   * @param headers the expected headers of every record, as printed
+   */
+  private static void assertRoundTrip(
+      String name, String headers, List<String> program, String... codecs) throws Exception {
+    List<String> command = new ArrayList<>(program);
+    command.addAll(List.of(servers.bootstrap(), name, name + "-group", String.valueOf(COUNT)));
+    command.addAll(List.of(codecs));
+    List<String> expected =
+        Arrays.stream(codecs)
+            .flatMap(
+                codec ->
+                    IntStream.range(0, COUNT)
+                        .mapToObj(
+                            i ->
+                                codec
+                                    + " key "
+                                    + i
+                                    + "|"
+                                    + codec
+                                    + " value "
+                                    + "x".repeat(50)
+                                    + i
+                                    + "|"
+                                    + headers))
+            .toList();
+    ExternalProgramRunner.ProgramResult run = ExternalProgramRunner.run(command);
+    assertEquals(0, run.status(), run::output);
+    assertEquals(expected, run.output().lines().filter(line -> line.contains("|")).toList());
+    assertEquals(expected, readWithJavaClient(name, expected.size()));
+  }
+
+  private static List<String> readWithJavaClient(String topic, int count) {
+    CliToolResult run =
+        javaClient.run(
+            ConsumeAndPrintRecords.class.getName(),
+            List.of(servers.bootstrap(), String.valueOf(count), topic),
+            List.of(),
+            false);
+    assertEquals(0, run.exitCode(), run::err);
+    return run.lines().stream()
+        .map(line -> line.split("\\|", -1))
+        .map(parts -> parts[1] + "|" + parts[2] + "|" + parts[4])
+        .toList();
+  }
+}

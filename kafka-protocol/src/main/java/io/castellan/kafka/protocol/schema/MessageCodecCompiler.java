@@ -1,0 +1,325 @@
+package io.castellan.kafka.protocol.schema;
+
+import static java.lang.invoke.MethodType.methodType;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.Uuid;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Compiles a schema into one method handle for reading and one for writing. Each is a tree whose
+ * leaves are {@link WireReader} and {@link WireWriter} methods, record accessors and canonical
+ * constructors. The JIT can inline the whole tree, which makes it equivalent to hand-written code.
+ *
+ * <p>The reader is folded from the outside in: the handle for field 0 is the outermost combiner and
+ * runs first, and the constructor is innermost and runs last. Tagged fields can arrive in any
+ * order, so they are read into one array and then extracted from it.
+ */
+final class MessageCodecCompiler {
+
+  private static final MethodHandles.Lookup LOOKUP = MethodHandles.lookup();
+  private static final MethodType STEP = methodType(void.class, Object.class, WireWriter.class);
+
+  private MessageCodecCompiler() {}
+
+  /** Returns a handle of type {@code (WireReader)Object} that reads the message. */
+  static MethodHandle reader(MessageSchema schema) {
+    try {
+      return structReader(schema).asType(methodType(Object.class, WireReader.class));
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(schema + ": failed to compile the reader", e);
+    }
+  }
+
+  /** Returns a handle of type {@code (Object, WireWriter)void} that writes the message. */
+  static MethodHandle writer(MessageSchema schema) {
+    try {
+      return structWriter(schema);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(schema + ": failed to compile the writer", e);
+    }
+  }
+
+  /** Returns a handle of type {@code (WireReader)R} that reads a struct whose record type is R. */
+  private static MethodHandle structReader(MessageSchema schema)
+      throws ReflectiveOperationException {
+    MethodHandle build = LOOKUP.unreflectConstructor(schema.constructor());
+    List<FieldSchema> fields = schema.fields();
+    for (int i = fields.size() - 1; i >= 0; i--) {
+      FieldSchema field = fields.get(i);
+      if (!field.present()) {
+        build = MethodHandles.insertArguments(build, i, field.defaultValue());
+      }
+    }
+    // Adapt the constructor from (fixed and tagged fields, in component order)R to (fixed...,
+    // Object[] tags, WireReader)R.
+    build = pickTagged(schema, build);
+    int fixedCount = schema.fixed().size();
+    if (!schema.tagged().isEmpty()) {
+      MethodHandle tags =
+          supportMethod(
+              "readTags", Object[].class, MessageSchema.class, Object[].class, WireReader.class);
+      build =
+          MethodHandles.foldArguments(
+              build, fixedCount, MethodHandles.insertArguments(tags, 0, schema, schema.defaults()));
+    } else if (schema.flexible()) {
+      build =
+          MethodHandles.foldArguments(
+              build, fixedCount, supportMethod("skipTags", void.class, WireReader.class));
+    }
+    for (int i = fixedCount - 1; i >= 0; i--) {
+      build = MethodHandles.foldArguments(build, i, fieldReader(schema, schema.fixed().get(i)));
+    }
+    return build;
+  }
+
+  private static MethodHandle pickTagged(MessageSchema schema, MethodHandle build)
+      throws ReflectiveOperationException {
+    int fixedCount = schema.fixed().size();
+    boolean anyTags = !schema.tagged().isEmpty();
+    List<Class<?>> parameterTypes = new ArrayList<>();
+    schema.fixed().forEach(field -> parameterTypes.add(field.accessor().getReturnType()));
+    if (anyTags) {
+      parameterTypes.add(Object[].class);
+    }
+    parameterTypes.add(WireReader.class);
+    List<FieldSchema> present = schema.fields().stream().filter(FieldSchema::present).toList();
+    int[] order = new int[present.size()];
+    int nextFixed = 0;
+    MethodHandle picked = build;
+    for (int i = 0; i < present.size(); i++) {
+      FieldSchema field = present.get(i);
+      if (!field.isTagged()) {
+        order[i] = nextFixed++;
+        continue;
+      }
+      order[i] = fixedCount;
+      MethodHandle pick = supportMethod("pick", Object.class, int.class, Object[].class);
+      pick = MethodHandles.insertArguments(pick, 0, field.index());
+      picked =
+          MethodHandles.filterArguments(
+              picked, i, pick.asType(methodType(field.accessor().getReturnType(), Object[].class)));
+    }
+    return MethodHandles.permuteArguments(picked, methodType(schema.type(), parameterTypes), order);
+  }
+
+  /**
+   * Returns a handle of type {@code (WireReader)T} that reads a field whose component type is T.
+   */
+  private static MethodHandle fieldReader(MessageSchema schema, FieldSchema field)
+      throws ReflectiveOperationException {
+    MethodHandle read = valueReader(field.type(), field.nullable(), schema.flexible());
+    Class<?> type = field.accessor().getReturnType();
+    if (!type.isPrimitive() && !field.nullable()) {
+      MethodHandle required = supportMethod("required", Object.class, Object.class);
+      read =
+          MethodHandles.filterReturnValue(
+              read, required.asType(methodType(type, read.type().returnType())));
+    }
+    return read.asType(methodType(type, WireReader.class));
+  }
+
+  private static MethodHandle valueReader(FieldType type, boolean nullable, boolean compact)
+      throws ReflectiveOperationException {
+    if (type instanceof FieldType.ArrayOf array) {
+      if (array.element() == FieldType.Scalar.INT32) {
+        MethodHandle ints = supportMethod("readInts", List.class, boolean.class, WireReader.class);
+        return MethodHandles.insertArguments(ints, 0, compact);
+      }
+      MethodHandle element =
+          valueReader(array.element(), false, compact)
+              .asType(methodType(Object.class, WireReader.class));
+      MethodHandle list =
+          supportMethod(
+              "readList",
+              List.class,
+              MethodHandle.class,
+              int.class,
+              boolean.class,
+              WireReader.class);
+      return MethodHandles.insertArguments(
+          list, 0, element, array.element().leastBytes(compact), compact);
+    }
+    if (type instanceof FieldType.Struct struct) {
+      MethodHandle read = structReader(struct.schema());
+      if (!nullable) {
+        return read;
+      }
+      MethodHandle nullableHandle =
+          supportMethod("readNullable", Object.class, MethodHandle.class, WireReader.class);
+      return MethodHandles.insertArguments(
+              nullableHandle, 0, read.asType(methodType(Object.class, WireReader.class)))
+          .asType(read.type());
+    }
+    return switch ((FieldType.Scalar) type) {
+      case BOOLEAN -> readMethod("readBoolean", boolean.class);
+      case INT8 -> readMethod("readByte", byte.class);
+      case INT16 -> readMethod("readShort", short.class);
+      case UINT16 -> readMethod("readUnsignedShort", int.class);
+      case INT32 -> readMethod("readInt", int.class);
+      case INT64 -> readMethod("readLong", long.class);
+      case FLOAT64 -> readMethod("readDouble", double.class);
+      case UUID -> readMethod("readUuid", Uuid.class);
+      case STRING -> readMethod(compact ? "readCompactString" : "readString", String.class);
+      case BYTES -> readMethod(compact ? "readCompactBytes" : "readBytes", Bytes.class);
+      case RECORDS ->
+          readMethod(compact ? "readCompactRecords" : "readRecords", RecordsPayload.class);
+    };
+  }
+
+  /**
+   * Returns a handle of type {@code (Object, WireWriter)void} that checks the fields absent from
+   * this version, then writes the fixed fields and the tagged fields.
+   */
+  private static MethodHandle structWriter(MessageSchema schema)
+      throws ReflectiveOperationException {
+    List<MethodHandle> steps = new ArrayList<>();
+    for (FieldSchema field : schema.unwritable()) {
+      MethodHandle check =
+          supportMethod(
+              "requireDefault", void.class, MessageSchema.class, FieldSchema.class, Object.class);
+      check = MethodHandles.insertArguments(check, 0, schema, field);
+      check = MethodHandles.filterArguments(check, 0, boxedAccessor(field));
+      steps.add(MethodHandles.dropArguments(check, 1, WireWriter.class));
+    }
+    for (FieldSchema field : schema.fixed()) {
+      steps.add(fieldWriter(schema, field));
+    }
+    if (schema.flexible()) {
+      steps.add(tagWriter(schema));
+    }
+    MethodHandle all = MethodHandles.empty(STEP);
+    for (int i = steps.size() - 1; i >= 0; i--) {
+      all = i == steps.size() - 1 ? steps.get(i) : MethodHandles.foldArguments(all, steps.get(i));
+    }
+    return all;
+  }
+
+  private static MethodHandle fieldWriter(MessageSchema schema, FieldSchema field)
+      throws ReflectiveOperationException {
+    MethodHandle write = valueWriter(field.type(), field.nullable(), schema.flexible());
+    Class<?> valueType = write.type().parameterType(1);
+    MethodHandle get =
+        LOOKUP.unreflect(field.accessor()).asType(methodType(valueType, Object.class));
+    if (!valueType.isPrimitive() && !field.nullable()) {
+      MethodHandle required =
+          supportMethod(
+              "required", Object.class, MessageSchema.class, FieldSchema.class, Object.class);
+      required = MethodHandles.insertArguments(required, 0, schema, field);
+      get = MethodHandles.filterReturnValue(get, required.asType(methodType(valueType, valueType)));
+    }
+    return swapArguments(MethodHandles.filterArguments(write, 1, get));
+  }
+
+  /** Returns a handle of type {@code (WireWriter, T)void} that writes one value. */
+  private static MethodHandle valueWriter(FieldType type, boolean nullable, boolean compact)
+      throws ReflectiveOperationException {
+    if (type instanceof FieldType.ArrayOf array) {
+      if (array.element() == FieldType.Scalar.INT32) {
+        MethodHandle ints =
+            supportMethod("writeInts", void.class, boolean.class, WireWriter.class, List.class);
+        return MethodHandles.insertArguments(ints, 0, compact);
+      }
+      MethodHandle element = swapArguments(asObject(valueWriter(array.element(), false, compact)));
+      MethodHandle list =
+          supportMethod(
+              "writeList",
+              void.class,
+              MethodHandle.class,
+              boolean.class,
+              WireWriter.class,
+              List.class);
+      return MethodHandles.insertArguments(list, 0, element, compact);
+    }
+    if (type instanceof FieldType.Struct struct) {
+      MethodHandle write = structWriter(struct.schema());
+      if (!nullable) {
+        return swapArguments(write);
+      }
+      MethodHandle nullableHandle =
+          supportMethod(
+              "writeNullable", void.class, MethodHandle.class, WireWriter.class, Object.class);
+      return MethodHandles.insertArguments(nullableHandle, 0, write);
+    }
+    return switch ((FieldType.Scalar) type) {
+      case BOOLEAN -> writeMethod("writeBoolean", boolean.class);
+      case INT8 -> writeMethod("writeByte", byte.class);
+      case INT16 -> writeMethod("writeShort", short.class);
+      case UINT16 -> writeMethod("writeUnsignedShort", int.class);
+      case INT32 -> writeMethod("writeInt", int.class);
+      case INT64 -> writeMethod("writeLong", long.class);
+      case FLOAT64 -> writeMethod("writeDouble", double.class);
+      case UUID -> writeMethod("writeUuid", Uuid.class);
+      case STRING -> writeMethod(compact ? "writeCompactString" : "writeString", String.class);
+      case BYTES -> writeMethod(compact ? "writeCompactBytes" : "writeBytes", Bytes.class);
+      case RECORDS ->
+          writeMethod(compact ? "writeCompactRecords" : "writeRecords", RecordsPayload.class);
+    };
+  }
+
+  /**
+   * Returns a handle that counts and writes the tagged fields with non-default values. Usually
+   * there are none, and only the count is written.
+   */
+  private static MethodHandle tagWriter(MessageSchema schema) throws ReflectiveOperationException {
+    MethodHandle count =
+        MethodHandles.dropArguments(MethodHandles.constant(int.class, 0), 0, Object.class);
+    for (FieldSchema field : schema.tagged()) {
+      MethodHandle set = supportMethod("set", int.class, Object.class, Object.class);
+      set = MethodHandles.insertArguments(set, 0, field.defaultValue());
+      set = MethodHandles.filterArguments(set, 0, boxedAccessor(field));
+      // sum has type (int, Object)int; the running count is folded in as its first argument.
+      MethodHandle sum =
+          MethodHandles.filterArguments(
+              supportMethod("sum", int.class, int.class, int.class), 1, set);
+      count = MethodHandles.foldArguments(sum, count);
+    }
+    MethodHandle write =
+        supportMethod(
+            "writeTags",
+            void.class,
+            MessageSchema.class,
+            int.class,
+            Object.class,
+            WireWriter.class);
+    return MethodHandles.foldArguments(MethodHandles.insertArguments(write, 0, schema), count);
+  }
+
+  private static MethodHandle boxedAccessor(FieldSchema field) throws ReflectiveOperationException {
+    return LOOKUP.unreflect(field.accessor()).asType(methodType(Object.class, Object.class));
+  }
+
+  private static MethodHandle asObject(MethodHandle write) {
+    return write.asType(methodType(void.class, WireWriter.class, Object.class));
+  }
+
+  /**
+   * Swaps a handle's two arguments, converting between {@code (WireWriter, Object)void} and {@code
+   * (Object, WireWriter)void}.
+   */
+  private static MethodHandle swapArguments(MethodHandle write) {
+    MethodType type = write.type();
+    return MethodHandles.permuteArguments(
+        write, methodType(void.class, type.parameterType(1), type.parameterType(0)), 1, 0);
+  }
+
+  private static MethodHandle readMethod(String name, Class<?> type)
+      throws ReflectiveOperationException {
+    return LOOKUP.findVirtual(WireReader.class, name, methodType(type));
+  }
+
+  private static MethodHandle writeMethod(String name, Class<?> type)
+      throws ReflectiveOperationException {
+    return LOOKUP.findVirtual(WireWriter.class, name, methodType(void.class, type));
+  }
+
+  private static MethodHandle supportMethod(String name, Class<?> result, Class<?>... parameters)
+      throws ReflectiveOperationException {
+    return LOOKUP.findStatic(
+        CompiledMessageCodecHelpers.class, name, methodType(result, parameters));
+  }
+}

@@ -1,0 +1,41 @@
+package io.castellan.kafka.protocol.schema;
+
+/**
+ * Thrown when a message exceeds a read or write limit that the caller has set. The message may be
+ * well-formed, so this is not a {@code DecodeException}.
+ */
+public final class MessageLimitExceededException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  /** Identifies the limit that was exceeded. */
+  public enum Limit {
+    /**
+     * The number of array elements and tagged fields; see {@link MessageDecodeLimits#maxEntries}.
+     */
+    ENTRIES,
+    /**
+     * The total size of strings and byte fields; see {@link MessageDecodeLimits#maxCopiedBytes}.
+     */
+    COPIED_BYTES,
+    /** The encoded size of a message, excluding record batches. */
+    WRITTEN_BYTES
+  }
+
+  private final Limit limit;
+  private final int max;
+
+  MessageLimitExceededException(Limit limit, int max) {
+    super(limit + " limit exceeded: the maximum is " + max, null, false, false);
+    this.limit = limit;
+    this.max = max;
+  }
+
+  public Limit limit() {
+    return limit;
+  }
+
+  /** Returns the value of the limit that was exceeded. */
+  public int max() {
+    return max;
+  }
+}

@@ -1,0 +1,97 @@
+package io.castellan.server.auth;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.Function;
+import javax.security.sasl.Sasl;
+import javax.security.sasl.SaslClient;
+import javax.security.sasl.SaslException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client side of a GSSAPI login, using the JDK and a keytab. Thread-safe.
+ *
+ * <p>Contacts the KDC on the caller's thread: for a new ticket-granting ticket before the current
+ * one expires, and for one service ticket per server during that ticket's lifetime.
+ */
+public final class KerberosClientLogin implements SaslClientLogin {
+  private static final String NAME = "GSSAPI";
+
+  /** A ticket that expires sooner than this is replaced. */
+  private static final Duration MIN_TICKET_LIFETIME = Duration.ofMinutes(5);
+
+  private final JaasSection section;
+  private final Function<String, KerberosName> serverPrincipalForHost;
+  private KerberosSubject current; // guarded by this
+
+  /**
+   * Logs in immediately, so that a config error is reported at startup.
+   *
+   * @param serverPrincipalForHost maps a host name or address to that server's principal
+   * @throws IOException if the login fails
+   */
+  public KerberosClientLogin(
+      JaasSection section, Function<String, KerberosName> serverPrincipalForHost)
+      throws IOException {
+    this.section = section;
+    this.serverPrincipalForHost = serverPrincipalForHost;
+    this.current = KerberosSubject.login(section);
+  }
+
+  @Override
+  public String mechanism() {
+    return NAME;
+  }
+
+  private synchronized KerberosSubject subject() throws SaslException {
+    if (!current.hasTicketFor(MIN_TICKET_LIFETIME)) {
+      try {
+        current = KerberosSubject.login(section);
+      } catch (IOException e) {
+        throw new SaslException(e.getMessage(), e);
+      }
+    }
+    return current;
+  }
+
+  @Override
+  public ClientExchange newExchange(String host) throws SaslException {
+    KerberosSubject subject = subject();
+    KerberosName server = serverPrincipalForHost.apply(host);
+    @Nullable SaslClient client =
+        subject.doAs(
+            () ->
+                Sasl.createSaslClient(
+                    new String[] {NAME},
+                    subject.principal(),
+                    server.service(),
+                    server.host(),
+                    Map.of(),
+                    callbacks -> {}));
+    if (client == null) {
+      throw new SaslException("This JVM does not support the SASL mechanism " + NAME);
+    }
+    return new KerberosClientExchange(
+        subject, new PasswordSaslClientLogin.JdkClientExchange(client));
+  }
+
+  @Override
+  public String toString() {
+    return NAME + " with JAAS section " + section.name();
+  }
+
+  /** Runs a client exchange as the Kerberos subject that holds the tickets. */
+  private record KerberosClientExchange(KerberosSubject subject, ClientExchange delegate)
+      implements ClientExchange {
+    @Override
+    public byte[] evaluateChallenge(byte[] challenge) throws SaslException {
+      return subject.doAs(() -> delegate.evaluateChallenge(challenge));
+    }
+
+    @Override
+    public boolean isComplete() {
+      return delegate.isComplete();
+    }
+  }
+}

@@ -1,0 +1,34 @@
+package io.castellan.server.auth;
+
+import javax.security.sasl.SaslException;
+
+/**
+ * The client side of a SASL mechanism, with which this server authenticates to other servers.
+ * Immutable and thread-safe.
+ */
+public interface SaslClientLogin {
+  /** Returns the SASL mechanism name. */
+  String mechanism();
+
+  /**
+   * Starts authenticating to one server.
+   *
+   * @param host the server's host name or address
+   * @throws SaslException if the client cannot be initialized
+   */
+  ClientExchange newExchange(String host) throws SaslException;
+
+  /** The client side of one SASL authentication. Owned by its connection. */
+  interface ClientExchange {
+    /**
+     * Returns the next token to send.
+     *
+     * @param challenge the server's challenge; empty on the first call
+     * @throws SaslException if the challenge is invalid or the server fails to authenticate itself
+     */
+    byte[] evaluateChallenge(byte[] challenge) throws SaslException;
+
+    /** Returns whether the client has no more tokens to send. */
+    boolean isComplete();
+  }
+}

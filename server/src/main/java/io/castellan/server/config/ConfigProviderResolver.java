@@ -1,0 +1,343 @@
+package io.castellan.server.config;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.StringReader;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resolves {@code ${name:path:key}} and {@code ${name:key}} references in server.properties and
+ * dynamic configs (KIP-226) for the providers listed in {@code config.providers}, as Apache Kafka
+ * does since 2.3 (KIP-421). Supports the three built-in providers: properties file, directory with
+ * one file per key (KIP-632) and environment variables (KIP-887).
+ *
+ * <p>Apache Kafka leaves an unresolved reference in place, so the reference text itself could
+ * become a password. Castellan refuses to start instead.
+ */
+public final class ConfigProviderResolver {
+  private static final String PROVIDERS_KEY = "config.providers";
+  private static final String PROVIDER_PACKAGE = "org.apache.kafka.common.config.provider.";
+
+  /**
+   * System property that lists the allowed provider classes. If unset, all are allowed, as in
+   * Apache Kafka since 3.8.
+   */
+  private static final String ALLOWED_CLASSES = "org.apache.kafka.automatic.config.providers";
+
+  private static final int MAX_FILE_BYTES = 1 << 20;
+  private static final String ALLOWED_PATHS_SUFFIX = ".param.allowed.paths";
+  private static final String ALLOWLIST_SUFFIX = ".param.allowlist.pattern";
+
+  private static final Pattern REFERENCE =
+      Pattern.compile("\\$\\{(?<name>[^}:]*):(?:(?<path>[^}:]*):)?(?<key>[^}]*)}");
+
+  /** One configured provider. */
+  private interface Provider {
+    /** Returns the value of a key, or null. */
+    @Nullable String find(String path, String key) throws IOException;
+  }
+
+  /** Looks up the config entries that list and define the providers. */
+  private final Function<String, @Nullable String> entries;
+
+  private final Map<String, String> environment;
+  private final List<String> names;
+  private final Map<String, Provider> providers = new LinkedHashMap<>();
+
+  private ConfigProviderResolver(
+      Function<String, @Nullable String> entries, Map<String, String> environment) {
+    this.entries = entries;
+    this.environment = environment;
+    this.names = list(entries.apply(PROVIDERS_KEY));
+  }
+
+  /**
+   * Returns the entries with all references to listed providers resolved. Other references are left
+   * unchanged.
+   *
+   * @throws ConfigException naming the key whose reference cannot be resolved
+   */
+  static Map<String, String> resolve(Map<String, String> entries, Map<String, String> environment) {
+    ConfigProviderResolver providers = new ConfigProviderResolver(entries::get, environment);
+    if (providers.names.isEmpty()) {
+      return entries;
+    }
+    Map<String, String> resolved = new TreeMap<>(entries);
+    resolved.replaceAll(providers::resolve);
+    return resolved;
+  }
+
+  /**
+   * Returns the providers for a dynamic config layer, which may define its own and otherwise uses
+   * those of server.properties. If server.properties restricts what providers may read, only its
+   * own providers are allowed, since others could bypass the restriction.
+   *
+   * @param stored all entries of one dynamic layer
+   */
+  public static ConfigProviderResolver forDynamicConfig(Settings file, Map<String, String> stored) {
+    Map<String, String> staticConfig = file.originals();
+    boolean restricted =
+        staticConfig.keySet().stream().anyMatch(ConfigProviderResolver::isRestrictionKey);
+    return new ConfigProviderResolver(
+        name ->
+            restricted && isProviderDefinitionKey(name)
+                ? staticValue(staticConfig, name)
+                : stored.getOrDefault(name, staticConfig.get(name)),
+        System.getenv());
+  }
+
+  private static boolean isRestrictionKey(String key) {
+    return isProviderDefinitionKey(key)
+        && (key.endsWith(ALLOWED_PATHS_SUFFIX) || key.endsWith(ALLOWLIST_SUFFIX));
+  }
+
+  private static @Nullable String staticValue(Map<String, String> staticConfig, String name) {
+    if (name.endsWith(".class") && !staticConfig.containsKey(name)) {
+      throw new ConfigException(
+          name
+              + ": the provider must be defined in server.properties, because that file restricts"
+              + " what providers may read");
+    }
+    return staticConfig.get(name);
+  }
+
+  /** Returns whether a value contains a reference to a listed provider. */
+  public boolean hasReference(String key, String text) {
+    return !isProviderDefinitionKey(key)
+        && REFERENCE.matcher(text).results().anyMatch(found -> names.contains(found.group(1)));
+  }
+
+  /**
+   * Resolves and validates a value.
+   *
+   * @param text the value as configured
+   * @throws ConfigException if the value cannot be resolved or is invalid; the message omits the
+   *     resolved value
+   */
+  public String resolveAndValidate(Settings file, String key, String text) {
+    String value = resolve(key, text);
+    try {
+      file.check(key, value);
+    } catch (ConfigException e) {
+      throw value.equals(text)
+          ? e
+          : new ConfigException(
+              key + ": " + text + ": the resolved value is not valid for this key");
+    }
+    return value;
+  }
+
+  /** Returns whether a key is {@code config.providers} or defines a provider. */
+  public static boolean isProviderKey(String key) {
+    return key.equals(PROVIDERS_KEY) || isProviderDefinitionKey(key);
+  }
+
+  /**
+   * Returns whether a key defines a provider. Such keys contain the provider's name, so no key
+   * table lists them.
+   */
+  static boolean isProviderDefinitionKey(String key) {
+    return key.startsWith(PROVIDERS_KEY + ".");
+  }
+
+  private static List<String> list(@Nullable String text) {
+    return text == null
+        ? List.of()
+        : Stream.of(text.split(",", -1)).map(String::trim).filter(name -> !name.isEmpty()).toList();
+  }
+
+  private String resolve(String key, String text) {
+    if (names.isEmpty() || isProviderDefinitionKey(key)) {
+      return text;
+    }
+    Matcher reference = REFERENCE.matcher(text);
+    StringBuilder resolved = new StringBuilder();
+    while (reference.find()) {
+      String name = reference.group("name");
+      String value = names.contains(name) ? fetch(key, name, reference) : reference.group();
+      reference.appendReplacement(resolved, Matcher.quoteReplacement(value));
+    }
+    return reference.appendTail(resolved).toString();
+  }
+
+  private String fetch(String key, String name, Matcher reference) {
+    String path = reference.group("path");
+    String reason = "the value does not exist, or the provider is not allowed to read it";
+    try {
+      String value =
+          providers
+              .computeIfAbsent(name, this::createProvider)
+              .find(path == null ? "" : path, reference.group("key"));
+      if (value != null) {
+        return value;
+      }
+    } catch (IOException | InvalidPathException e) {
+      reason = "cannot be read: " + e;
+    }
+    throw new ConfigException(key + ": " + reference.group() + ": " + reason);
+  }
+
+  private Provider createProvider(String name) {
+    String classKey = PROVIDERS_KEY + "." + name + ".class";
+    String type = entry(classKey);
+    String allowed = System.getProperty(ALLOWED_CLASSES);
+    if (allowed != null && !list(allowed).contains(type)) {
+      throw new ConfigException(
+          classKey
+              + ": "
+              + type
+              + " is not allowed. Add the class to -D"
+              + ALLOWED_CLASSES
+              + "="
+              + allowed);
+    }
+    return switch (type) {
+      case PROVIDER_PACKAGE + "FileConfigProvider" -> fileProvider(allowedPaths(name));
+      case PROVIDER_PACKAGE + "DirectoryConfigProvider" -> directoryProvider(allowedPaths(name));
+      case PROVIDER_PACKAGE + "EnvVarConfigProvider" -> envVarProvider(name);
+      default ->
+          throw new ConfigException(
+              classKey
+                  + ": "
+                  + (type.isEmpty() ? "not set" : type + " is not supported")
+                  + ". Castellan cannot load custom config providers; use FileConfigProvider,"
+                  + " DirectoryConfigProvider or EnvVarConfigProvider from "
+                  + PROVIDER_PACKAGE
+                  + "*");
+    };
+  }
+
+  private static Provider fileProvider(List<Path> allowed) {
+    return (path, key) -> {
+      Path file = resolveIfAllowed(path, allowed);
+      if (file == null) {
+        return null;
+      }
+      Properties properties = new Properties();
+      try {
+        properties.load(new StringReader(read(file)));
+      } catch (IllegalArgumentException e) {
+        throw new IOException("the file is not in properties syntax", e);
+      }
+      return properties.getProperty(key);
+    };
+  }
+
+  /** As in Apache Kafka, the value is the whole file, including any trailing line break. */
+  private static Provider directoryProvider(List<Path> allowed) {
+    return (path, key) -> {
+      Path directory = resolveIfAllowed(path, allowed);
+      if (directory == null) {
+        return null;
+      }
+      Path file = directory.resolve(key);
+      return directory.equals(file.getParent()) && Files.isRegularFile(file) ? read(file) : null;
+    };
+  }
+
+  /**
+   * Reads a small regular file. Any client that may alter configs chooses the path, so it could be
+   * a log segment, a pipe or /dev/zero.
+   */
+  private static String read(Path file) throws IOException {
+    BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
+    if (found.isRegularFile()) {
+      try (InputStream in = Files.newInputStream(file)) {
+        byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1); // files in /proc report no size
+        if (bytes.length <= MAX_FILE_BYTES) {
+          return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+        }
+      }
+    }
+    throw new IOException("not a regular file of at most " + MAX_FILE_BYTES + " bytes");
+  }
+
+  private Provider envVarProvider(String name) {
+    String pattern = entry(PROVIDERS_KEY + "." + name + ALLOWLIST_SUFFIX);
+    try {
+      Pattern allowed = Pattern.compile(pattern.isEmpty() ? ".*" : pattern);
+      return (path, key) ->
+          path.isEmpty() && allowed.matcher(key).matches() ? environment.get(key) : null;
+    } catch (PatternSyntaxException e) {
+      throw new ConfigException(
+          PROVIDERS_KEY
+              + "."
+              + name
+              + ALLOWLIST_SUFFIX
+              + ": "
+              + pattern
+              + " ("
+              + e.getDescription()
+              + ")");
+    }
+  }
+
+  /** Returns the paths that a provider is restricted to (KIP-993). */
+  private List<Path> allowedPaths(String name) {
+    String paths = entry(PROVIDERS_KEY + "." + name + ALLOWED_PATHS_SUFFIX);
+    try {
+      return Arrays.stream(paths.isEmpty() ? new String[0] : paths.split(",", -1))
+          .map(String::trim)
+          .map(Path::of)
+          .map(ConfigProviderResolver::realPath)
+          .toList();
+    } catch (InvalidPathException e) {
+      throw new ConfigException(
+          PROVIDERS_KEY
+              + "."
+              + name
+              + ALLOWED_PATHS_SUFFIX
+              + ": "
+              + paths
+              + " ("
+              + e.getReason()
+              + ")");
+    }
+  }
+
+  private static Path realPath(Path path) {
+    try {
+      if (path.isAbsolute()) {
+        return path.toRealPath();
+      }
+    } catch (IOException e) {
+      // reported below
+    }
+    throw new InvalidPathException(path.toString(), "each path must be absolute and must exist");
+  }
+
+  /** Resolves a path, or returns null if it is empty or outside the allowed paths. */
+  private static @Nullable Path resolveIfAllowed(String path, List<Path> allowed)
+      throws IOException {
+    if (path.isEmpty()) {
+      return null;
+    }
+    if (allowed.isEmpty()) {
+      return Path.of(path);
+    }
+    Path real = Path.of(path).toRealPath();
+    return allowed.stream().anyMatch(real::startsWith) ? real : null;
+  }
+
+  private String entry(String key) {
+    String text = entries.apply(key);
+    return text == null ? "" : text.trim();
+  }
+}

@@ -1,0 +1,91 @@
+package io.castellan.server.config;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's security config in the format of Apache Kafka's clients: {@code security.protocol} and
+ * the {@code ssl.} and {@code sasl.} keys that it requires.
+ *
+ * @param tls null for plaintext connections
+ * @param mechanism the SASL mechanism, or null without SASL
+ * @param jaas {@code sasl.jaas.config}, which is secret; null to use the JVM's JAAS file
+ * @param kerberosService the service name in the brokers' Kerberos principals, or empty
+ */
+public record KafkaClientSecurityConfig(
+    @Nullable TlsSettings tls,
+    @Nullable String mechanism,
+    @Nullable String jaas,
+    String kerberosService) {
+
+  /** Plaintext connections without authentication. */
+  public static final KafkaClientSecurityConfig NONE =
+      new KafkaClientSecurityConfig(null, null, null, "");
+
+  private static final List<String> PROTOCOLS =
+      List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
+
+  /**
+   * Reads a file in the format that Apache Kafka's tools accept for {@code --command-config}.
+   *
+   * @throws ConfigException with a one-line message that names the file or key
+   */
+  public static KafkaClientSecurityConfig read(Path file) {
+    return read(file, warning -> {});
+  }
+
+  /** Reads a {@code --command-config} file and reports syntax warnings to the given consumer. */
+  public static KafkaClientSecurityConfig read(Path file, Consumer<String> warnings) {
+    ConfigFile source = ConfigFile.ofKafka(file);
+    ConfigFileDiagnostics notes = source.notes(BrokerConfig.PRODUCT, null);
+    notes.warnings().forEach(warnings);
+    for (String key : notes.lines().keySet()) {
+      String lower = key.toLowerCase(Locale.ROOT);
+      boolean security = Stream.of("security.", "ssl.", "sasl.").anyMatch(lower::startsWith);
+      if (security && !key.equals(lower)) {
+        warnings.accept(file + ": " + notes.unknownKey(key, lower));
+      }
+    }
+    try {
+      return of(ConfigProviderResolver.resolve(source.values(), System.getenv()));
+    } catch (ConfigException e) {
+      throw new ConfigException(file + ": " + e.getMessage());
+    }
+  }
+
+  static KafkaClientSecurityConfig of(Map<String, String> entries) {
+    String protocol =
+        entries.getOrDefault("security.protocol", "PLAINTEXT").trim().toUpperCase(Locale.ROOT);
+    if (!PROTOCOLS.contains(protocol)) {
+      throw new ConfigException(
+          "security.protocol: "
+              + protocol
+              + " is not a security protocol. Use one of "
+              + PROTOCOLS);
+    }
+    // Clients and brokers share these keys and their types, so the broker's table is used.
+    Map<String, String> security = new TreeMap<>(entries);
+    security.keySet().removeIf(key -> !key.startsWith("ssl.") && !key.startsWith("sasl."));
+    ListenerConfigView keys =
+        new ListenerConfigView(Settings.of(ConfigTable.broker(), security), "none");
+    return new KafkaClientSecurityConfig(
+        protocol.endsWith("SSL") ? KafkaTlsConfigReader.of(keys, protocol) : null,
+        protocol.startsWith("SASL")
+            ? entries.getOrDefault("sasl.mechanism", "GSSAPI").trim()
+            : null,
+        keys.text("sasl.jaas.config"),
+        keys.textOrEmpty("sasl.kerberos.service.name"));
+  }
+
+  /** Omits the secrets. */
+  @Override
+  public String toString() {
+    return "KafkaClientSecurityConfig[" + tls + ", " + mechanism + "]";
+  }
+}

@@ -1,0 +1,56 @@
+package io.castellan.server.config;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Rejects custom plugin classes that restrict what clients may do. Castellan cannot load them, and
+ * ignoring them would silently remove those restrictions as a cluster migrates broker by broker, so
+ * the broker refuses to start.
+ */
+public final class UnsupportedPluginCheck {
+  /** The consequence of ignoring each key, for the error message. */
+  private static final Map<String, String> CONSEQUENCE_BY_KEY =
+      new TreeMap<>(
+          Map.of(
+              "alter.config.policy.class.name", "allow any config change",
+              "client.quota.callback.class", "change client quotas",
+              "create.topic.policy.class.name", "allow any topic to be created",
+              "principal.builder.class", "change client principals and their permissions"));
+
+  /** Apache Kafka's default principal builder, under its current and its former name. */
+  private static final List<String> DEFAULT_CLASSES =
+      List.of(
+          "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
+          "org.apache.kafka.common.security.auth.DefaultPrincipalBuilder");
+
+  private UnsupportedPluginCheck() {}
+
+  /**
+   * Fails if the config names such a class, for the whole broker or for one listener.
+   *
+   * @throws ConfigException with a one-line message that states the consequence of ignoring the
+   *     class
+   */
+  public static void reject(Settings settings) {
+    settings
+        .originals()
+        .forEach(
+            (name, text) -> {
+              String consequence = CONSEQUENCE_BY_KEY.get(Settings.withoutListener(name));
+              if (consequence != null
+                  && !text.isBlank()
+                  && !DEFAULT_CLASSES.contains(text.trim())) {
+                throw new ConfigException(
+                    name
+                        + ": "
+                        + text
+                        + " is not supported. Castellan cannot load Apache Kafka plugins, and"
+                        + " ignoring this one would "
+                        + consequence
+                        + ". Remove the key to run without it");
+              }
+            });
+  }
+}

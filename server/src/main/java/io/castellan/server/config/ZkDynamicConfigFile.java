@@ -1,0 +1,172 @@
+package io.castellan.server.config;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@code dynamicConfigFile} of ZooKeeper 3.5 and later, which holds the ensemble membership and
+ * is rewritten by the servers on reconfig.
+ *
+ * <p>The config version is part of the file name, as in {@code zoo.cfg.dynamic.100000000}. A config
+ * that was proposed but not yet committed when the server stopped is in {@code
+ * zoo.cfg.dynamic.next}.
+ */
+public final class ZkDynamicConfigFile {
+  private static final String KEY = "dynamicConfigFile";
+  private static final String VERSION = "version";
+
+  private ZkDynamicConfigFile() {}
+
+  /**
+   * The membership read from the config files.
+   *
+   * @param membership the current config; it has no servers for a standalone server
+   * @param proposed the proposed but uncommitted config, or null
+   */
+  public record Contents(Membership membership, @Nullable Membership proposed) {
+    /**
+     * Returns whether the current or the proposed config has the same servers, ignoring the
+     * version.
+     */
+    public boolean contains(Membership other) {
+      return membership.isLike(other) || (proposed != null && proposed.isLike(other));
+    }
+  }
+
+  /**
+   * Reads the membership that a server would use if it started now.
+   *
+   * @throws ConfigException if the files are invalid
+   */
+  public static Contents load(Path zooCfg) {
+    return load(zooCfg, ConfigFile.ofZooKeeper(zooCfg));
+  }
+
+  /**
+   * Returns the path of the dynamic file for a config version.
+   *
+   * @param zooCfg the static config file that will refer to it
+   */
+  public static Path pathForVersion(Path zooCfg, long version) {
+    return zooCfg.resolveSibling(zooCfg.getFileName() + ".dynamic." + Long.toHexString(version));
+  }
+
+  /** Returns the path of the file for a proposed config. */
+  public static Path nextPath(Path zooCfg) {
+    return zooCfg.resolveSibling(zooCfg.getFileName() + ".dynamic.next");
+  }
+
+  /**
+   * Edits a zoo.cfg so that it refers to a dynamic file. The membership lines are removed, and all
+   * other lines are kept byte for byte, including comments. (Apache ZooKeeper rewrites them.)
+   *
+   * @param zooCfg the contents of the file
+   * @param portInLine whether to remove the client port too, because the server line has it
+   */
+  public static byte[] pointTo(Path dynamicFile, byte[] zooCfg, boolean portInLine) {
+    ConfigFileCharsetDecoder text = ConfigFileCharsetDecoder.of(zooCfg);
+    List<ConfigFileCharsetDecoder.Line> kept = new ArrayList<>();
+    int next = 0;
+    for (LenientPropertiesParser.Entry entry :
+        LenientPropertiesParser.parse(text, ConfigValueSyntax::ofZooKeeper)) {
+      String key = entry.key();
+      boolean port = key.equals("clientPort") || key.equals("clientPortAddress");
+      if (isReplacedByDynamicFile(key) || (portInLine && port)) {
+        kept.addAll(text.lines().subList(next, entry.line() - 1));
+        next = entry.lastLine();
+      }
+    }
+    kept.addAll(text.lines().subList(next, text.lines().size()));
+    if (!kept.isEmpty() && kept.get(kept.size() - 1).text().endsWith("\\")) {
+      kept.add(
+          new ConfigFileCharsetDecoder.Line("", StandardCharsets.UTF_8)); // ends the continuation
+    }
+    kept.add(
+        new ConfigFileCharsetDecoder.Line(
+            KEY + "=" + escaped(dynamicFile), StandardCharsets.UTF_8));
+    return text.encode(kept);
+  }
+
+  /** Escapes a path to ASCII, which every reader decodes the same way. */
+  private static String escaped(Path file) {
+    StringBuilder escaped = new StringBuilder();
+    String name = file.toString().replace(file.getFileSystem().getSeparator(), "/");
+    for (int i = 0; i < name.length(); i++) {
+      char c = name.charAt(i);
+      if (c < ' ' || c > '~' || c == '\\' || c == '#') {
+        escaped.append("\\u%04x".formatted((int) c));
+      } else {
+        escaped.append(c);
+      }
+    }
+    return escaped.toString();
+  }
+
+  /** Returns whether a key is removed from zoo.cfg when a dynamic file is introduced. */
+  private static boolean isReplacedByDynamicFile(String key) {
+    return Membership.isMembershipKey(key) || key.equals(KEY) || key.equals("peerType");
+  }
+
+  static Contents load(Path zooCfg, ConfigFile source) {
+    Map<String, String> entries = source.values();
+    String dynamicPath = entries.get(KEY);
+    if (dynamicPath == null) {
+      return new Contents(Membership.of(entries), null);
+    }
+    for (String key : entries.keySet()) {
+      if (Membership.isMembershipKey(key)) {
+        throw new ConfigException(
+            key
+                + " cannot be set together with dynamicConfigFile. Move the line to "
+                + dynamicPath.trim());
+      }
+    }
+    Path file = Path.of(dynamicPath.trim());
+    Path next = nextPath(zooCfg);
+    return new Contents(read(file, source), Files.exists(next) ? readProposal(next, source) : null);
+  }
+
+  private static Membership read(Path file, ConfigFile zooCfgFile) {
+    ConfigFile source = ConfigFile.ofZooKeeper(file);
+    source.warnings(ZooCfg.PRODUCT).forEach(zooCfgFile::addWarning);
+    Map<String, String> lines = source.values();
+    Membership.requireMembershipKeys(lines.keySet());
+    if (lines.containsKey(VERSION)) {
+      throw new ConfigException(
+          file
+              + ": a dynamic config file must not have a version line, because the version is part"
+              + " of its name. Remove the line");
+    }
+    return Membership.of(lines).at(versionOf(file.getFileName().toString()));
+  }
+
+  private static @Nullable Membership readProposal(Path file, ConfigFile zooCfgFile) {
+    try {
+      String text = Files.readString(file);
+      if (text.trim().isEmpty()) { // NUL bytes count as blank
+        zooCfgFile.addWarning(
+            file
+                + ": the proposed ensemble configuration is empty or zeroed and is ignored. The"
+                + " leader sends it again");
+        return null;
+      }
+      return Membership.parse(text);
+    } catch (IOException e) {
+      throw new ConfigException(file + ": cannot be read: " + e.getMessage());
+    }
+  }
+
+  private static long versionOf(String name) {
+    try {
+      return Long.parseLong(name.substring(name.lastIndexOf('.') + 1), 16);
+    } catch (NumberFormatException e) {
+      return 0; // a hand-written file has no version
+    }
+  }
+}

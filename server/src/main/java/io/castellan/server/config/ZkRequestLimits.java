@@ -1,0 +1,82 @@
+package io.castellan.server.config;
+
+import io.castellan.zk.protocol.jute.JuteLimits;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds on the work and memory that one ZooKeeper request can cause. {@code jute.maxbuffer} bounds
+ * the request itself; these limits cover what can be much larger than the request.
+ *
+ * @param maxMultiOps operations in one multi or multiRead
+ * @param maxMultiReadBytes size of a multiRead response
+ * @param maxAclExpansionBytes size of the ACL entries that replace {@code auth} in one request
+ * @param maxIdentities identities of one connection
+ * @param maxIdentityBytes total size of these identities, which accompany every forwarded write
+ */
+public record ZkRequestLimits(
+    int maxMultiOps,
+    int maxMultiReadBytes,
+    int maxAclExpansionBytes,
+    int maxIdentities,
+    int maxIdentityBytes) {
+  /** The system property for {@link #maxMultiOps}. */
+  public static final String MULTI_OPS = "castellan.zk.max.multi.ops";
+
+  /** The system property for {@link #maxMultiReadBytes}. */
+  public static final String MULTI_READ_BYTES = "castellan.zk.max.multiread.response.bytes";
+
+  /** The system property for {@link #maxAclExpansionBytes}. */
+  public static final String ACL_EXPANSION_BYTES = "castellan.zk.max.acl.expansion.bytes";
+
+  /** The system property for {@link #maxIdentities}. */
+  public static final String IDENTITIES = "castellan.zk.max.identities";
+
+  /** The system property for {@link #maxIdentityBytes}. */
+  public static final String IDENTITY_BYTES = "castellan.zk.max.identity.bytes";
+
+  /** The limits if no property is set and {@code jute.maxbuffer} has its default. */
+  public static final ZkRequestLimits DEFAULT =
+      of(JuteLimits.DEFAULT_MAX_BUFFER_BYTES, name -> null);
+
+  /**
+   * Reads the limits. Defaults that depend on the size of znodes grow with {@code jute.maxbuffer}.
+   *
+   * @param properties returns a system property, or null if it is not set
+   * @throws ConfigException if a value is not a positive integer
+   */
+  public static ZkRequestLimits of(
+      int maxBufferBytes, Function<String, @Nullable String> properties) {
+    int multiReadBytes =
+        (int) Math.min(Integer.MAX_VALUE, Math.max(64L << 20, 4L * maxBufferBytes));
+    return new ZkRequestLimits(
+        positive(properties, MULTI_OPS, 1_000_000),
+        positive(properties, MULTI_READ_BYTES, multiReadBytes),
+        positive(
+            properties,
+            ACL_EXPANSION_BYTES,
+            Math.max(maxBufferBytes, JuteLimits.DEFAULT_MAX_BUFFER_BYTES)),
+        positive(properties, IDENTITIES, 1_000),
+        positive(properties, IDENTITY_BYTES, 256 << 10));
+  }
+
+  private static int positive(
+      Function<String, @Nullable String> properties, String name, int defaultValue) {
+    String text = properties.apply(name);
+    if (text == null) {
+      return defaultValue;
+    }
+    String digits = text.strip();
+    long value = digits.matches("[0-9]{1,10}") ? Long.parseLong(digits) : 0;
+    if (value < 1 || value > Integer.MAX_VALUE) {
+      throw new ConfigException(
+          "-D"
+              + name
+              + " is "
+              + text
+              + ", but it must be an integer from 1 to "
+              + Integer.MAX_VALUE);
+    }
+    return (int) value;
+  }
+}

@@ -1,0 +1,150 @@
+package io.castellan.server.config;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Merges zoo.cfg and the system properties under the key names of {@code zoo.keys}.
+ *
+ * <p>Apache ZooKeeper turns an unknown line {@code K=v} of zoo.cfg into the system property {@code
+ * zookeeper.K}, overriding the command line. The file therefore wins, and {@code snapCount} in the
+ * file equals {@code -Dzookeeper.snapCount}. The few properties without the prefix are read from
+ * the command line only and have no effect in the file.
+ */
+final class ZooCfgSystemPropertyMerger {
+  private static final String PREFIX = "zookeeper.";
+  private static final Set<String> COMMAND_LINE_ONLY =
+      Set.of(
+          "java.security.auth.login.config",
+          "jute.maxbuffer",
+          "readonlymode.enabled",
+          "leader.nodelay",
+          "follower.nodelay",
+          "znode.container.checkIntervalMs",
+          "znode.container.maxPerMinute",
+          "znode.container.maxNeverUsedIntervalMs");
+
+  private final ConfigTable table = ConfigTable.zoo();
+  private final Map<String, String> values = new TreeMap<>();
+  private final Map<KeyEffect, List<String>> withoutEffect = new EnumMap<>(KeyEffect.class);
+  private final List<String> unknown = new ArrayList<>();
+  private final ConfigFileDiagnostics notes;
+
+  ZooCfgSystemPropertyMerger(Map<String, String> entries, Map<String, String> systemProperties) {
+    this(entries, systemProperties, ConfigFileDiagnostics.NONE);
+  }
+
+  ZooCfgSystemPropertyMerger(
+      Map<String, String> entries,
+      Map<String, String> systemProperties,
+      ConfigFileDiagnostics notes) {
+    this.notes = notes;
+    entries.forEach((name, value) -> addLine(name, value.trim()));
+    systemProperties.forEach((name, value) -> addProperty(name, value.trim()));
+  }
+
+  /** Returns the values by their names in the key table. */
+  Map<String, String> values() {
+    return values;
+  }
+
+  /** Returns the startup warnings about the keys. */
+  KeyReport report(List<String> warnings) {
+    return new KeyReport(withoutEffect, unknown, warnings);
+  }
+
+  private void addLine(String name, String value) {
+    if (name.startsWith("server.") || name.startsWith("group.") || name.startsWith("weight.")) {
+      return; // parsed by Membership
+    }
+    if (COMMAND_LINE_ONLY.contains(name)) {
+      unknown.add(
+          name
+              + " has no effect in zoo.cfg, as in Apache ZooKeeper. Set it as the system property"
+              + " -D"
+              + name);
+    } else if (!name.startsWith(PREFIX) && table.find(name) != null) {
+      add(name, name, value);
+    } else if (table.find(PREFIX + name) != null) {
+      add(PREFIX + name, name, value);
+    } else {
+      addPatternKey(name, name, value);
+    }
+  }
+
+  private void addProperty(String name, String value) {
+    if (name.equals("fsync.warningthresholdms")) {
+      addProperty(PREFIX + name, value); // ZooKeeper 3.4 reads it with and without the prefix.
+    } else if (COMMAND_LINE_ONLY.contains(name)
+        || (name.startsWith(PREFIX) && table.find(name) != null)) {
+      if (!values.containsKey(name)) {
+        add(name, "-D" + name, value);
+      }
+    } else if (name.startsWith(PREFIX)) {
+      addPatternKey(name.substring(PREFIX.length()), "-D" + name, value);
+    }
+  }
+
+  private void add(String name, String asWritten, String value) {
+    ConfigKey key = table.get(name);
+    values.put(name, isNumber(key) && value.startsWith("0x") ? decodeHex(asWritten, value) : value);
+    if (key.effect() != KeyEffect.OBEYED) {
+      KeyReport.add(withoutEffect, key.effect(), asWritten);
+    }
+  }
+
+  /** Handles keys that contain a number or name chosen by the operator, and unknown keys. */
+  private void addPatternKey(String name, String asWritten, String value) {
+    if (name.startsWith("authProvider.") || name.startsWith("superUser.")) {
+      values.putIfAbsent(PREFIX + name, value);
+    } else if (name.startsWith("metricsProvider.")) {
+      KeyReport.add(withoutEffect, KeyEffect.METRICS, asWritten);
+    } else {
+      unknown.add(
+          asWritten.equals(name)
+              ? notes.unknownKey(name, suggestKey(name))
+              : ConfigFileDiagnostics.NONE
+                  .unknownKey(PREFIX + name, table.nearest(PREFIX + name))
+                  .replaceFirst("unknown key ", "unknown system property -D"));
+    }
+  }
+
+  /**
+   * Returns the zoo.cfg key that an unknown key resembles, or null if the key is known or resembles
+   * none.
+   */
+  static @Nullable String suggestKey(String name) {
+    List<String> names = new ArrayList<>();
+    for (String known : ConfigTable.zoo().names()) {
+      names.add(known.startsWith(PREFIX) ? known.substring(PREFIX.length()) : known);
+    }
+    String suffix = name.substring(name.lastIndexOf('.') + 1);
+    if (suffix.matches("\\d+")) {
+      for (String family : List.of("server", "group", "weight", "authProvider", "superUser")) {
+        names.add(family + "." + suffix);
+      }
+    }
+    return names.contains(name) ? null : Spelling.nearest(name, names);
+  }
+
+  private static boolean isNumber(ConfigKey key) {
+    return key.type() == ValueType.INT || key.type() == ValueType.LONG;
+  }
+
+  /**
+   * Apache ZooKeeper reads system properties with {@code Integer.getInteger}, which also accepts
+   * 0x1fffff.
+   */
+  private static String decodeHex(String name, String value) {
+    try {
+      return Long.decode(value).toString();
+    } catch (NumberFormatException e) {
+      throw ConfigException.invalid(name, value, "Not a number");
+    }
+  }
+}

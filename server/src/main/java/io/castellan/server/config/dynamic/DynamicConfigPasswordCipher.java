@@ -1,0 +1,125 @@
+package io.castellan.server.config.dynamic;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConfigKey;
+import io.castellan.server.config.ConfigTable;
+import io.castellan.server.config.Settings;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encrypts and decrypts the passwords in a broker's dynamic config in ZooKeeper, as Apache Kafka
+ * does (KIP-226). Thread-safe, but calls take milliseconds.
+ *
+ * @param encoder the encoder for the current secret, or null if there is none
+ * @param oldEncoder the encoder for the previous secret, or null if there is none
+ */
+public record DynamicConfigPasswordCipher(
+    @Nullable PasswordEncoder encoder, @Nullable PasswordEncoder oldEncoder) {
+
+  private static final List<String> NAMES =
+      ConfigTable.broker().keys().stream()
+          .filter(key -> key.isSensitive() && !key.isReadOnly())
+          .map(ConfigKey::name)
+          .toList();
+
+  /**
+   * Reads the secrets from server.properties.
+   *
+   * @throws ConfigException if an algorithm is not supported
+   */
+  public static DynamicConfigPasswordCipher of(Settings file) {
+    return new DynamicConfigPasswordCipher(
+        PasswordEncoder.of(file, "password.encoder.secret"),
+        PasswordEncoder.of(file, "password.encoder.old.secret"));
+  }
+
+  /** Returns whether a secret is configured, which is required to store passwords in ZooKeeper. */
+  public boolean hasSecret() {
+    return encoder != null;
+  }
+
+  /**
+   * Matches by suffix, as Apache Kafka does, so a password with a missing or wrong prefix is still
+   * encrypted.
+   */
+  private static boolean isPassword(String name) {
+    return NAMES.stream().anyMatch(name::endsWith);
+  }
+
+  /**
+   * Decrypts the passwords in a stored config.
+   *
+   * @param unreadable receives the keys that cannot be decrypted, which are left out of the result
+   */
+  public Map<String, String> decode(Map<String, String> stored, Consumer<String> unreadable) {
+    Map<String, String> plain = new TreeMap<>();
+    stored.forEach(
+        (name, value) -> {
+          String decoded = isPassword(name) ? decode(value) : value;
+          if (decoded == null) {
+            unreadable.accept(name);
+          } else {
+            plain.put(name, decoded);
+          }
+        });
+    return plain;
+  }
+
+  private @Nullable String decode(String value) {
+    String decoded = encoder == null ? null : encoder.decode(value);
+    return decoded == null && oldEncoder != null ? oldEncoder.decode(value) : decoded;
+  }
+
+  /**
+   * Encrypts the passwords in a config for storage.
+   *
+   * @param plain the config with plaintext passwords
+   * @param stored the currently stored config; unchanged passwords keep their ciphertext
+   * @throws ConfigException if there are passwords but no secret
+   */
+  public Map<String, String> encode(Map<String, String> plain, Map<String, String> stored) {
+    Map<String, String> encoded = new TreeMap<>();
+    plain.forEach(
+        (name, value) -> {
+          String storedValue = stored.get(name);
+          if (!isPassword(name)) {
+            encoded.put(name, value);
+          } else if (value.equals(storedValue)) {
+            encoded.put(name, storedValue); // keep a value that could not be decrypted
+          } else if (encoder == null) {
+            throw new ConfigException("Password encoder secret not configured");
+          } else {
+            encoded.put(
+                name,
+                storedValue != null && value.equals(encoder.decode(storedValue))
+                    ? storedValue
+                    : encoder.encode(value));
+          }
+        });
+    return encoded;
+  }
+
+  /**
+   * Returns the stored config with any password that was encrypted with {@code
+   * password.encoder.old.secret} re-encrypted with the current secret.
+   */
+  public Map<String, String> reencrypt(Map<String, String> stored) {
+    if (encoder == null || oldEncoder == null) {
+      return stored;
+    }
+    Map<String, String> reencrypted = new TreeMap<>(stored);
+    for (Map.Entry<String, String> entry : reencrypted.entrySet()) {
+      if (isPassword(entry.getKey()) && encoder.decode(entry.getValue()) == null) {
+        String password = oldEncoder.decode(entry.getValue());
+        if (password != null) {
+          entry.setValue(encoder.encode(password));
+        }
+      }
+    }
+    return reencrypted;
+  }
+}

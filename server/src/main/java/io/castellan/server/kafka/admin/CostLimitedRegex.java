@@ -1,0 +1,79 @@
+package io.castellan.server.kafka.admin;
+
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client-supplied RE2 regular expression with bounded cost.
+ *
+ * <p>RE2 matches in linear time, but counted repetitions multiply the size of the compiled program,
+ * so the size is estimated before compiling. RE2 also recurses when it compiles nested groups and
+ * when it matches optional characters, and a stack overflow on a lane stops the process. Groups and
+ * optional repetitions are therefore limited too, and an expression that still overflows the stack
+ * matches nothing.
+ */
+public final class CostLimitedRegex {
+  private static final java.util.regex.Pattern REPETITION =
+      java.util.regex.Pattern.compile("\\{(\\d*),?(\\d*)}");
+  private static final long MAX_PROGRAM_SIZE = 32 * 1024;
+  private static final int MAX_GROUPS = 200;
+
+  /** The maximum length of a topic name, so that {@code .{0,249}} can match any topic. */
+  private static final int MAX_OPTIONAL_REPETITIONS = 249;
+
+  private final Pattern pattern;
+
+  /** Volatile because lanes share the pattern. Once it is set, matching is no longer attempted. */
+  private volatile boolean stackOverflowed;
+
+  private CostLimitedRegex(Pattern pattern) {
+    this.pattern = pattern;
+  }
+
+  /** Compiles an expression, or returns null if it is invalid or too large. */
+  public static @Nullable CostLimitedRegex compile(String regex) {
+    if (estimateProgramSize(regex) > MAX_PROGRAM_SIZE
+        || regex.chars().filter(c -> c == '(').count() > MAX_GROUPS) {
+      return null;
+    }
+    try {
+      CostLimitedRegex compiled = new CostLimitedRegex(Pattern.compile(regex));
+      // A trial match reports a stack overflow to the client now rather than later.
+      compiled.matches("a");
+      return compiled.stackOverflowed ? null : compiled;
+    } catch (PatternSyntaxException | StackOverflowError e) {
+      // In case the limits miss a source of recursion.
+      return null;
+    }
+  }
+
+  /** Returns whether the expression matches the whole text. */
+  public boolean matches(String text) {
+    try {
+      return !stackOverflowed && pattern.matches(text);
+    } catch (StackOverflowError e) { // Safe to catch: the matcher's state is not reused.
+      stackOverflowed = true;
+      return false;
+    }
+  }
+
+  /** Returns an upper bound on the program size: the length times all repetition counts. */
+  private static long estimateProgramSize(String regex) {
+    long size = regex.length();
+    java.util.regex.Matcher counts = REPETITION.matcher(regex);
+    while (counts.find() && size <= MAX_PROGRAM_SIZE) {
+      long min = parseCount(counts.group(1));
+      long max = parseCount(counts.group(2));
+      size *= Math.max(1, Math.max(min, max));
+      if (max - min > MAX_OPTIONAL_REPETITIONS) {
+        return Long.MAX_VALUE;
+      }
+    }
+    return size;
+  }
+
+  private static long parseCount(String digits) {
+    return digits.isEmpty() ? 0 : digits.length() > 4 ? MAX_PROGRAM_SIZE : Long.parseLong(digits);
+  }
+}

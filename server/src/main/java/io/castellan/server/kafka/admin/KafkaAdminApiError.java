@@ -1,0 +1,34 @@
+package io.castellan.server.kafka.admin;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The error returned for an admin operation.
+ *
+ * @param message the error message, or null if the code is sufficient
+ */
+public record KafkaAdminApiError(ErrorCode code, @Nullable String message) {
+  /**
+   * A message may quote the request, and must fit in the protocol's 32,767 bytes in any encoding.
+   */
+  private static final int MAX_MESSAGE_CHARS = 10_000;
+
+  /** Truncates an overlong message. */
+  public KafkaAdminApiError {
+    if (message != null && message.length() > MAX_MESSAGE_CHARS) {
+      message = message.substring(0, MAX_MESSAGE_CHARS) + "...";
+    }
+  }
+
+  /**
+   * Returns the error for a failed ZooKeeper write, with a message if the code alone is unclear.
+   */
+  public static KafkaAdminApiError of(ErrorCode code) {
+    return new KafkaAdminApiError(
+        code,
+        code == ErrorCode.POLICY_VIOLATION
+            ? "The data exceeds the maximum size of a ZooKeeper znode (jute.maxbuffer)."
+            : null);
+  }
+}

@@ -1,0 +1,158 @@
+package io.castellan.server.kafka.admin;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A validated topic that is ready to be created.
+ *
+ * @param replicas the replica assignment by partition
+ * @param config the topic's config overrides
+ */
+public record ValidatedNewTopic(
+    String name, SortedMap<Integer, List<Integer>> replicas, Map<String, String> config) {
+  /** Selects the broker's default partition count or replication factor (KIP-464). */
+  public static final int DEFAULT = -1;
+
+  /** A manual assignment may name brokers that do not exist, so their number does not bound it. */
+  private static final int MAX_REPLICAS = 1000;
+
+  /**
+   * A requested topic before validation.
+   *
+   * @param partitions the partition count, or -1
+   * @param replicationFactor the replication factor, or -1
+   * @param assignments a manual replica assignment, or empty to assign automatically
+   * @param config the topic's config overrides; a null value is an error
+   */
+  public record Spec(
+      String name,
+      int partitions,
+      int replicationFactor,
+      Map<Integer, List<Integer>> assignments,
+      Map<String, @Nullable String> config) {}
+
+  public int replicationFactor() {
+    return replicas.values().iterator().next().size();
+  }
+
+  /**
+   * Validates a requested topic and assigns its replicas, with the checks in Apache Kafka's order.
+   */
+  public static ValidatedNewTopic validate(Spec spec, ClusterImage image, BrokerConfig config)
+      throws InvalidAdminRequestException {
+    if (image.topic(spec.name) != null) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.TOPIC_ALREADY_EXISTS, "Topic '" + spec.name + "' already exists.");
+    }
+    Map<String, String> topicConfig = topicConfig(spec);
+    SortedMap<Integer, List<Integer>> replicas =
+        spec.assignments.isEmpty()
+            ? assignAutomatically(spec, image, config)
+            : new TreeMap<>(manualAssignment(spec));
+    TopicNames.validate(spec.name, image.topics().keySet());
+    if (!spec.assignments.isEmpty()) {
+      checkAssignments(spec.assignments);
+    }
+    TopicConfigValidator.validate(topicConfig, config.settings());
+    return new ValidatedNewTopic(spec.name, replicas, topicConfig);
+  }
+
+  private static Map<String, String> topicConfig(Spec spec) throws InvalidAdminRequestException {
+    Map<String, String> topicConfig = new TreeMap<>();
+    for (var entry : spec.config.entrySet()) {
+      String value = entry.getValue();
+      if (value == null) {
+        throw new InvalidAdminRequestException(
+            ErrorCode.INVALID_CONFIG,
+            "Null value not supported for topic configs: " + entry.getKey());
+      }
+      topicConfig.put(entry.getKey(), value);
+    }
+    return topicConfig;
+  }
+
+  private static SortedMap<Integer, List<Integer>> assignAutomatically(
+      Spec spec, ClusterImage image, BrokerConfig config) throws InvalidAdminRequestException {
+    ThreadLocalRandom random = ThreadLocalRandom.current();
+    int brokers = Math.max(1, image.brokers().size());
+    return ReplicaPlacement.place(
+        image.brokers().values(),
+        0,
+        spec.partitions == DEFAULT ? config.topicCreation().partitionCount() : spec.partitions,
+        spec.replicationFactor == DEFAULT
+            ? config.topicCreation().replicationFactor()
+            : spec.replicationFactor,
+        random.nextInt(brokers),
+        random.nextInt(brokers));
+  }
+
+  private static Map<Integer, List<Integer>> manualAssignment(Spec spec)
+      throws InvalidAdminRequestException {
+    if (spec.partitions != DEFAULT || spec.replicationFactor != DEFAULT) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REQUEST,
+          "Both numPartitions or replicationFactor and replicasAssignments were set. Both cannot"
+              + " be used at the same time.");
+    }
+    return spec.assignments;
+  }
+
+  private static void checkAssignments(Map<Integer, List<Integer>> assignments)
+      throws InvalidAdminRequestException {
+    if (assignments.values().stream().map(List::size).distinct().count() != 1) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+          "All partitions should have the same number of replicas");
+    }
+    for (List<Integer> replicas : assignments.values()) {
+      // Apache Kafka creates such a topic, although it can never have a leader.
+      if (replicas.isEmpty()) {
+        throw new InvalidAdminRequestException(
+            ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+            "The manual partition assignment includes an empty replica list.");
+      }
+      if (replicas.size() > MAX_REPLICAS) {
+        throw new InvalidAdminRequestException(
+            ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+            "A partition has "
+                + replicas.size()
+                + " replicas (the maximum is "
+                + MAX_REPLICAS
+                + ").");
+      }
+      if (replicas.stream().distinct().count() != replicas.size()) {
+        throw new InvalidAdminRequestException(
+            ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+            "Duplicate replica assignment found: " + formatAssignments(assignments));
+      }
+    }
+    for (int partition = 0; partition < assignments.size(); partition++) {
+      if (!assignments.containsKey(partition)) {
+        throw new InvalidAdminRequestException(
+            ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+            "partitions should be a consecutive 0-based integer sequence");
+      }
+    }
+  }
+
+  /** Formats the assignment the way Apache Kafka's Scala collections print it. */
+  private static String formatAssignments(Map<Integer, List<Integer>> assignments) {
+    StringBuilder text = new StringBuilder("HashMap(");
+    String separator = "";
+    for (var entry : new TreeMap<>(assignments).entrySet()) {
+      String ids = entry.getValue().toString();
+      text.append(separator).append(entry.getKey()).append(" -> ArrayBuffer(");
+      text.append(ids, 1, ids.length() - 1).append(')');
+      separator = ", ";
+    }
+    return text.append(')').toString();
+  }
+}

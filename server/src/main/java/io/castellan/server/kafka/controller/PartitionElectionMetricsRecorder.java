@@ -1,0 +1,80 @@
+package io.castellan.server.kafka.controller;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.ControllerOutput.NewLeader;
+import io.castellan.server.kafka.partition.PartitionReplicationStats;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records metrics for leader elections once they are stored in ZooKeeper, and logs unclean
+ * elections, which can lose records. Owned by the controller lane.
+ */
+final class PartitionElectionMetricsRecorder {
+  private static final Logger log = LoggerFactory.getLogger(PartitionElectionMetricsRecorder.class);
+
+  /** The maximum number of partitions listed in one log line. */
+  private static final int MAX_LOGGED_PARTITIONS = 10;
+
+  private final PartitionReplicationStats counts;
+  private final Map<TopicPartition, PendingElection> pending = new HashMap<>();
+
+  private record PendingElection(int leader, boolean unclean, long startNanos) {}
+
+  PartitionElectionMetricsRecorder(PartitionReplicationStats counts) {
+    this.counts = counts;
+  }
+
+  /** Starts tracking leader changes that are about to be written. */
+  void onElectionsStarted(List<NewLeader> leaders, long nowNanos) {
+    for (NewLeader leader : leaders) {
+      pending.put(
+          leader.topicPartition(),
+          new PendingElection(leader.leader(), leader.unclean(), nowNanos));
+    }
+  }
+
+  /** Completes the elections of partitions whose states were written. */
+  void onWritten(Collection<TopicPartition> partitions, long nowNanos) {
+    if (pending.isEmpty()) {
+      return;
+    }
+    List<TopicPartition> unclean = new ArrayList<>();
+    for (TopicPartition partition : partitions) {
+      PendingElection elected = pending.remove(partition);
+      if (elected != null) {
+        counts.onElected(
+            TimeUnit.NANOSECONDS.toMicros(nowNanos - elected.startNanos), elected.unclean);
+        if (elected.unclean) {
+          unclean.add(partition);
+        }
+      }
+    }
+    if (!unclean.isEmpty()) {
+      log.warn(
+          "Elected unclean leaders from outside the ISR, records may be lost count={}"
+              + " partitions={}",
+          unclean.size(),
+          unclean.stream().limit(MAX_LOGGED_PARTITIONS).toList());
+    }
+  }
+
+  /**
+   * Handles a version conflict. The election counts if the stored leader matches, which happens
+   * when only the write's response was lost.
+   */
+  void onConflict(TopicPartition partition, int leader, long nowNanos) {
+    PendingElection elected = pending.get(partition);
+    if (elected != null && elected.leader == leader) {
+      onWritten(List.of(partition), nowNanos);
+    } else {
+      pending.remove(partition);
+    }
+  }
+}

@@ -1,0 +1,181 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.zk.data.TopicZnode;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The controller's state for one partition. Owned by the controller. */
+final class ControllerPartitionState {
+  final TopicPartition topicPartition;
+
+  /** The replica assignment as stored in ZooKeeper. */
+  TopicZnode.Assignment assignment;
+
+  /** The state stored in ZooKeeper, or null if none has been written yet. */
+  @Nullable PartitionStateZnode state;
+
+  /** The data version of the state znode. */
+  int version;
+
+  /** The state being written, or null if no write is in flight. */
+  @Nullable PartitionStateZnode pendingState;
+
+  /** Whether the leader requested the pending state, in which case no LeaderAndIsr is sent. */
+  boolean changedByLeader;
+
+  /** Whether the pending state completes a reassignment. */
+  boolean completingReassignment;
+
+  /** Whether the leader epoch must be bumped, for example because the assignment changed. */
+  boolean needsEpochBump;
+
+  /**
+   * Replicas added by a reassignment that was cancelled. Their logs are deleted only once a stored
+   * state excludes them from the ISR, because until then they may hold the only copy of some
+   * records.
+   */
+  List<Integer> abandonedReplicas = List.of();
+
+  /** Whether the last requested reassignment did not fit in the topic's znode. */
+  boolean reassignmentTooLarge;
+
+  /** Whether the last write found a state znode that could not be parsed and left it unchanged. */
+  boolean stateUnreadable;
+
+  /**
+   * Replicas whose brokers restarted and may have lost records. Evaluated when the partition is
+   * next reconciled.
+   */
+  Set<Integer> dataLossSuspects = Set.of();
+
+  /** The requested leader election, or null. */
+  @Nullable ElectionType requestedElection;
+
+  /** The triggers of the write in flight, or null if there is none or the leader requested it. */
+  @Nullable WriteTriggers pendingTriggers;
+
+  /**
+   * The values of {@link #needsEpochBump}, {@link #dataLossSuspects} and {@link #requestedElection}
+   * when a write was started.
+   */
+  record WriteTriggers(
+      boolean needsEpochBump,
+      Set<Integer> dataLossSuspects,
+      @Nullable ElectionType requestedElection) {}
+
+  /** The last image, reused while nothing in it changes. */
+  private @Nullable PartitionImage image;
+
+  ControllerPartitionState(TopicPartition topicPartition, TopicZnode.Assignment assignment) {
+    this.topicPartition = topicPartition;
+    this.assignment = assignment;
+  }
+
+  /** Returns the replicas that remain once any ongoing reassignment completes. */
+  List<Integer> targetReplicas() {
+    return assignment.removing().isEmpty()
+        ? assignment.replicas()
+        : assignment.replicas().stream()
+            .filter(replica -> !assignment.removing().contains(replica))
+            .toList();
+  }
+
+  /** Returns all brokers that may have a log for this partition. */
+  Set<Integer> allReplicas() {
+    Set<Integer> replicas = new LinkedHashSet<>(assignment.replicas());
+    replicas.addAll(abandonedReplicas);
+    return replicas;
+  }
+
+  /**
+   * Marks the replicas on these brokers as having possibly lost records. Has no effect on a
+   * partition with one replica.
+   */
+  void addDataLossSuspects(Collection<Integer> brokers) {
+    if (!brokers.isEmpty() && assignment.replicas().size() > 1) {
+      Set<Integer> all = new HashSet<>(dataLossSuspects);
+      assignment.replicas().stream().filter(brokers::contains).forEach(all::add);
+      dataLossSuspects = Set.copyOf(all);
+    }
+  }
+
+  /**
+   * Restores the triggers of a failed write.
+   *
+   * @param retryImmediately whether the write is retried now; if not, a requested election is
+   *     dropped, because its requester will already have its response
+   */
+  void onWriteFailed(boolean retryImmediately) {
+    needsEpochBump |= completingReassignment || !abandonedReplicas.isEmpty();
+    completingReassignment = false;
+    changedByLeader = false;
+    if (pendingTriggers != null) {
+      needsEpochBump |= pendingTriggers.needsEpochBump;
+      if (retryImmediately && requestedElection == null) {
+        requestedElection = pendingTriggers.requestedElection;
+      }
+      addDataLossSuspects(pendingTriggers.dataLossSuspects);
+      pendingTriggers = null;
+    }
+  }
+
+  /**
+   * Returns whether no election, epoch bump, data loss check or reassignment completion is pending.
+   */
+  boolean hasNoPendingTriggers() {
+    return requestedElection == null
+        && dataLossSuspects.isEmpty()
+        && !needsEpochBump
+        && !completingReassignment;
+  }
+
+  /** Returns whether a reassignment is ongoing and all target replicas are in the ISR. */
+  boolean canCompleteReassignment() {
+    return state != null
+        && assignment.isBeingReassigned()
+        && state.isr().containsAll(targetReplicas());
+  }
+
+  /**
+   * Returns the partition's metadata for clients. The image is cached because a topic may have
+   * thousands of partitions, of which one changes at a time.
+   *
+   * @param failed the replicas in failed log directories
+   */
+  PartitionImage image(List<Integer> failed) {
+    PartitionImage current = image;
+    if (current == null || !isImageCurrent(current, failed)) {
+      current =
+          new PartitionImage(
+              topicPartition.partition(),
+              state == null ? PartitionImage.NO_LEADER : state.leader(),
+              state == null ? -1 : state.leaderEpoch(),
+              assignment.replicas(),
+              state == null ? List.of() : state.isr(),
+              version,
+              failed);
+      image = current;
+    }
+    return current;
+  }
+
+  private boolean isImageCurrent(PartitionImage cached, List<Integer> failed) {
+    return cached.partitionEpoch() == version
+        && cached.leaderEpoch() == (state == null ? -1 : state.leaderEpoch())
+        && cached.leader() == (state == null ? PartitionImage.NO_LEADER : state.leader())
+        && cached.isr().equals(state == null ? List.of() : state.isr())
+        && cached.replicas().equals(assignment.replicas())
+        && cached.failedReplicas().equals(failed);
+  }
+
+  boolean isLedBy(int broker) {
+    return state != null && state.leader() == broker;
+  }
+}

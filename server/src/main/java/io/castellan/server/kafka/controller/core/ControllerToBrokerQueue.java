@@ -1,0 +1,275 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The controller's pending requests for one broker. While the broker is slow, a newer update for a
+ * partition replaces the older one, so the queue never holds much more than the cluster state and
+ * never sends stale data.
+ *
+ * <p>Requests are sent in rounds: the live brokers if they changed, then LeaderAndIsr,
+ * UpdateMetadata and StopReplica. An update opens a new round if it must not overtake a queued
+ * deletion of a log or topic with the same name.
+ *
+ * <p>A newly registered broker first gets the full metadata, because clients may ask it for any
+ * topic. It then gets all of its partition states in one request, because an Apache Kafka broker
+ * checkpoints high watermarks after its first LeaderAndIsr, and partitions missing from it would
+ * restart at 0. After a controller failover the broker already has these states, so they are resent
+ * in batches and new updates do not wait for all of them.
+ */
+public final class ControllerToBrokerQueue {
+
+  /**
+   * Limits the new replicas per request, because creating logs is slow and the broker responds only
+   * after the last one.
+   */
+  static final int MAX_NEW_REPLICAS_PER_REQUEST = 1000;
+
+  /** Limits the unchanged partition states that are resent in one request. */
+  static final int MAX_UNCHANGED_STATES_PER_REQUEST = 1000;
+
+  /** The content of one request to the broker. */
+  public sealed interface QueuedRequest {}
+
+  /** The partition states for one LeaderAndIsr request. */
+  public record LeaderAndIsrBatch(List<LeaderAndIsrUpdate> updates) implements QueuedRequest {}
+
+  /**
+   * The content of one UpdateMetadata request, apart from the live brokers.
+   *
+   * @param topics the changed topics, each with only its changed partitions
+   * @param removedTopics the last images of removed topics
+   */
+  public record UpdateMetadataBatch(
+      Collection<TopicImage> topics, Collection<TopicImage> removedTopics)
+      implements QueuedRequest {}
+
+  /** The replicas for one StopReplica request, which either all delete or all keep their logs. */
+  public record StopReplicaBatch(List<StopReplica> stops) implements QueuedRequest {}
+
+  private final ArrayDeque<Round> rounds = new ArrayDeque<>();
+
+  /** The latest image of a topic and which of its partitions need to be sent. */
+  private static final class PendingTopicUpdate {
+    private TopicImage topic;
+    private boolean allPartitions;
+    private final Map<Integer, PartitionImage> changed = new TreeMap<>();
+
+    PendingTopicUpdate(TopicImage topic) {
+      this.topic = topic;
+    }
+
+    void add(TopicImage current, Collection<PartitionImage> partitions) {
+      topic = current;
+      allPartitions |= partitions.size() == current.partitions().size();
+      if (allPartitions) {
+        changed.clear();
+      } else {
+        partitions.forEach(partition -> changed.put(partition.partition(), partition));
+      }
+    }
+
+    TopicImage image() {
+      return allPartitions
+          ? topic
+          : new TopicImage(topic.name(), topic.id(), List.copyOf(changed.values()));
+    }
+  }
+
+  /** A group of updates that may be sent in the standard order. */
+  private static final class Round {
+    final Map<TopicPartition, LeaderAndIsrUpdate> leaderAndIsr = new LinkedHashMap<>();
+    final Map<TopicPartition, LeaderAndIsrUpdate> unchangedStates = new LinkedHashMap<>();
+    final Map<String, PendingTopicUpdate> topicUpdates = new LinkedHashMap<>();
+    final Map<String, TopicImage> removedTopics = new LinkedHashMap<>();
+    final Map<TopicPartition, StopReplica> stopReplicas = new LinkedHashMap<>();
+    boolean hasMetadataUpdate;
+
+    /** Set if the broker has no metadata yet. */
+    boolean metadataFirst;
+
+    /** Alternates with other requests so that unchanged states are not starved. */
+    boolean unchangedStatesDue;
+
+    /**
+     * Set if the live brokers changed. A follower ignores a leader that it does not know to be
+     * live.
+     */
+    boolean brokersFirst;
+  }
+
+  /** Queues the metadata of all topics for a new broker, to be sent first. */
+  void addFullMetadata(Collection<TopicImage> topics) {
+    addLiveBrokersUpdate();
+    topics.forEach(topic -> add(topic, topic.partitions()));
+    lastRound().metadataFirst = true;
+  }
+
+  /** Queues a partition state that the broker most likely has from the previous controller. */
+  void addUnchangedState(LeaderAndIsrUpdate update) {
+    lastRound().unchangedStates.put(update.topicPartition(), update);
+  }
+
+  /** Queues a LeaderAndIsr update. */
+  public void add(LeaderAndIsrUpdate update) {
+    TopicPartition partition = update.topicPartition();
+    Round last = lastRound();
+    StopReplica stop = last.stopReplicas.get(partition);
+    if (stop != null && stop.delete()) {
+      last = openRound();
+    } else {
+      last.stopReplicas.remove(partition);
+    }
+    last.unchangedStates.remove(partition);
+    LeaderAndIsrUpdate older = last.leaderAndIsr.remove(partition);
+    boolean isNew = update.isNew() || (older != null && older.isNew());
+    last.leaderAndIsr.put(partition, update.withNew(isNew));
+  }
+
+  /** Queues a StopReplica instruction. */
+  public void add(StopReplica stop) {
+    Round last = lastRound();
+    last.leaderAndIsr.remove(stop.topicPartition());
+    last.unchangedStates.remove(stop.topicPartition());
+    StopReplica older = last.stopReplicas.get(stop.topicPartition());
+    if (older == null || !older.delete()) {
+      last.stopReplicas.put(stop.topicPartition(), stop);
+    }
+  }
+
+  /**
+   * Queues a topic's metadata.
+   *
+   * @param changed the partitions that changed
+   */
+  public void add(TopicImage topic, Collection<PartitionImage> changed) {
+    Round last = lastRound().removedTopics.containsKey(topic.name()) ? openRound() : lastRound();
+    last.hasMetadataUpdate = true;
+    last.topicUpdates
+        .computeIfAbsent(topic.name(), name -> new PendingTopicUpdate(topic))
+        .add(topic, changed);
+  }
+
+  /** Queues the removal of a topic from the broker's metadata. */
+  public void removeTopic(TopicImage topic) {
+    Round last = lastRound();
+    last.hasMetadataUpdate = true;
+    last.topicUpdates.remove(topic.name());
+    last.removedTopics.put(topic.name(), topic);
+  }
+
+  /** Queues an UpdateMetadata request, which always carries the live brokers. */
+  public void addLiveBrokersUpdate() {
+    lastRound().hasMetadataUpdate = true;
+    lastRound().brokersFirst = true;
+  }
+
+  /** Removes and returns the next request, or null if the queue is empty. */
+  public @Nullable QueuedRequest next() {
+    Round first;
+    while ((first = rounds.peek()) != null) {
+      QueuedRequest request = next(first);
+      if (request != null) {
+        return request;
+      }
+      rounds.poll();
+    }
+    return null;
+  }
+
+  private static @Nullable QueuedRequest next(Round round) {
+    boolean brokersFirst = round.brokersFirst && !round.leaderAndIsr.isEmpty();
+    round.brokersFirst = false;
+    if (round.metadataFirst) {
+      round.metadataFirst = false;
+      return takeUpdateMetadata(round);
+    }
+    if (brokersFirst) {
+      return new UpdateMetadataBatch(List.of(), List.of());
+    }
+    if (round.unchangedStatesDue && !round.unchangedStates.isEmpty()) {
+      return takeUnchangedStates(round);
+    }
+    round.unchangedStatesDue = true;
+    if (!round.leaderAndIsr.isEmpty()) {
+      return takeLeaderAndIsr(round);
+    }
+    if (round.hasMetadataUpdate) {
+      return takeUpdateMetadata(round);
+    }
+    if (!round.stopReplicas.isEmpty()) {
+      return stops(round);
+    }
+    return round.unchangedStates.isEmpty() ? null : takeUnchangedStates(round);
+  }
+
+  private static UpdateMetadataBatch takeUpdateMetadata(Round round) {
+    round.hasMetadataUpdate = false;
+    List<TopicImage> topics =
+        round.topicUpdates.values().stream().map(PendingTopicUpdate::image).toList();
+    UpdateMetadataBatch request =
+        new UpdateMetadataBatch(topics, List.copyOf(round.removedTopics.values()));
+    round.topicUpdates.clear();
+    round.removedTopics.clear();
+    return request;
+  }
+
+  private static LeaderAndIsrBatch takeUnchangedStates(Round round) {
+    round.unchangedStatesDue = false;
+    List<LeaderAndIsrUpdate> batch = new ArrayList<>();
+    Iterator<LeaderAndIsrUpdate> iterator = round.unchangedStates.values().iterator();
+    while (iterator.hasNext() && batch.size() < MAX_UNCHANGED_STATES_PER_REQUEST) {
+      batch.add(iterator.next());
+      iterator.remove();
+    }
+    return new LeaderAndIsrBatch(batch);
+  }
+
+  private static LeaderAndIsrBatch takeLeaderAndIsr(Round round) {
+    List<LeaderAndIsrUpdate> batch = new ArrayList<>();
+    int newReplicas = 0;
+    Iterator<LeaderAndIsrUpdate> iterator = round.leaderAndIsr.values().iterator();
+    while (iterator.hasNext() && newReplicas < MAX_NEW_REPLICAS_PER_REQUEST) {
+      LeaderAndIsrUpdate update = iterator.next();
+      newReplicas += update.isNew() ? 1 : 0;
+      batch.add(update);
+      iterator.remove();
+    }
+    return new LeaderAndIsrBatch(batch);
+  }
+
+  /**
+   * Takes the replicas that keep their logs first, because older StopReplica versions cannot mix
+   * the two kinds.
+   */
+  private static StopReplicaBatch stops(Round round) {
+    boolean delete = round.stopReplicas.values().stream().allMatch(StopReplica::delete);
+    List<StopReplica> batch =
+        round.stopReplicas.values().stream().filter(stop -> stop.delete() == delete).toList();
+    round.stopReplicas.values().removeAll(batch);
+    return new StopReplicaBatch(batch);
+  }
+
+  private Round lastRound() {
+    Round last = rounds.peekLast();
+    return last == null ? openRound() : last;
+  }
+
+  private Round openRound() {
+    Round round = new Round();
+    rounds.add(round);
+    return round;
+  }
+}

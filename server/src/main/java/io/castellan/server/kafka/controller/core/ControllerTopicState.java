@@ -1,0 +1,112 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.zk.data.TopicZnode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The controller's state for one topic. Owned by the controller. */
+final class ControllerTopicState {
+  final String name;
+  final SortedMap<Integer, ControllerPartitionState> partitions = new TreeMap<>();
+
+  /** Assignments not yet stored in ZooKeeper, by partition. */
+  final SortedMap<Integer, TopicZnode.Assignment> pendingAssignments = new TreeMap<>();
+
+  /** The pending assignments included in the write in flight. */
+  Map<Integer, TopicZnode.Assignment> assignmentsInFlight = Map.of();
+
+  @Nullable Uuid id;
+
+  /** The topic ID being written. */
+  @Nullable Uuid pendingId;
+
+  /** The data version of the topic's znode. */
+  int version;
+
+  /** Set once the topic has an ID or needs none, from which point brokers are notified of it. */
+  boolean started;
+
+  /** Whether a write of the topic's znode is in flight. */
+  boolean writeInFlight;
+
+  /** Whether the topic is hidden from clients and its replicas are being deleted. */
+  boolean deleting;
+
+  ControllerTopicState(String name, TopicZnode znode, int version) {
+    this.name = name;
+    this.id = znode.topicId();
+    this.version = version;
+    addPartitions(znode);
+  }
+
+  /** Adds the partitions that are not known yet. */
+  void addPartitions(TopicZnode znode) {
+    znode
+        .partitions()
+        .forEach(
+            (partitionIndex, assignment) ->
+                partitions.computeIfAbsent(
+                    partitionIndex,
+                    n -> new ControllerPartitionState(new TopicPartition(name, n), assignment)));
+  }
+
+  Uuid idOrZero() {
+    return id == null ? Uuid.ZERO : id;
+  }
+
+  boolean hasAnyWriteInFlight() {
+    return writeInFlight
+        || partitions.values().stream().anyMatch(partition -> partition.pendingState != null);
+  }
+
+  /** Returns whether a new assignment for the partition is queued or being written. */
+  boolean hasPendingAssignment(ControllerPartitionState partition) {
+    return pendingAssignments.containsKey(partition.topicPartition.partition());
+  }
+
+  /**
+   * Returns whether a pending assignment removes replicas of the partition. The leader and ISR must
+   * not change in the meantime, or they could end up consisting of removed replicas only.
+   */
+  boolean hasPendingReplicaRemoval(ControllerPartitionState partition) {
+    TopicZnode.Assignment change = pendingAssignments.get(partition.topicPartition.partition());
+    return change != null && !change.replicas().containsAll(partition.assignment.replicas());
+  }
+
+  /** Returns the desired content of the topic's znode. */
+  TopicZnode znode() {
+    SortedMap<Integer, TopicZnode.Assignment> assigned = new TreeMap<>();
+    partitions.forEach(
+        (partitionIndex, partition) -> assigned.put(partitionIndex, partition.assignment));
+    assigned.putAll(pendingAssignments);
+    return new TopicZnode(assigned, id == null ? pendingId : id);
+  }
+
+  /** Returns whether any partition has had a leader. */
+  boolean hasHadLeader() {
+    return partitions.values().stream().anyMatch(partition -> partition.state != null);
+  }
+
+  /**
+   * Returns the topic's metadata for clients. It includes partitions that have had no leader yet,
+   * so that the mapping of keys and groups to partitions stays stable while a new topic comes
+   * online.
+   *
+   * @param context supplies the replicas in failed log directories
+   */
+  TopicImage image(ControllerContext context) {
+    List<PartitionImage> images = new ArrayList<>(partitions.size());
+    for (ControllerPartitionState partition : partitions.values()) {
+      images.add(partition.image(context.failedReplicas(partition)));
+    }
+    return new TopicImage(name, idOrZero(), images);
+  }
+}

@@ -1,0 +1,92 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A controller operation that is waiting for offline brokers or log directories.
+ *
+ * @param brokers the brokers that it is waiting for
+ * @param partitions the affected partitions, sorted
+ */
+public record StalledControllerOperation(
+    Kind kind, Set<Integer> brokers, List<TopicPartition> partitions) {
+  /** The type of operation that is stalled. */
+  public enum Kind {
+    /** No leader candidate is online. */
+    NO_LEADER,
+    /** A target replica of a reassignment is offline. */
+    REASSIGNMENT,
+    /** A replica of a deleted topic is offline and cannot delete its log. */
+    DELETION
+  }
+
+  private record Cause(Kind kind, Set<Integer> brokers) {}
+
+  /** Returns the stalled operations, one per kind and set of brokers. */
+  static List<StalledControllerOperation> findAll(
+      ControllerContext context, TopicDeletionManager deletions) {
+    Map<Cause, List<TopicPartition>> found = new HashMap<>();
+    for (ControllerTopicState topic : context.topics.values()) {
+      for (ControllerPartitionState partition : topic.partitions.values()) {
+        Cause cause = topic.deleting ? null : causeOf(context, partition);
+        if (cause != null) {
+          found.computeIfAbsent(cause, any -> new ArrayList<>()).add(partition.topicPartition);
+        }
+      }
+    }
+    deletions.forEachBlockedReplica(
+        stop ->
+            found
+                .computeIfAbsent(
+                    new Cause(Kind.DELETION, Set.of(stop.brokerId())), any -> new ArrayList<>())
+                .add(stop.topicPartition()));
+    return found.entrySet().stream()
+        .map(
+            entry ->
+                new StalledControllerOperation(
+                    entry.getKey().kind,
+                    entry.getKey().brokers,
+                    entry.getValue().stream().sorted().toList()))
+        .sorted(
+            Comparator.comparing(StalledControllerOperation::kind)
+                .thenComparing(stall -> stall.partitions.get(0))
+                .thenComparing(stall -> stall.brokers.toString()))
+        .toList();
+  }
+
+  private static @Nullable Cause causeOf(
+      ControllerContext context, ControllerPartitionState partition) {
+    if (partition.pendingState != null) {
+      return null;
+    }
+    PartitionStateZnode state = partition.state;
+    if (state == null || state.leader() == PartitionImage.NO_LEADER) {
+      List<Integer> candidates =
+          state == null || state.isr().isEmpty() ? partition.assignment.replicas() : state.isr();
+      return offline(Kind.NO_LEADER, candidates, context, partition);
+    }
+    return partition.assignment.isBeingReassigned()
+        ? offline(Kind.REASSIGNMENT, partition.targetReplicas(), context, partition)
+        : null;
+  }
+
+  private static @Nullable Cause offline(
+      Kind kind,
+      List<Integer> replicas,
+      ControllerContext context,
+      ControllerPartitionState partition) {
+    Set<Integer> offline = new TreeSet<>(replicas);
+    offline.removeIf(id -> context.isOnline(id, partition.topicPartition));
+    return offline.isEmpty() ? null : new Cause(kind, offline);
+  }
+}

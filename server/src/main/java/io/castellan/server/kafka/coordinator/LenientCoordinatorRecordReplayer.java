@@ -1,0 +1,87 @@
+package io.castellan.server.kafka.coordinator;
+
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replays records into a shard and skips those that it cannot parse. A record written by a later
+ * release, or by a client with write access to the topic, must not make the whole partition
+ * unavailable on this and every future leader. The same applies to a corrupt batch, which counts as
+ * one record. The first few skipped records are logged, and all are counted. Not thread-safe.
+ */
+final class LenientCoordinatorRecordReplayer implements CoordinatorRecordSink {
+  private static final Logger log = LoggerFactory.getLogger(LenientCoordinatorRecordReplayer.class);
+
+  /** The maximum number of skipped records to log, because a log may be full of them. */
+  private static final int MAX_LOGGED = 10;
+
+  private final String topic;
+  private final int partition;
+  private final CoordinatorShard shard;
+  private final LongAdder unreadable;
+  private int count;
+
+  /**
+   * Creates a sink for a shard.
+   *
+   * @param unreadable the metric that counts skipped records
+   */
+  LenientCoordinatorRecordReplayer(
+      String topic, int partition, CoordinatorShard shard, LongAdder unreadable) {
+    this.topic = topic;
+    this.partition = partition;
+    this.shard = shard;
+    this.unreadable = unreadable;
+  }
+
+  @Override
+  public void replay(long offset, ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
+    try {
+      shard.replay(key, value, timestampMs);
+    } catch (RuntimeException e) { // untrusted bytes can cause any runtime exception
+      if (countSkipped()) {
+        log.warn(
+            "Skipping an unreadable coordinator record topic={} partition={} offset={}"
+                + " keyVersion={} valueVersion={}: {}",
+            topic,
+            partition,
+            offset,
+            version(key),
+            value == null ? "none" : version(value),
+            e.toString());
+      }
+    }
+  }
+
+  @Override
+  public void onCorruptBatch(long baseOffset, InvalidRecordException cause) {
+    if (countSkipped()) {
+      log.error(
+          "Skipping a corrupt batch in the coordinator log; its state changes are lost topic={}"
+              + " partition={} offset={}: {}",
+          topic,
+          partition,
+          baseOffset,
+          cause.getMessage());
+    }
+  }
+
+  /** Counts a skipped record and returns whether it should be logged. */
+  private boolean countSkipped() {
+    unreadable.increment();
+    return ++count <= MAX_LOGGED;
+  }
+
+  private static String version(ByteBuffer bytes) {
+    return bytes.limit() < Short.BYTES ? "none" : String.valueOf(bytes.getShort(0));
+  }
+
+  /** Returns the number of skipped records. */
+  int skippedCount() {
+    return count;
+  }
+}

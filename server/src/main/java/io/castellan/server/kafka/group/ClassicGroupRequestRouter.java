@@ -1,0 +1,177 @@
+package io.castellan.server.kafka.group;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.classic.ClassicGroup;
+import io.castellan.server.kafka.group.classic.ClassicGroupState;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
+import io.castellan.server.kafka.group.classic.ClassicSyncGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicSyncGroupResult;
+import io.castellan.server.kafka.group.common.Group;
+import io.castellan.server.kafka.group.consumer.ConsumerGroup;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Routes JoinGroup, SyncGroup, Heartbeat and LeaveGroup requests to their group. Owned by its
+ * shard.
+ */
+public final class ClassicGroupRequestRouter {
+  private final GroupRegistry groups;
+  private final GroupMetricsListener metrics;
+  private final JoinGroupMetadataMemoryLimiter.Account metadataBudget;
+
+  ClassicGroupRequestRouter(
+      GroupRegistry groups,
+      GroupMetricsListener metrics,
+      JoinGroupMetadataMemoryLimiter.Account metadataBudget) {
+    this.metadataBudget = metadataBudget;
+    this.groups = groups;
+    this.metrics = metrics;
+  }
+
+  /** Handles a JoinGroup request; see {@link ClassicGroup#join}. */
+  public void join(
+      String groupId,
+      ClassicJoinGroupRequest request,
+      Consumer<ClassicJoinGroupResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    if (groupId.isEmpty()) {
+      out.respond(
+          callback,
+          ClassicJoinGroupResult.forError(ErrorCode.INVALID_GROUP_ID, request.memberId()));
+      return;
+    }
+    boolean known = groups.get(groupId) != null;
+    if (!known && !request.memberId().isEmpty()) {
+      out.respond(
+          callback,
+          ClassicJoinGroupResult.forError(ErrorCode.UNKNOWN_MEMBER_ID, request.memberId()));
+      return;
+    }
+    GroupWithOffsets entry = groups.getOrCreate(groupId, nowMs);
+    if (!(entry.group instanceof ClassicGroup)
+        && entry.group.isEmpty()
+        && !entry.group.hasPendingMembers()) {
+      convertToClassicGroup(entry, nowMs, out);
+    }
+    if (entry.group instanceof ClassicGroup group) {
+      if (metadataBudget.admit(group, request)) {
+        group.join(request, callback, nowMs, out);
+        metadataBudget.update();
+      } else {
+        out.respond(
+            callback,
+            ClassicJoinGroupResult.forError(
+                ErrorCode.COORDINATOR_NOT_AVAILABLE, request.memberId()));
+      }
+    } else if (entry.group instanceof ConsumerGroup group) {
+      group
+          .classicMembers()
+          .join(request, groups.classicFactory().newMemberId(request), callback, nowMs, out);
+    } else {
+      out.respond(
+          callback,
+          ClassicJoinGroupResult.forError(
+              ErrorCode.INCONSISTENT_GROUP_PROTOCOL, request.memberId()));
+    }
+    if (!known && entry.isUnused()) {
+      groups.remove(entry); // the group's first member was rejected
+      return;
+    }
+    groups.schedule(entry);
+  }
+
+  /**
+   * Replaces an empty group of another type with a classic group. The first member to join an empty
+   * group determines its type.
+   */
+  private void convertToClassicGroup(GroupWithOffsets entry, long nowMs, CoordinatorEffects out) {
+    Group before = entry.group;
+    ClassicGroup successor = groups.classicFactory().create(before.id(), nowMs);
+    successor.replace(before.tombstones());
+    before.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, nowMs, out);
+    entry.group = successor;
+  }
+
+  /** Handles a SyncGroup request; see {@link ClassicGroup#sync}. */
+  public void sync(
+      String groupId,
+      ClassicSyncGroupRequest request,
+      Consumer<ClassicSyncGroupResult> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    GroupWithOffsets entry = groups.get(groupId);
+    if (entry != null && entry.group instanceof ClassicGroup group) {
+      group.sync(request, withRebalanceMetric(group, request, callback), nowMs, out);
+      groups.schedule(entry);
+    } else if (entry != null && entry.group instanceof ConsumerGroup group) {
+      out.respond(callback, group.classicMembers().sync(request, nowMs));
+      groups.schedule(entry);
+    } else {
+      out.respond(callback, ClassicSyncGroupResult.forError(missingGroupError(groupId)));
+    }
+  }
+
+  /**
+   * Wraps the callback of the leader's first SyncGroup in a generation, so that its success counts
+   * as a completed rebalance.
+   */
+  private Consumer<ClassicSyncGroupResult> withRebalanceMetric(
+      ClassicGroup group,
+      ClassicSyncGroupRequest request,
+      Consumer<ClassicSyncGroupResult> callback) {
+    if (request.assignments().isEmpty()
+        || group.state() != ClassicGroupState.COMPLETING_REBALANCE) {
+      return callback;
+    }
+    return result -> {
+      if (result.error() == ErrorCode.NONE) {
+        metrics.onRebalanceCompleted();
+      }
+      callback.accept(result);
+    };
+  }
+
+  /** Handles a Heartbeat request; see {@link ClassicGroup#heartbeat}. */
+  public ErrorCode heartbeat(
+      String groupId, String memberId, @Nullable String instanceId, int generation, long nowMs) {
+    GroupWithOffsets entry = groups.get(groupId);
+    if (entry != null && entry.group instanceof ClassicGroup group) {
+      return group.heartbeat(memberId, instanceId, generation, nowMs);
+    }
+    if (entry != null && entry.group instanceof ConsumerGroup group) {
+      ErrorCode error = group.classicMembers().heartbeat(memberId, instanceId, generation, nowMs);
+      groups.schedule(entry);
+      return error;
+    }
+    return missingGroupError(groupId);
+  }
+
+  /** Handles one member of a LeaveGroup request; see {@link ClassicGroup#leave}. */
+  public void leave(
+      String groupId,
+      String memberId,
+      @Nullable String instanceId,
+      Consumer<ErrorCode> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    GroupWithOffsets entry = groups.get(groupId);
+    if (entry != null && entry.group instanceof ClassicGroup group) {
+      out.respond(callback, group.leave(memberId, instanceId, nowMs, out));
+      metadataBudget.update();
+      groups.schedule(entry);
+    } else if (entry != null && entry.group instanceof ConsumerGroup group) {
+      group.classicMembers().leave(memberId, instanceId, callback, nowMs, out);
+      groups.schedule(entry);
+    } else {
+      out.respond(callback, missingGroupError(groupId));
+    }
+  }
+
+  private static ErrorCode missingGroupError(String groupId) {
+    return groupId.isEmpty() ? ErrorCode.INVALID_GROUP_ID : ErrorCode.UNKNOWN_MEMBER_ID;
+  }
+}

@@ -1,0 +1,97 @@
+package io.castellan.server.kafka.group;
+
+import io.castellan.server.kafka.group.classic.ClassicGroup;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
+import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.LongUnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Bounds the heap that members of classic groups hold with large JoinGroup metadata, across all
+ * shards of a broker. A member keeps its metadata until it leaves, even if the group is too large
+ * to be written to the log. Joins with metadata of a normal size are always admitted. Thread-safe.
+ */
+public final class JoinGroupMetadataMemoryLimiter {
+  private static final Logger log = LoggerFactory.getLogger(JoinGroupMetadataMemoryLimiter.class);
+
+  static final int LARGE_BYTES = 16 << 10;
+
+  private final long maxBytes;
+  private final LongUnaryOperator addAndGet;
+
+  /**
+   * Creates a budget.
+   *
+   * @param addAndGet adds to the bytes in use and returns the new total; called on the lanes of all
+   *     shards
+   */
+  public JoinGroupMetadataMemoryLimiter(long maxBytes, LongUnaryOperator addAndGet) {
+    this.addAndGet = addAndGet;
+    this.maxBytes = maxBytes;
+  }
+
+  /**
+   * One shard's part of the budget. It is recomputed from the groups, so that no way of removing a
+   * member can leak it. Owned by the shard's lane.
+   */
+  final class Account {
+    private final GroupRegistry groups;
+    private final Set<String> largeGroups = new HashSet<>();
+    private long bytes;
+    private boolean rejecting;
+
+    Account(GroupRegistry groups) {
+      this.groups = groups;
+    }
+
+    /**
+     * Returns whether a join fits in the budget. A join that does not enlarge the member's metadata
+     * always fits.
+     */
+    boolean admit(ClassicGroup group, ClassicJoinGroupRequest request) {
+      if (request.metadataBytes() <= LARGE_BYTES) {
+        return true;
+      }
+      long growth = group.metadataGrowth(request);
+      long usedBytes = addAndGet.applyAsLong(0);
+      if (growth > 0 && usedBytes + growth > maxBytes) {
+        if (!rejecting) {
+          log.warn(
+              "Rejecting JoinGroup requests with large metadata, because the memory limit for group"
+                  + " member metadata is reached. The clients will retry. Raise the broker's heap"
+                  + " or -D{} group={} client={} requestBytes={} usedBytes={} maxBytes={}",
+              KafkaRequestResourceLimits.MAX_HELD_BYTES_PROPERTY,
+              group.id(),
+              request.clientId(),
+              request.metadataBytes(),
+              usedBytes,
+              maxBytes);
+        }
+        rejecting = true;
+        return false;
+      }
+      rejecting &= growth <= 0;
+      largeGroups.add(group.id());
+      return true;
+    }
+
+    /** Recomputes the bytes in use. Must be called after members may have joined or left. */
+    void update() {
+      if (largeGroups.isEmpty()) {
+        return;
+      }
+      largeGroups.removeIf(groupId -> bytesOf(groupId) <= LARGE_BYTES);
+      long totalBytes = largeGroups.stream().mapToLong(this::bytesOf).sum();
+      long unused = addAndGet.applyAsLong(totalBytes - bytes);
+      bytes = totalBytes;
+    }
+
+    private long bytesOf(String groupId) {
+      GroupWithOffsets entry = groups.get(groupId);
+      return entry != null && entry.group instanceof ClassicGroup group ? group.metadataBytes() : 0;
+    }
+  }
+}

@@ -1,0 +1,119 @@
+package io.castellan.server.kafka.group;
+
+import io.castellan.kafka.protocol.message.OffsetCommitRecord;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.group.common.GroupRecordSerde;
+import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replays offset commit records into maps by group. There may be millions of records, and clients
+ * wait for the load while this code is not yet JIT-compiled. The format that brokers have written
+ * since 2.1 therefore has a hand-written fast path; other versions use the codec, which needs
+ * millions of records to warm up. Strings and partitions shared between records are deduplicated.
+ * Not thread-safe.
+ */
+final class OffsetCommitRecordReplayer {
+  /** Longer strings are left to the codec, which validates their UTF-8 encoding. */
+  private static final int MAX_FAST_PATH_STRING_BYTES = 4096;
+
+  /** The value version that the fast path parses. */
+  private static final short FAST_PATH_VALUE_VERSION = 3;
+
+  private final Map<String, Map<TopicPartition, CommittedOffset>> byGroup = new HashMap<>();
+  private final Map<TopicPartition, TopicPartition> partitions = new HashMap<>();
+  private final CachedStringReader groups = new CachedStringReader();
+  private final CachedStringReader topics = new CachedStringReader();
+  private final CachedStringReader metadataStrings = new CachedStringReader();
+
+  /** Reads strings, reusing the previous instance when the bytes are the same. */
+  private static final class CachedStringReader {
+    private byte[] bytes = {};
+    private String text = "";
+
+    /**
+     * Reads a string with an int16 length prefix. Returns null, leaving the position undefined, if
+     * the codec must parse it instead.
+     */
+    @Nullable String read(ByteBuffer in) {
+      int size = in.remaining() < Short.BYTES ? -1 : in.getShort();
+      if (size < 0 || size > Math.min(in.remaining(), MAX_FAST_PATH_STRING_BYTES)) {
+        return null;
+      }
+      int from = in.arrayOffset() + in.position();
+      if (!Arrays.equals(bytes, 0, bytes.length, in.array(), from, from + size)) {
+        bytes = Arrays.copyOfRange(in.array(), from, from + size);
+        text = new String(bytes, StandardCharsets.UTF_8);
+      }
+      in.position(in.position() + size);
+      return text;
+    }
+  }
+
+  /**
+   * Replays one offset commit record.
+   *
+   * @param version the key version, already consumed from the key
+   * @param value null for a tombstone
+   */
+  void replay(short version, ByteBuffer key, @Nullable ByteBuffer value) {
+    int start = key.position();
+    String group = key.hasArray() ? groups.read(key) : null;
+    String topic = group == null ? null : topics.read(key);
+    if (group != null && topic != null && key.remaining() == Integer.BYTES) {
+      replay(group, new TopicPartition(topic, key.getInt()), value);
+      return;
+    }
+    OffsetCommitRecord.Key parsedKey =
+        GroupRecordSerde.read(
+            OffsetCommitRecord.Key.class, version, Unpooled.wrappedBuffer(key.position(start)));
+    replay(parsedKey.group(), new TopicPartition(parsedKey.topic(), parsedKey.partition()), value);
+  }
+
+  private void replay(String group, TopicPartition partition, @Nullable ByteBuffer value) {
+    CommittedOffset offset = value == null ? null : read(value);
+    Map<TopicPartition, CommittedOffset> offsets =
+        byGroup.computeIfAbsent(group, id -> new HashMap<>());
+    if (offset == null) {
+      offsets.remove(partition);
+    } else {
+      offsets.put(partitions.computeIfAbsent(partition, same -> same), offset);
+    }
+  }
+
+  private CommittedOffset read(ByteBuffer value) {
+    int start = value.position();
+    if (value.hasArray()
+        && value.remaining() > Short.BYTES + Long.BYTES + Integer.BYTES
+        && value.getShort() == FAST_PATH_VALUE_VERSION) {
+      long offset = value.getLong();
+      int leaderEpoch = value.getInt();
+      String metadata = metadataStrings.read(value);
+      if (metadata != null && value.remaining() == Long.BYTES) {
+        return new CommittedOffset(offset, leaderEpoch, metadata, value.getLong(), -1);
+      }
+    }
+    return OffsetCommitRecordSerde.readOffset(Unpooled.wrappedBuffer(value.position(start)));
+  }
+
+  /**
+   * Passes all replayed offsets to the sink, which takes ownership of the maps, and resets this
+   * replayer.
+   */
+  void drainTo(BiConsumer<String, Map<TopicPartition, CommittedOffset>> sink) {
+    byGroup.forEach(
+        (group, offsets) -> {
+          if (!offsets.isEmpty()) {
+            sink.accept(group, offsets);
+          }
+        });
+    byGroup.clear();
+    partitions.clear();
+  }
+}

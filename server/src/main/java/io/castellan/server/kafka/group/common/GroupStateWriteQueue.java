@@ -1,0 +1,274 @@
+package io.castellan.server.kafka.group.common;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a group's operations and writes their changes to the log, one batch at a time. Owned by its
+ * group.
+ *
+ * <p>A {@link GroupCoordinatorOperation} changes the group's {@link GroupRecordTable}s immediately,
+ * so the next operation in the batch sees the changes, but no response is sent until they are
+ * committed. Operations that arrive during a write wait and share the next batch, so batches grow
+ * with load.
+ *
+ * <p>If a write fails, its changes are undone in reverse order and its operations are rejected.
+ * Some records may have reached the log anyway (a timeout is ambiguous), and the next coordinator
+ * would load them. The restored rows are therefore rewritten before any later change and before any
+ * response, even for a read-only operation.
+ *
+ * <p>A rebalance of thousands of members exceeds the maximum batch size and is split into several
+ * batches. A coordinator that loads only the first ones sees a group epoch greater than the
+ * assignment epoch and recomputes the target assignment.
+ */
+public final class GroupStateWriteQueue {
+  /** The maximum batch size, well below the topic's default max.message.bytes of 1 MiB. */
+  private static final int MAX_BATCH_BYTES = 512 * 1024;
+
+  private record Change(CoordinatorRecord record, Undo undo) {}
+
+  /** Reverts one change. */
+  interface Undo {
+    /** Reverts the change and returns the record of the restored row. */
+    CoordinatorRecord run();
+  }
+
+  private final AssignmentUpdater assignmentUpdater;
+  private final WriteCallback afterWrite;
+  private final Deque<GroupCoordinatorOperation> waiting = new ArrayDeque<>();
+  private List<Change> changes = new ArrayList<>();
+  private final Map<Bytes, CoordinatorRecord> recordsToPrepend = new LinkedHashMap<>();
+
+  /**
+   * Whether a failed write may have left records in the log that differ from the in-memory state.
+   */
+  private boolean logMayDiverge;
+
+  private boolean writing;
+  private @Nullable ErrorCode closeError;
+
+  /** Updates the target assignment if an update is due. */
+  public interface AssignmentUpdater {
+    /** Runs after the operations of a batch have applied their changes and before they respond. */
+    void run(long nowMs);
+  }
+
+  /** Runs after a write, outside any operation. */
+  public interface WriteCallback {
+    /** Runs the callback. The next batch may already be in flight. */
+    void run(long nowMs, CoordinatorEffects out);
+  }
+
+  /**
+   * Creates a queue.
+   *
+   * @param assignmentUpdater runs once per batch of operations
+   * @param afterWrite runs after each write, whether it succeeded or failed
+   */
+  public GroupStateWriteQueue(AssignmentUpdater assignmentUpdater, WriteCallback afterWrite) {
+    this.assignmentUpdater = assignmentUpdater;
+    this.afterWrite = afterWrite;
+  }
+
+  /** Runs an operation now, or after the in-flight write completes. */
+  public void submit(GroupCoordinatorOperation operation, long nowMs, CoordinatorEffects out) {
+    if (closeError != null) {
+      operation.reject(closeError, out);
+      return;
+    }
+    waiting.add(operation);
+    if (!writing) {
+      processBatch(nowMs, out);
+    }
+  }
+
+  /** Adds records to the start of the next write, without triggering one. */
+  public void prependToNextWrite(List<CoordinatorRecord> records) {
+    records.forEach(this::prependRecord);
+  }
+
+  private void prependRecord(CoordinatorRecord record) {
+    Bytes key = Bytes.wrap(record.key());
+    recordsToPrepend.remove(key);
+    recordsToPrepend.put(key, record);
+  }
+
+  /**
+   * Returns the tombstones that delete the whole group, including those still queued for rows that
+   * are in the log but not in its tables.
+   *
+   * @param tableTombstones the tombstones for the rows in its tables
+   */
+  public List<CoordinatorRecord> tombstones(List<CoordinatorRecord> tableTombstones) {
+    List<CoordinatorRecord> all = new ArrayList<>();
+    recordsToPrepend.values().stream().filter(record -> record.value() == null).forEach(all::add);
+    all.addAll(tableTombstones);
+    return all;
+  }
+
+  /** Returns whether the queue is closed and rejects all operations. */
+  public boolean isClosed() {
+    return closeError != null;
+  }
+
+  /** Returns whether no write is in flight. */
+  public boolean isIdle() {
+    return !writing;
+  }
+
+  /**
+   * Returns whether the log matches the tables, with no write in flight and no records left to
+   * rewrite.
+   */
+  public boolean isConsistentWithLog() {
+    return !writing && recordsToPrepend.isEmpty();
+  }
+
+  /** Registers a row change for the current batch. */
+  void recordChange(CoordinatorRecord record, Undo undo) {
+    changes.add(new Change(record, undo));
+  }
+
+  private void processBatch(long nowMs, CoordinatorEffects out) {
+    List<GroupCoordinatorOperation> operations = new ArrayList<>(waiting);
+    waiting.clear();
+    operations.forEach(operation -> operation.apply(nowMs));
+    assignmentUpdater.run(nowMs);
+    CoordinatorEffects responses = new CoordinatorEffects();
+    operations.forEach(operation -> operation.respond(nowMs, responses));
+    if (changes.isEmpty() && !logMayDiverge) {
+      out.addResponses(responses);
+      return;
+    }
+    writing = true;
+    List<Change> batchChanges = changes;
+    changes = new ArrayList<>();
+    List<CoordinatorRecord> records = new ArrayList<>(recordsToPrepend.values());
+    batchChanges.forEach(change -> records.add(change.record));
+    write(splitIntoBatches(records), 0, batchChanges, operations, responses, out);
+  }
+
+  private void write(
+      List<List<CoordinatorRecord>> parts,
+      int part,
+      List<Change> batchChanges,
+      List<GroupCoordinatorOperation> operations,
+      CoordinatorEffects responses,
+      CoordinatorEffects out) {
+    out.append(
+        parts.get(part),
+        (error, nowMs, next) -> {
+          if (error == ErrorCode.NONE && part + 1 < parts.size()) {
+            write(parts, part + 1, batchChanges, operations, responses, next);
+            return;
+          }
+          writing = false;
+          if (error == ErrorCode.NONE) {
+            recordsToPrepend.clear();
+            logMayDiverge = false;
+            next.addResponses(responses);
+          } else {
+            // NOT_ENOUGH_REPLICAS is raised before the append, so it needs no repair, and it may
+            // persist.
+            logMayDiverge |= part > 0 || error != ErrorCode.NOT_ENOUGH_REPLICAS;
+            undo(batchChanges);
+            ErrorCode rejection = GroupAppendErrorMapper.forModernGroup(error);
+            operations.forEach(operation -> operation.reject(rejection, next));
+          }
+          if (!waiting.isEmpty()) {
+            processBatch(nowMs, next);
+          }
+          if (closeError == null) { // once closed, another coordinator may be writing
+            afterWrite.run(nowMs, next);
+          }
+        });
+  }
+
+  private void undo(List<Change> batchChanges) {
+    for (int i = batchChanges.size() - 1; i >= 0; i--) {
+      prependRecord(batchChanges.get(i).undo.run());
+    }
+    changes.clear();
+  }
+
+  /** Splits records into batches that fit the log's size limit, preserving their order. */
+  public static List<List<CoordinatorRecord>> splitIntoBatches(List<CoordinatorRecord> records) {
+    List<List<CoordinatorRecord>> parts = new ArrayList<>();
+    List<CoordinatorRecord> part = new ArrayList<>();
+    int size = 0;
+    for (CoordinatorRecord record : records) {
+      byte[] value = record.value();
+      int recordSize = record.key().length + (value == null ? 0 : value.length);
+      if (!part.isEmpty() && size + recordSize > MAX_BATCH_BYTES) {
+        parts.add(part);
+        part = new ArrayList<>();
+        size = 0;
+      }
+      part.add(record);
+      size += recordSize;
+    }
+    parts.add(part);
+    return parts;
+  }
+
+  /**
+   * Writes the group's tombstones and the records of its replacement, while operations wait. The
+   * queue must be idle.
+   *
+   * @param whenWritten runs once the records are committed, and must close the queue
+   * @param repairRecords the records that repair the log if the write fails and the group continues
+   */
+  public void writeFinal(
+      List<CoordinatorRecord> records,
+      WriteCallback whenWritten,
+      List<CoordinatorRecord> repairRecords,
+      CoordinatorEffects out) {
+    writing = true;
+    writeFinal(splitIntoBatches(records), 0, whenWritten, repairRecords, out);
+  }
+
+  private void writeFinal(
+      List<List<CoordinatorRecord>> parts,
+      int part,
+      WriteCallback whenWritten,
+      List<CoordinatorRecord> repairRecords,
+      CoordinatorEffects out) {
+    out.append(
+        parts.get(part),
+        (error, nowMs, next) -> {
+          if (error == ErrorCode.NONE && part + 1 < parts.size()) {
+            writeFinal(parts, part + 1, whenWritten, repairRecords, next);
+            return;
+          }
+          writing = false;
+          if (error == ErrorCode.NONE) {
+            whenWritten.run(nowMs, next);
+            return;
+          }
+          logMayDiverge = true;
+          prependToNextWrite(repairRecords);
+          if (!waiting.isEmpty()) {
+            processBatch(nowMs, next);
+          }
+        });
+  }
+
+  /**
+   * Rejects all waiting and future operations. Operations of the in-flight batch complete with its
+   * append.
+   */
+  public void close(ErrorCode error, CoordinatorEffects out) {
+    closeError = error;
+    waiting.forEach(operation -> operation.reject(error, out));
+    waiting.clear();
+  }
+}

@@ -1,0 +1,130 @@
+package io.castellan.server.kafka.group.consumer;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.ConsumerProtocol;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
+import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
+import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Upgrades a classic group to a consumer group online. Members keep their partitions, and the
+ * generation becomes their member epoch.
+ */
+final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
+  private final ConsumerGroupPersistentState tables;
+  private final int epoch;
+  private final Map<String, ConsumerGroupMember> members;
+  private final ClassicGroupPartitionOwners owners;
+  private final Consumer<CoordinatorEffects> onFailure;
+
+  private ClassicGroupUpgradeOperation(
+      ConsumerGroupPersistentState tables,
+      int epoch,
+      Map<String, ConsumerGroupMember> members,
+      ClassicGroupPartitionOwners owners,
+      Consumer<CoordinatorEffects> onFailure) {
+    this.tables = tables;
+    this.epoch = epoch;
+    this.members = members;
+    this.owners = owners;
+    this.onFailure = onFailure;
+  }
+
+  /**
+   * Creates the upgrade operation for a classic group.
+   *
+   * @param onFailure restores the classic group
+   * @return null if a subscription or assignment cannot be parsed, or if an assignment has user
+   *     data, because such an assignor cannot be replaced by a server-side one
+   */
+  static @Nullable ClassicGroupUpgradeOperation of(
+      PersistedClassicGroup group,
+      ConsumerGroupPersistentState tables,
+      ClusterImage image,
+      Consumer<CoordinatorEffects> onFailure) {
+    Map<String, ConsumerGroupMember> members = new HashMap<>();
+    ClassicGroupPartitionOwners owners = new ClassicGroupPartitionOwners();
+    String protocolName = group.protocolName();
+    if (protocolName != null) {
+      // otherwise no member has an assignment yet, and all must rejoin
+      for (PersistedClassicGroup.StoredMember member : group.members()) {
+        ConsumerProtocol.Subscription subscription =
+            ConsumerProtocolSerde.subscription(member.subscription());
+        ConsumerProtocol.Assignment assignment =
+            ConsumerProtocolSerde.assignment(member.assignment());
+        if (subscription == null || assignment == null || hasUserData(assignment)) {
+          return null;
+        }
+        members.put(member.memberId(), metadata(member, protocolName, subscription));
+        owners.add(
+            member.memberId(),
+            group.generation(),
+            ConsumerProtocolSerde.toTopicIdPartitions(assignment.assignedPartitions(), image));
+        owners.add(
+            member.memberId(),
+            Math.min(subscription.generationId(), group.generation() - 1),
+            ConsumerProtocolSerde.toTopicIdPartitions(subscription.ownedPartitions(), image));
+      }
+    }
+    return new ClassicGroupUpgradeOperation(
+        tables, Math.max(group.generation(), 1), members, owners, onFailure);
+  }
+
+  private static boolean hasUserData(ConsumerProtocol.Assignment assignment) {
+    return assignment.userData() != null && assignment.userData().size() > 0;
+  }
+
+  private static ConsumerGroupMember metadata(
+      PersistedClassicGroup.StoredMember member,
+      String protocolName,
+      ConsumerProtocol.Subscription subscription) {
+    return new ConsumerGroupMember(
+        member.instanceId(),
+        subscription.rackId(),
+        member.clientId(),
+        member.clientHost(),
+        List.copyOf(new TreeSet<>(subscription.topics())),
+        "",
+        member.rebalanceTimeoutMs(),
+        null,
+        new ConsumerGroupMember.ClassicMetadata(
+            member.sessionTimeoutMs(),
+            List.of(new JoinGroupProtocol(protocolName, member.subscription()))));
+  }
+
+  @Override
+  public void apply(long nowMs) {
+    tables.epoch.put(new GroupEpoch(epoch, 0));
+    Map<String, Set<TopicIdPartition>> owned = owners.byMember();
+    members.forEach(
+        (memberId, member) -> {
+          Set<TopicIdPartition> assignment = owned.getOrDefault(memberId, Set.of());
+          Map<TopicIdPartition, Integer> assignmentEpochs = new HashMap<>();
+          assignment.forEach(partition -> assignmentEpochs.put(partition, epoch));
+          tables.members.put(memberId, member);
+          tables.targetAssignments.put(memberId, assignment);
+          tables.currentAssignments.put(
+              memberId,
+              new ConsumerMemberAssignment(
+                  epoch, epoch, ConsumerMemberState.STABLE, assignmentEpochs, Map.of()));
+        });
+    tables.targetEpoch.put(new TargetAssignmentEpoch(epoch, nowMs));
+  }
+
+  @Override
+  public void reject(ErrorCode error, CoordinatorEffects out) {
+    onFailure.accept(out);
+  }
+}

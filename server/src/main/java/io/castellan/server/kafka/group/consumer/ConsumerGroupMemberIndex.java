@@ -1,0 +1,125 @@
+package io.castellan.server.kafka.group.consumer;
+
+import io.castellan.server.kafka.group.common.TopicIdPartition;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Indexes derived from a consumer group's tables, so that a heartbeat need not scan all members:
+ * partition owners, static members and subscription counts. Owned by its group.
+ */
+final class ConsumerGroupMemberIndex {
+  private final Map<TopicIdPartition, String> partitionOwners = new HashMap<>();
+  private final Map<String, String> idsByInstance = new HashMap<>();
+  private final Map<String, Integer> topics = new TreeMap<>();
+  private final Map<String, Integer> regexes = new TreeMap<>();
+  private final Map<String, Integer> assignors = new TreeMap<>();
+  private final Map<String, Integer> classicProtocols = new HashMap<>();
+  private int classicCount;
+
+  void onMemberChanged(
+      String memberId, @Nullable ConsumerGroupMember before, @Nullable ConsumerGroupMember after) {
+    if (before != null) {
+      count(before, -1);
+      if (before.instanceId() != null) {
+        idsByInstance.remove(before.instanceId(), memberId);
+      }
+    }
+    if (after != null) {
+      count(after, 1);
+      if (after.instanceId() != null) {
+        idsByInstance.put(after.instanceId(), memberId);
+      }
+    }
+  }
+
+  private void count(ConsumerGroupMember member, int delta) {
+    member.topics().forEach(topic -> add(topics, topic, delta));
+    if (!member.regex().isEmpty()) {
+      add(regexes, member.regex(), delta);
+    }
+    if (member.assignor() != null) {
+      add(assignors, member.assignor(), delta);
+    }
+    if (member.classic() != null) {
+      classicCount += delta;
+      member.classic().protocolNames().forEach(name -> add(classicProtocols, name, delta));
+    }
+  }
+
+  private static void add(Map<String, Integer> counts, String name, int delta) {
+    int count = counts.getOrDefault(name, 0) + delta;
+    if (count == 0) {
+      counts.remove(name);
+    } else {
+      counts.put(name, count);
+    }
+  }
+
+  void onAssignmentChanged(
+      String memberId,
+      @Nullable ConsumerMemberAssignment before,
+      @Nullable ConsumerMemberAssignment after) {
+    if (before != null) {
+      before.assigned().keySet().forEach(partition -> partitionOwners.remove(partition, memberId));
+      before
+          .pendingRevocation()
+          .keySet()
+          .forEach(partition -> partitionOwners.remove(partition, memberId));
+    }
+    if (after != null) {
+      after.assigned().keySet().forEach(partition -> partitionOwners.put(partition, memberId));
+      after
+          .pendingRevocation()
+          .keySet()
+          .forEach(partition -> partitionOwners.put(partition, memberId));
+    }
+  }
+
+  /** Returns whether no other member holds the partition. */
+  boolean isFree(TopicIdPartition partition, String forMember) {
+    String owner = partitionOwners.get(partition);
+    return owner == null || owner.equals(forMember);
+  }
+
+  /** Returns the member id of the static member with the instance id, or null. */
+  @Nullable String staticMemberId(String instanceId) {
+    return idsByInstance.get(instanceId);
+  }
+
+  /** Returns the subscribed topic names, sorted. */
+  Set<String> topics() {
+    return topics.keySet();
+  }
+
+  /** Returns the subscribed regular expressions, sorted. */
+  Set<String> regexes() {
+    return regexes.keySet();
+  }
+
+  /** Returns the assignor that most members prefer; null if no member specifies one. */
+  @Nullable String preferredAssignor() {
+    String preferred = null;
+    int votes = 0;
+    for (Map.Entry<String, Integer> candidate : assignors.entrySet()) {
+      if (candidate.getValue() > votes) {
+        preferred = candidate.getKey();
+        votes = candidate.getValue();
+      }
+    }
+    return preferred;
+  }
+
+  /** Returns the number of classic members that support a protocol. */
+  int classicProtocolCount(String protocolName) {
+    return classicProtocols.getOrDefault(protocolName, 0);
+  }
+
+  /** Returns the number of members that use the classic protocol. */
+  int classicCount() {
+    return classicCount;
+  }
+}

@@ -1,0 +1,187 @@
+package io.castellan.server.kafka.group.consumer;
+
+import static io.castellan.server.kafka.group.common.GroupRecordSerde.readRow;
+
+import io.castellan.kafka.protocol.message.ConsumerGroupCurrentMemberAssignmentRecord;
+import io.castellan.kafka.protocol.message.ConsumerGroupMemberMetadataRecord;
+import io.castellan.kafka.protocol.message.ConsumerGroupMetadataRecord;
+import io.castellan.kafka.protocol.message.ConsumerGroupRegularExpressionRecord;
+import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMemberRecord;
+import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMetadataRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.GroupRecordCell;
+import io.castellan.server.kafka.group.common.GroupRecordTable;
+import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
+import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.netty.buffer.ByteBuf;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The persistent state of a consumer group. Owned by its group. */
+final class ConsumerGroupPersistentState {
+  /** The epoch of a group that has no subscriptions yet, as in Apache Kafka. */
+  static final GroupEpoch INITIAL_GROUP_EPOCH = new GroupEpoch(1, 0);
+
+  static final TargetAssignmentEpoch INITIAL_TARGET_EPOCH = new TargetAssignmentEpoch(1, 0);
+
+  final ConsumerGroupMemberIndex index = new ConsumerGroupMemberIndex();
+  final GroupRecordCell<GroupEpoch> epoch;
+
+  /** Whether the log has a partition metadata record written by a broker before 4.1. */
+  final GroupRecordCell<Boolean> legacyPartitionMetadata;
+
+  final GroupRecordTable<String, ConsumerGroupMember> members;
+  final GroupRecordCell<TargetAssignmentEpoch> targetEpoch;
+  final GroupRecordTable<String, Set<TopicIdPartition>> targetAssignments;
+  final GroupRecordTable<String, ConsumerMemberAssignment> currentAssignments;
+  final GroupRecordTable<String, ResolvedRegularExpression> regexes;
+
+  ConsumerGroupPersistentState(String groupId, GroupStateWriteQueue writeQueue) {
+    epoch =
+        new GroupRecordCell<>(
+            writeQueue, INITIAL_GROUP_EPOCH, row -> ConsumerGroupRecordSerde.epoch(groupId, row));
+    legacyPartitionMetadata =
+        new GroupRecordCell<>(
+            writeQueue, false, row -> ConsumerGroupRecordSerde.partitionMetadataTombstone(groupId));
+    members =
+        new GroupRecordTable<>(
+            writeQueue,
+            (memberId, row) -> ConsumerGroupRecordSerde.member(groupId, memberId, row),
+            index::onMemberChanged);
+    targetEpoch =
+        new GroupRecordCell<>(
+            writeQueue,
+            INITIAL_TARGET_EPOCH,
+            row -> ConsumerGroupRecordSerde.targetEpoch(groupId, row));
+    targetAssignments =
+        new GroupRecordTable<>(
+            writeQueue, (memberId, row) -> ConsumerGroupRecordSerde.target(groupId, memberId, row));
+    currentAssignments =
+        new GroupRecordTable<>(
+            writeQueue,
+            (memberId, row) -> ConsumerGroupRecordSerde.current(groupId, memberId, row),
+            index::onAssignmentChanged);
+    regexes =
+        new GroupRecordTable<>(
+            writeQueue, (regex, row) -> ConsumerGroupRecordSerde.regex(groupId, regex, row));
+  }
+
+  ConsumerMemberAssignment current(String memberId) {
+    ConsumerMemberAssignment current = currentAssignments.get(memberId);
+    return current == null ? ConsumerMemberAssignment.NONE : current;
+  }
+
+  Set<TopicIdPartition> target(String memberId) {
+    Set<TopicIdPartition> target = targetAssignments.get(memberId);
+    return target == null ? Set.of() : target;
+  }
+
+  /**
+   * Removes a member's rows. The member metadata is removed last, because Apache Kafka cannot load
+   * any other order.
+   */
+  void removeMember(String memberId) {
+    currentAssignments.remove(memberId);
+    targetAssignments.remove(memberId);
+    members.remove(memberId);
+  }
+
+  /** Returns the names of all topics subscribed to by name or by resolved regular expression. */
+  Set<String> subscribedTopics() {
+    Set<String> topics = new TreeSet<>(index.topics());
+    for (String regex : index.regexes()) {
+      ResolvedRegularExpression found = regexes.get(regex);
+      if (found != null) {
+        topics.addAll(found.topics());
+      }
+    }
+    return topics;
+  }
+
+  // ---- persistence ----
+
+  void load(short keyVersion, String name, @Nullable ByteBuf value) {
+    switch (keyVersion) {
+      case ConsumerGroupRecordSerde.EPOCH ->
+          epoch.load(
+              readRow(
+                  value, ConsumerGroupMetadataRecord.Value.class, ConsumerGroupRecordSerde::epoch));
+      case ConsumerGroupRecordSerde.LEGACY_PARTITION_METADATA ->
+          legacyPartitionMetadata.load(value == null ? null : true);
+      case ConsumerGroupRecordSerde.MEMBER ->
+          members.load(
+              name,
+              readRow(
+                  value,
+                  ConsumerGroupMemberMetadataRecord.Value.class,
+                  ConsumerGroupRecordSerde::member));
+      case ConsumerGroupRecordSerde.TARGET_EPOCH ->
+          targetEpoch.load(
+              readRow(
+                  value,
+                  ConsumerGroupTargetAssignmentMetadataRecord.Value.class,
+                  ConsumerGroupRecordSerde::targetEpoch));
+      case ConsumerGroupRecordSerde.TARGET ->
+          targetAssignments.load(
+              name,
+              readRow(
+                  value,
+                  ConsumerGroupTargetAssignmentMemberRecord.Value.class,
+                  ConsumerGroupRecordSerde::target));
+      case ConsumerGroupRecordSerde.CURRENT ->
+          currentAssignments.load(
+              name,
+              readRow(
+                  value,
+                  ConsumerGroupCurrentMemberAssignmentRecord.Value.class,
+                  ConsumerGroupRecordSerde::current));
+      case ConsumerGroupRecordSerde.REGEX ->
+          regexes.load(
+              name,
+              readRow(
+                  value,
+                  ConsumerGroupRegularExpressionRecord.Value.class,
+                  ConsumerGroupRecordSerde::regex));
+      default ->
+          throw new IllegalArgumentException("Unknown consumer group record type " + keyVersion);
+    }
+  }
+
+  boolean isEmpty() {
+    return !epoch.isPresent()
+        && !legacyPartitionMetadata.isPresent()
+        && !targetEpoch.isPresent()
+        && members.isEmpty()
+        && targetAssignments.isEmpty()
+        && currentAssignments.isEmpty()
+        && regexes.isEmpty();
+  }
+
+  /** Returns the records of all rows, except the legacy partition metadata. */
+  List<CoordinatorRecord> records() {
+    List<CoordinatorRecord> records = new ArrayList<>(epoch.records());
+    records.addAll(members.records());
+    records.addAll(regexes.records());
+    records.addAll(targetAssignments.records());
+    records.addAll(targetEpoch.records());
+    records.addAll(currentAssignments.records());
+    return records;
+  }
+
+  /** Returns the tombstones that delete the group, in an order that Apache Kafka can load. */
+  List<CoordinatorRecord> tombstones() {
+    List<CoordinatorRecord> tombstones = new ArrayList<>(currentAssignments.tombstones());
+    tombstones.addAll(targetAssignments.tombstones());
+    tombstones.addAll(members.tombstones());
+    tombstones.addAll(regexes.tombstones());
+    tombstones.addAll(targetEpoch.tombstones());
+    tombstones.addAll(legacyPartitionMetadata.tombstones());
+    tombstones.addAll(epoch.tombstones());
+    return tombstones;
+  }
+}

@@ -1,0 +1,183 @@
+package io.castellan.server.kafka.group.consumer;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.group.assignor.AssignorMemberSpec;
+import io.castellan.server.kafka.group.assignor.ServerSideAssignor;
+import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bumps the group epoch when members or topic metadata change, and recomputes the target assignment
+ * for it. Owned by its group.
+ *
+ * <p>An assignor run visits every member, and thousands may join within a second. It therefore runs
+ * once per batch of operations, and again only after the configured interval, which defaults to one
+ * millisecond per member. Members that join in between get a shortened heartbeat interval.
+ */
+final class ConsumerTargetAssignmentUpdater {
+  /**
+   * The upper bound of the default interval. Apache Kafka uses this interval for groups of any
+   * size.
+   */
+  private static final int MAX_DEFAULT_INTERVAL_MS = 1000;
+
+  /** How often a broker that has just started checks whether it has received topic metadata. */
+  private static final int METADATA_RETRY_MS = 100;
+
+  private final String groupId;
+  private final ConsumerGroupPersistentState tables;
+  private final ConsumerGroupContext context;
+  private boolean changed;
+  private @Nullable ClusterImage lastImage;
+  private long nextAssignmentMs;
+
+  ConsumerTargetAssignmentUpdater(
+      String groupId, ConsumerGroupPersistentState tables, ConsumerGroupContext context) {
+    this.groupId = groupId;
+    this.tables = tables;
+    this.context = context;
+  }
+
+  /** Records that members or subscriptions changed, so the group epoch must be bumped. */
+  void onChange() {
+    changed = true;
+  }
+
+  /** Forces the next update to recheck the topic metadata, after a rollback. */
+  void onRollback() {
+    lastImage = null;
+  }
+
+  /** Bumps the group epoch if needed, and recomputes the target assignment if that is due. */
+  void update(long nowMs) {
+    if (!tables.epoch.isPresent() && !tables.members.isEmpty()) {
+      tables.epoch.put(ConsumerGroupPersistentState.INITIAL_GROUP_EPOCH);
+      tables.targetEpoch.put(ConsumerGroupPersistentState.INITIAL_TARGET_EPOCH);
+    }
+    ClusterImage image = context.cluster().get();
+    // At least the offsets topic exists, so an empty image means that the broker has no metadata
+    // yet. Assigning now would revoke all partitions.
+    boolean hasMetadata = !image.topics().isEmpty();
+    if (changed || (image != lastImage && hasMetadata)) {
+      GroupEpoch epoch = tables.epoch.get();
+      long hash =
+          hasMetadata ? TopicMetadataHash.of(tables.subscribedTopics(), image) : epoch.topicsHash();
+      if (changed || (hash != epoch.topicsHash() && !tables.members.isEmpty())) {
+        tables.legacyPartitionMetadata.remove();
+        tables.epoch.put(epoch.next(hash));
+      }
+      if (changed && tables.members.isEmpty()) {
+        tables.targetEpoch.put(new TargetAssignmentEpoch(tables.targetEpoch.get().epoch(), nowMs));
+      }
+      changed = false;
+      lastImage = image;
+    }
+    if (isStale() && nowMs >= nextAssignmentMs) {
+      if (hasMetadata) {
+        assign(image, nowMs);
+      } else {
+        nextAssignmentMs = nowMs + METADATA_RETRY_MS;
+      }
+    }
+  }
+
+  /** Returns whether the target assignment of a non-empty group is older than the group epoch. */
+  boolean isStale() {
+    return tables.epoch.get().epoch() > tables.targetEpoch.get().epoch()
+        && !tables.members.isEmpty();
+  }
+
+  /** Returns the time at which {@link #update} must next be called. */
+  long wakeAtMs() {
+    return isStale() ? nextAssignmentMs : Long.MAX_VALUE;
+  }
+
+  private void assign(ClusterImage image, long nowMs) {
+    int memberCount = tables.members.rows().size();
+    int intervalMs = context.options().assignmentIntervalMs().applyAsInt(groupId);
+    nextAssignmentMs =
+        nowMs
+            + (intervalMs == ConsumerGroupOptions.INTERVAL_BY_GROUP_SIZE
+                ? Math.min(memberCount, MAX_DEFAULT_INTERVAL_MS)
+                : intervalMs);
+    Map<ConsumerGroupMember, Set<Uuid>> topicsBySubscription = new HashMap<>();
+    List<AssignorMemberSpec> subscribers = new ArrayList<>(memberCount);
+    Set<Uuid> topics = new HashSet<>();
+    tables
+        .members
+        .rows()
+        .forEach(
+            (memberId, member) -> {
+              Set<Uuid> subscribed =
+                  topicsBySubscription.computeIfAbsent(
+                      subscriptionKey(member), same -> topicsOf(member, image));
+              topics.addAll(subscribed);
+              subscribers.add(
+                  new AssignorMemberSpec(
+                      memberId,
+                      member.instanceId(),
+                      member.rack(),
+                      subscribed,
+                      tables.target(memberId)));
+            });
+    ServerSideAssignor assignor = context.options().assignor(tables.index.preferredAssignor());
+    if (assignor == null) {
+      // the preferred assignor has been removed from the config
+      assignor = context.options().assignors().get(0);
+    }
+    assignor
+        .assign(subscribers, PartitionRackLookup.of(topics, image))
+        .forEach((memberId, target) -> tables.targetAssignments.put(memberId, Set.copyOf(target)));
+    tables.targetEpoch.put(new TargetAssignmentEpoch(tables.epoch.get().epoch(), nowMs));
+  }
+
+  /**
+   * Returns a key that holds only the member's subscription, so that equal subscriptions are
+   * resolved once.
+   */
+  private static ConsumerGroupMember subscriptionKey(ConsumerGroupMember member) {
+    return new ConsumerGroupMember(
+        null, null, "", "", member.topics(), member.regex(), 0, null, null);
+  }
+
+  /** Returns the ids of the existing topics that a member subscribes to. */
+  Set<Uuid> topicsOf(ConsumerGroupMember member, ClusterImage image) {
+    Set<Uuid> topics = new HashSet<>();
+    member.topics().forEach(name -> addTopic(name, image, topics));
+    ResolvedRegularExpression found =
+        member.regex().isEmpty() ? null : tables.regexes.get(member.regex());
+    if (found != null) {
+      found.topics().forEach(name -> addTopic(name, image, topics));
+    }
+    return topics;
+  }
+
+  private static void addTopic(String name, ClusterImage image, Set<Uuid> topics) {
+    TopicImage topic = image.topic(name);
+    if (topic != null && !topic.id().isZero()) {
+      topics.add(topic.id());
+    }
+  }
+
+  /** Returns the member's target assignment, restricted to its current subscription. */
+  Set<TopicIdPartition> targetOf(String memberId, ConsumerGroupMember member) {
+    Set<Uuid> subscribed = topicsOf(member, context.cluster().get());
+    Set<TopicIdPartition> target = new HashSet<>();
+    for (TopicIdPartition partition : tables.target(memberId)) {
+      if (subscribed.contains(partition.topicId())) {
+        target.add(partition);
+      }
+    }
+    return target;
+  }
+}

@@ -1,0 +1,49 @@
+package io.castellan.server.kafka.group.share;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Updates a share group's state partition metadata. */
+final class SharePartitionMetadataUpdateOperation implements GroupCoordinatorOperation {
+  private final ShareGroup group;
+  private final Supplier<ErrorCode> update;
+  private final Consumer<ErrorCode> callback;
+  private ErrorCode outcome = ErrorCode.NONE;
+
+  /**
+   * Creates the operation.
+   *
+   * @param update applies the update and returns {@code NONE}, or returns the reason it was
+   *     rejected
+   * @param callback receives that result once it is committed, or the write error
+   */
+  SharePartitionMetadataUpdateOperation(
+      ShareGroup group, Supplier<ErrorCode> update, Consumer<ErrorCode> callback) {
+    this.group = group;
+    this.update = update;
+    this.callback = callback;
+  }
+
+  @Override
+  public void apply(long nowMs) {
+    outcome = update.get();
+    if (outcome == ErrorCode.NONE) {
+      group.targetAssigner.onChange();
+    }
+  }
+
+  @Override
+  public void respond(long nowMs, CoordinatorEffects responses) {
+    responses.respond(callback, outcome);
+    group.stateSync.sendPendingRequests(nowMs, responses);
+  }
+
+  @Override
+  public void reject(ErrorCode error, CoordinatorEffects out) {
+    group.targetAssigner.onRollback();
+    out.respond(callback, error);
+  }
+}

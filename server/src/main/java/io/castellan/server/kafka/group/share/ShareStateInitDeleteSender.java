@@ -1,0 +1,139 @@
+package io.castellan.server.kafka.group.share;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Sends a share group's pending initializations and deletions to the share coordinators, with
+ * retries. Each is sent only after it is committed to the group's log, so a new group coordinator
+ * can resume it. Owned by its group.
+ */
+final class ShareStateInitDeleteSender {
+  private static final int RETRY_MS = 1000;
+
+  private final ShareGroup group;
+  private final ShareGroupStateClient stateClient;
+
+  /** The callbacks that wait for all share partition state to be deleted. */
+  private final List<CoordinatorEffects.CommitCallback> pendingDeletions = new ArrayList<>();
+
+  /** The earliest time at which pending requests are sent again. */
+  private long nextAttemptMs;
+
+  /**
+   * The state epoch of the pending initialization; 0 if there is none. Retries reuse it. Otherwise
+   * a delayed request would count as a new initialization and reset the progress made since.
+   */
+  private int initStateEpoch;
+
+  /** Whether the last deletion did not succeed for all partitions. */
+  private boolean deleteFailed;
+
+  ShareStateInitDeleteSender(ShareGroup group, ShareGroupStateClient stateClient) {
+    this.group = group;
+    this.stateClient = stateClient;
+  }
+
+  private ShareStatePartitionMetadata stateMetadata() {
+    return group.tables.stateMetadata.get();
+  }
+
+  /** Returns the time at which {@link #sendPendingRequests} must next be called. */
+  long wakeAtMs() {
+    return stateMetadata().hasNoPendingChanges() ? Long.MAX_VALUE : nextAttemptMs;
+  }
+
+  /** Sends the pending initialize and delete requests, if they are due. */
+  void sendPendingRequests(long nowMs, CoordinatorEffects responses) {
+    ShareStatePartitionMetadata stateMetadata = stateMetadata();
+    if (stateMetadata.hasNoPendingChanges() || nowMs < nextAttemptMs) {
+      return;
+    }
+    nextAttemptMs = nowMs + RETRY_MS;
+    if (!stateMetadata.initializing().isEmpty()) {
+      Map<TopicIdPartition, Long> offsets = new HashMap<>();
+      for (TopicIdPartition partition :
+          ShareStatePartitionMetadata.partitions(stateMetadata.initializing())) {
+        // Partitions added to an initialized topic start at offset 0.
+        offsets.put(
+            partition, stateMetadata.initialized().containsKey(partition.topicId()) ? 0L : -1L);
+      }
+      if (initStateEpoch == 0) {
+        initStateEpoch = group.tables.epoch.get().epoch();
+      }
+      int stateEpoch = initStateEpoch;
+      responses.respond(all -> stateClient.initialize(group.id(), stateEpoch, all), offsets);
+    }
+    if (!stateMetadata.deleting().isEmpty()) {
+      deleteFailed = false;
+      responses.respond(
+          all -> stateClient.delete(group.id(), all),
+          ShareStatePartitionMetadata.partitions(stateMetadata.deleting()));
+    }
+  }
+
+  /**
+   * Handles an initialization result and returns whether the state partition metadata must change.
+   */
+  boolean onStateInitialized(Set<TopicIdPartition> partitions) {
+    ShareStatePartitionMetadata after = stateMetadata().markInitialized(partitions);
+    if (after.initializing().isEmpty()) {
+      initStateEpoch = 0;
+    }
+    return onProgress(after);
+  }
+
+  /** Handles a deletion result and returns whether the state partition metadata must change. */
+  boolean onStateDeleted(Set<TopicIdPartition> partitions) {
+    deleteFailed =
+        !partitions.containsAll(ShareStatePartitionMetadata.partitions(stateMetadata().deleting()));
+    return onProgress(stateMetadata().markDeleted(partitions));
+  }
+
+  private boolean onProgress(ShareStatePartitionMetadata after) {
+    if (after.equals(stateMetadata())) {
+      return false; // retried after the backoff
+    }
+    nextAttemptMs = 0;
+    return true;
+  }
+
+  /**
+   * Registers a callback to run once the group has no share partition state; see {@link
+   * #checkPendingDeletions}.
+   */
+  void awaitDeletion(CoordinatorEffects.CommitCallback callback) {
+    pendingDeletions.add(callback);
+  }
+
+  /**
+   * Completes the waiting group deletions whose outcome is known. Must be called with no write in
+   * flight.
+   */
+  void checkPendingDeletions(long nowMs, CoordinatorEffects out) {
+    if (pendingDeletions.isEmpty()) {
+      return;
+    }
+    ShareStatePartitionMetadata stateMetadata = stateMetadata();
+    if (!group.isEmpty()) {
+      completeDeletions(ErrorCode.NON_EMPTY_GROUP, nowMs, out);
+    } else if (stateMetadata.isEmpty()) {
+      completeDeletions(ErrorCode.NONE, nowMs, out);
+    } else if (stateMetadata.deleting().isEmpty() || deleteFailed) {
+      completeDeletions(ErrorCode.COORDINATOR_NOT_AVAILABLE, nowMs, out);
+    }
+  }
+
+  /** Completes all waiting group deletions with the given result. */
+  void completeDeletions(ErrorCode outcome, long nowMs, CoordinatorEffects out) {
+    List<CoordinatorEffects.CommitCallback> all = List.copyOf(pendingDeletions);
+    pendingDeletions.clear();
+    all.forEach(callback -> callback.onCommitted(outcome, nowMs, out));
+  }
+}

@@ -1,0 +1,145 @@
+package io.castellan.server.kafka.group.share;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bumps a share group's epoch when members or topic metadata change, marks new partitions for
+ * initialization, and assigns the initialized ones. Owned by its group.
+ */
+final class ShareTargetAssignmentUpdater {
+  private static final long FACTOR = 0x9E3779B97F4A7C15L;
+
+  private final ShareGroupPersistentState tables;
+  private final Supplier<ClusterImage> cluster;
+  private boolean changed;
+  private @Nullable ClusterImage lastImage;
+
+  ShareTargetAssignmentUpdater(ShareGroupPersistentState tables, Supplier<ClusterImage> cluster) {
+    this.tables = tables;
+    this.cluster = cluster;
+  }
+
+  /**
+   * Records that members, subscriptions or initialized partitions changed, so the group epoch must
+   * be bumped.
+   */
+  void onChange() {
+    changed = true;
+  }
+
+  /** Forces the next update to recheck the topic metadata, after a rollback. */
+  void onRollback() {
+    lastImage = null;
+  }
+
+  /** Updates the group epoch and the target assignment. */
+  void update(long nowMs) {
+    ClusterImage image = cluster.get();
+    // At least the offsets topic exists, so an empty image means that the broker has no metadata
+    // yet. Assigning now would revoke all partitions.
+    boolean hasMetadata = !image.topics().isEmpty();
+    if (changed || (!image.equals(lastImage) && hasMetadata)) {
+      Set<String> topics = tables.subscribedTopics();
+      initializeNewPartitions(topics, image);
+      GroupEpoch epoch = tables.epoch.get();
+      long hash = hasMetadata ? hash(topics, image) : epoch.topicsHash();
+      if (changed || (hash != epoch.topicsHash() && !tables.members.isEmpty())) {
+        tables.epoch.put(epoch.next(hash));
+      }
+      changed = false;
+      lastImage = image;
+    }
+    if (hasMetadata
+        && tables.epoch.get().epoch() > tables.targetEpoch.get().epoch()
+        && !tables.members.isEmpty()) {
+      assign(image, nowMs);
+    }
+  }
+
+  private void initializeNewPartitions(Set<String> topics, ClusterImage image) {
+    ShareStatePartitionMetadata stateMetadata = tables.stateMetadata.get();
+    ShareStatePartitionMetadata after = stateMetadata;
+    for (String name : topics) {
+      TopicImage topic = image.topic(name);
+      if (topic == null || topic.id().isZero()) {
+        continue;
+      }
+      Set<Integer> newPartitions = new TreeSet<>();
+      for (PartitionImage partition : topic.partitions()) {
+        int number = partition.partition();
+        if (stateMetadata.needsInitialization(topic.id(), number)) {
+          newPartitions.add(number);
+        }
+      }
+      if (!newPartitions.isEmpty()) {
+        after =
+            after.withInitializing(
+                topic.id(), new ShareStatePartitionMetadata.TopicPartitions(name, newPartitions));
+      }
+    }
+    if (!after.equals(stateMetadata)) {
+      tables.stateMetadata.put(after);
+    }
+  }
+
+  private void assign(ClusterImage image, long nowMs) {
+    Map<String, Set<Uuid>> subscriptions = new HashMap<>();
+    Set<TopicIdPartition> partitions = new HashSet<>();
+    ShareStatePartitionMetadata stateMetadata = tables.stateMetadata.get();
+    tables
+        .members
+        .rows()
+        .forEach(
+            (memberId, member) -> {
+              Set<Uuid> topics = new HashSet<>();
+              for (String name : member.topics()) {
+                TopicImage topic = image.topic(name);
+                ShareStatePartitionMetadata.TopicPartitions initialized =
+                    topic == null ? null : stateMetadata.initialized().get(topic.id());
+                if (topic != null && initialized != null) {
+                  topics.add(topic.id());
+                  initialized
+                      .partitions()
+                      .forEach(number -> partitions.add(new TopicIdPartition(topic.id(), number)));
+                }
+              }
+              subscriptions.put(memberId, topics);
+            });
+    SimpleShareAssignor.computeAssignment(
+            subscriptions, tables.targetAssignments.rows(), partitions)
+        .forEach((memberId, target) -> tables.targetAssignments.put(memberId, Set.copyOf(target)));
+    tables.targetEpoch.put(new TargetAssignmentEpoch(tables.epoch.get().epoch(), nowMs));
+  }
+
+  /** Returns a hash of the topic ids and partition counts, used to detect metadata changes. */
+  private static long hash(Set<String> names, ClusterImage image) {
+    long hash = 1;
+    for (String name : names) {
+      TopicImage topic = image.topic(name);
+      if (topic != null) {
+        hash = mix(hash, topic.id().mostSignificantBits());
+        hash = mix(hash, topic.id().leastSignificantBits());
+        hash = mix(hash, topic.partitions().size());
+      }
+    }
+    return hash;
+  }
+
+  private static long mix(long hash, long value) {
+    long mixed = (hash ^ value) * FACTOR;
+    return mixed ^ (mixed >>> 32);
+  }
+}

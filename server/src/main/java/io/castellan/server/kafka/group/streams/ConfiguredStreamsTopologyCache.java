@@ -1,0 +1,99 @@
+package io.castellan.server.kafka.group.streams;
+
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.Subtopology;
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches a streams group's configured topology. It is recomputed only when the topology or the
+ * metadata of one of its topics changes. Owned by its group.
+ */
+final class ConfiguredStreamsTopologyCache {
+  private final Supplier<ClusterImage> cluster;
+  private @Nullable ClusterImage lastImage;
+  private @Nullable Topology topology;
+  private @Nullable ConfiguredTopology configuredTopology;
+  private long hash;
+
+  ConfiguredStreamsTopologyCache(Supplier<ClusterImage> cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Returns the topology configured for the current cluster metadata. */
+  ConfiguredTopology get(Topology requested) throws StreamsGroupException {
+    ClusterImage image = cluster.get();
+    ConfiguredTopology cached = configuredTopology;
+    if (cached != null && Objects.equals(requested, topology) && image == lastImage) {
+      return cached;
+    }
+    long newHash = hash(requested, image);
+    if (cached == null || !requested.equals(topology) || newHash != hash) {
+      cached = StreamsTopologyResolver.configure(requested, name -> partitionCount(image, name));
+    }
+    configuredTopology = cached;
+    topology = requested;
+    lastImage = image;
+    hash = newHash;
+    return cached;
+  }
+
+  /**
+   * Returns whether the broker has received topic metadata. At least the offsets topic exists, so
+   * an empty image means that it has not.
+   */
+  boolean hasMetadata() {
+    return !cluster.get().topics().isEmpty();
+  }
+
+  /** Returns the metadata hash of the topics used by the last configured topology. */
+  long hash() {
+    return hash;
+  }
+
+  /** Returns a topic's partition count; 0 if it does not exist. */
+  int partitionCount(String topic) {
+    return partitionCount(cluster.get(), topic);
+  }
+
+  private static int partitionCount(ClusterImage image, String name) {
+    TopicImage topic = image.topic(name);
+    return topic == null ? 0 : topic.partitions().size();
+  }
+
+  /**
+   * Hashes the names, ids and partition counts of the topology's topics. Apache Kafka uses a
+   * different hash; a coordinator that finds a foreign hash reassigns once, which moves no tasks.
+   */
+  private static long hash(Topology topology, ClusterImage image) {
+    Set<String> names = new TreeSet<>();
+    for (Subtopology subtopology : topology.subtopologies()) {
+      names.addAll(subtopology.sourceTopics());
+      subtopology.repartitionSourceTopics().forEach(topic -> names.add(topic.name()));
+      subtopology.stateChangelogTopics().forEach(topic -> names.add(topic.name()));
+    }
+    long hash = 0;
+    for (String name : names) {
+      TopicImage topic = image.topic(name);
+      if (topic != null) {
+        hash = mix(hash, name.hashCode());
+        hash = mix(hash, topic.id().mostSignificantBits());
+        hash = mix(hash, topic.id().leastSignificantBits());
+        hash = mix(hash, topic.partitions().size());
+      }
+    }
+    return hash;
+  }
+
+  /** Mixes a value into the hash, using the SplitMix64 finalizer. */
+  private static long mix(long hash, long value) {
+    long mixed = (hash + value + 0x9e3779b97f4a7c15L) * 0xbf58476d1ce4e5b9L;
+    mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
+    return mixed ^ (mixed >>> 31);
+  }
+}

@@ -1,0 +1,242 @@
+package io.castellan.server.kafka.group.streams;
+
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.KeyValue;
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.Metadata;
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.TargetMetadata;
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
+import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
+import io.castellan.server.kafka.group.common.MemberTimeouts;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The state and logic shared by all operations of a streams group: its epochs and its task
+ * assignment. Owned by its group.
+ *
+ * <p>A group epoch greater than the assignment epoch means that tasks must be reassigned. The two
+ * differ during the initial rebalance delay and during the assignment interval, which keeps a large
+ * group from being reassigned on every heartbeat.
+ */
+final class StreamsGroupAssignmentManager {
+  private static final Logger log = LoggerFactory.getLogger(StreamsGroupAssignmentManager.class);
+
+  private static final String NUM_STANDBY_REPLICAS_CONFIG = "num.standby.replicas";
+  private static final String RACK_AWARE_TAGS_CONFIG = "rack.aware.assignment.tags";
+
+  final String id;
+  final StreamsGroupPersistentState tables;
+  final MemberTimeouts timeouts;
+  final StreamsGroupTransientState softState = new StreamsGroupTransientState();
+  final ConfiguredStreamsTopologyCache topologyCache;
+  final StreamsMemberValidator memberValidator;
+  private final Function<String, StreamsGroupOptions> optionsByGroup;
+
+  StreamsGroupAssignmentManager(
+      String id,
+      GroupStateWriteQueue writeQueue,
+      Function<String, StreamsGroupOptions> optionsByGroup,
+      Supplier<ClusterImage> cluster) {
+    this.id = id;
+    this.tables = new StreamsGroupPersistentState(id, writeQueue);
+    this.timeouts = new MemberTimeouts(tables.members);
+    this.topologyCache = new ConfiguredStreamsTopologyCache(cluster);
+    this.memberValidator = new StreamsMemberValidator(id, tables);
+    this.optionsByGroup = optionsByGroup;
+  }
+
+  StreamsGroupOptions options() {
+    return optionsByGroup.apply(id);
+  }
+
+  // ---- group epoch ----
+
+  /** Bumps the group epoch if the members, topic metadata or assignment configs have changed. */
+  void maybeBumpGroupEpoch(
+      ConfiguredTopology configuredTopology, StreamsGroupOptions options, boolean membersChanged) {
+    Metadata current = tables.group.get();
+    Topology topology = tables.topology();
+    int validated = configuredTopology.isReady() && topology != null ? topology.epoch() : -1;
+    List<KeyValue> configs = configs(options);
+    if (membersChanged
+        || current.metadataHash() != topologyCache.hash()
+        || current.validatedTopologyEpoch() != validated
+        || !configs.equals(current.lastAssignmentConfigs())) {
+      tables.group.put(
+          new Metadata(
+              current.epoch() + 1,
+              topologyCache.hash(),
+              validated,
+              configs,
+              current.storedDescriptionTopologyEpoch(),
+              current.failedDescriptionTopologyEpoch()));
+    }
+  }
+
+  /** Returns the assignment configs in their stored form. */
+  private static List<KeyValue> configs(StreamsGroupOptions options) {
+    List<KeyValue> configs = new ArrayList<>();
+    configs.add(
+        new KeyValue(NUM_STANDBY_REPLICAS_CONFIG, Integer.toString(options.standbyReplicas())));
+    if (!options.rackTags().isEmpty()) {
+      configs.add(new KeyValue(RACK_AWARE_TAGS_CONFIG, String.join(",", options.rackTags())));
+    }
+    return configs;
+  }
+
+  /**
+   * Removes a member and bumps the group epoch. When the last member leaves, there is nothing to
+   * assign, and the time is recorded as the start of offset retention.
+   */
+  void remove(String memberId, long nowMs) {
+    tables.removeMember(memberId);
+    timeouts.cancelAll(memberId);
+    softState.clearOffsets(memberId);
+    Metadata current = tables.group.get();
+    tables.group.put(
+        new Metadata(
+            current.epoch() + 1,
+            current.metadataHash(),
+            current.validatedTopologyEpoch(),
+            current.lastAssignmentConfigs(),
+            current.storedDescriptionTopologyEpoch(),
+            current.failedDescriptionTopologyEpoch()));
+    if (tables.members.isEmpty()) {
+      tables.targetEpoch.put(new TargetMetadata(current.epoch() + 1, nowMs));
+      softState.initialDelayEndMs = 0;
+      softState.nextAssignmentMs = 0;
+      softState.shutdownRequester = null;
+    }
+  }
+
+  /** Moves a static member's current and target assignment to its new member id. */
+  void replaceStaticMember(String oldMemberId, String memberId) {
+    tables.currentAssignments.put(
+        memberId,
+        tables
+            .currentAssignmentOf(oldMemberId)
+            .withEpochs(0, StreamsMemberValidator.LEAVE_STATIC_MEMBER_EPOCH));
+    tables.targetAssignments.put(memberId, tables.targetOf(oldMemberId));
+    tables.currentAssignments.remove(oldMemberId);
+    tables.targetAssignments.remove(oldMemberId);
+    // Keep the old id's session running, because a failed write would restore that member.
+    timeouts.cancelRebalanceTimeout(oldMemberId);
+    softState.clearOffsets(oldMemberId);
+  }
+
+  /** Called by each operation of a batch whose write failed and was rolled back. */
+  void onRollback() {
+    timeouts.onRollback();
+    softState.nextAssignmentMs = 0; // an assignment may have been rolled back too
+  }
+
+  // ---- target assignment ----
+
+  /** Returns whether the target assignment of a non-empty group is older than the group epoch. */
+  boolean isAssignmentStale() {
+    return tables.group.get().epoch() > tables.targetEpoch.get().assignmentEpoch()
+        && !tables.members.isEmpty();
+  }
+
+  /** Returns whether the initial rebalance delay is still running. */
+  boolean isInInitialDelay(long nowMs) {
+    return nowMs < softState.initialDelayEndMs;
+  }
+
+  /** Recomputes the target assignment if it is stale and an assignment is due. */
+  void assign(long nowMs) {
+    Topology topology = tables.topology();
+    if (topology == null
+        || !isAssignmentStale()
+        || isInInitialDelay(nowMs)
+        || nowMs < softState.nextAssignmentMs
+        || !topologyCache.hasMetadata()) {
+      return;
+    }
+    ConfiguredTopology configuredTopology;
+    try {
+      configuredTopology = topologyCache.get(topology);
+    } catch (StreamsGroupException noLongerValid) {
+      return; // the topics changed; each heartbeat reports the error
+    }
+    List<String> tags = options().rackTags();
+    List<StickyTaskAssignor.MemberSpec> members = new ArrayList<>();
+    tables
+        .members
+        .rows()
+        .forEach(
+            (memberId, member) ->
+                members.add(
+                    new StickyTaskAssignor.MemberSpec(
+                        memberId,
+                        member.processId(),
+                        tables.targetOf(memberId),
+                        softState.offsetsOf(memberId),
+                        tagValues(tags, member.clientTags()))));
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> targets =
+        StickyTaskAssignor.assign(
+            members,
+            configuredTopology.isReady() ? configuredTopology.subtopologies() : List.of(),
+            options().standbyReplicas());
+    targets.forEach(tables.targetAssignments::put);
+    logIfTooFewStandbys(configuredTopology, members);
+    tables.targetEpoch.put(new TargetMetadata(tables.group.get().epoch(), nowMs));
+    softState.nextAssignmentMs = nowMs + options().assignmentIntervalMs();
+  }
+
+  private static List<String> tagValues(List<String> tags, List<KeyValue> clientTags) {
+    Map<String, String> byTag = new HashMap<>();
+    clientTags.forEach(tag -> byTag.put(tag.key(), tag.value()));
+    return tags.stream().map(tag -> byTag.getOrDefault(tag, "")).toList();
+  }
+
+  /** Logs when there are too few processes to place all configured standby tasks. */
+  private void logIfTooFewStandbys(
+      ConfiguredTopology configuredTopology, List<StickyTaskAssignor.MemberSpec> members) {
+    int standbyReplicas = options().standbyReplicas();
+    long processes =
+        members.stream().map(StickyTaskAssignor.MemberSpec::processId).distinct().count();
+    if (configuredTopology.isReady()
+        && standbyReplicas >= processes
+        && configuredTopology.subtopologies().stream()
+            .anyMatch(ConfiguredTopology.ConfiguredSubtopology::isStateful)) {
+      log.info(
+          "Streams group has too few processes to assign all standby tasks. Start more instances or"
+              + " lower streams.num.standby.replicas group={} standbyReplicas={} processes={}",
+          id,
+          standbyReplicas,
+          processes);
+    }
+  }
+
+  // ---- group state ----
+
+  /** Returns the group state as reported to clients. */
+  String stateAsString() {
+    if (tables.members.isEmpty()) {
+      return "Empty";
+    }
+    Topology topology = tables.topology();
+    if (topology == null || topology.epoch() != tables.group.get().validatedTopologyEpoch()) {
+      return "NotReady";
+    }
+    if (isAssignmentStale()) {
+      return "Assigning";
+    }
+    int epoch = tables.targetEpoch.get().assignmentEpoch();
+    boolean reconciled =
+        tables.members.rows().keySet().stream()
+            .map(tables::currentAssignmentOf)
+            .allMatch(
+                current ->
+                    current.state() == StreamsMemberState.STABLE && current.epoch() == epoch);
+    return reconciled ? "Stable" : "Reconciling";
+  }
+}

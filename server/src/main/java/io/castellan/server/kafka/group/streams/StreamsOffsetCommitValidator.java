@@ -1,0 +1,78 @@
+package io.castellan.server.kafka.group.streams;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
+import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
+
+/**
+ * Fences offset commits for tasks that have moved to another member. A member with a stale epoch
+ * may still commit for tasks that it has owned since that epoch (KIP-1251).
+ */
+final class StreamsOffsetCommitValidator {
+  private final StreamsGroupAssignmentManager group;
+
+  StreamsOffsetCommitValidator(StreamsGroupAssignmentManager group) {
+    this.group = group;
+  }
+
+  OffsetCommitPartitionValidator validate(OffsetCommitterIdentity committer) {
+    if (committer.generation() < 0
+        && (group.tables.members.isEmpty()
+            || (committer.inTransaction() && committer.memberId().isEmpty()))) {
+      return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
+    }
+    if (group.tables.members.get(committer.memberId()) == null) {
+      return OffsetCommitPartitionValidator.all(ErrorCode.UNKNOWN_MEMBER_ID);
+    }
+    if (!committer.inTransaction() && !committer.supportsEpochErrors()) {
+      return OffsetCommitPartitionValidator.all(ErrorCode.UNSUPPORTED_VERSION);
+    }
+    StreamsMemberAssignment member = group.tables.currentAssignmentOf(committer.memberId());
+    if (committer.generation() == member.epoch()) {
+      return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
+    }
+    // An older producer treats STALE_MEMBER_EPOCH as fatal instead of aborting its transaction.
+    ErrorCode stale =
+        committer.supportsEpochErrors()
+            ? ErrorCode.STALE_MEMBER_EPOCH
+            : ErrorCode.ILLEGAL_GENERATION;
+    return partition ->
+        committer.generation() < member.epoch()
+                && wasAssignedAt(partition, committer.generation(), member)
+            ? ErrorCode.NONE
+            : stale;
+  }
+
+  /**
+   * Returns whether the partition's active task was assigned to the member at or before the epoch
+   * and is still held by it.
+   */
+  private boolean wasAssignedAt(
+      TopicPartition partition, int epoch, StreamsMemberAssignment member) {
+    Topology topology = group.tables.topology();
+    if (topology != null) {
+      try {
+        for (ConfiguredTopology.ConfiguredSubtopology subtopology :
+            group.topologyCache.get(topology).subtopologies()) {
+          if (subtopology.inputTopics().contains(partition.topic())) {
+            TaskId task = new TaskId(subtopology.id(), partition.partition());
+            StreamsTaskRoleAndEpoch assigned = member.assigned().get(task);
+            if (assigned == null || assigned.role() != StreamsTaskRole.ACTIVE) {
+              assigned = member.pendingRevocation().get(task);
+            }
+            if (assigned != null
+                && assigned.role() == StreamsTaskRole.ACTIVE
+                && assigned.epoch() <= epoch) {
+              return true;
+            }
+          }
+        }
+      } catch (StreamsGroupException topicsHaveChanged) {
+        return false;
+      }
+    }
+    return false;
+  }
+}

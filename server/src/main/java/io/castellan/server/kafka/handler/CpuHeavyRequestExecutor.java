@@ -1,0 +1,54 @@
+package io.castellan.server.kafka.handler;
+
+import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.net.BlockingTaskThreadPools;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs CPU-heavy requests on a separate thread pool. The pool is distinct from the event loops and
+ * from the TLS and SASL threads, so such a request delays only others of its kind. The queue is
+ * bounded because connections stop reading while they have many outstanding requests.
+ */
+public final class CpuHeavyRequestExecutor {
+  private static final Logger log = LoggerFactory.getLogger(CpuHeavyRequestExecutor.class);
+
+  /**
+   * A request with at least this many entries would delay the other connections of its event loop.
+   */
+  private static final int OFFLOAD_MIN_ENTRIES = 100;
+
+  private CpuHeavyRequestExecutor() {}
+
+  /** Returns the pool. Its threads start on demand and exit when idle. */
+  public static Executor executor() {
+    return BlockingTaskThreadPools.bulk();
+  }
+
+  /**
+   * Runs a request's work in the pool if it has many entries, and otherwise on the calling thread.
+   */
+  public static void run(
+      long entries, RequestContext context, KafkaResponder<?> responder, Runnable work) {
+    if (entries < OFFLOAD_MIN_ENTRIES) {
+      work.run();
+      return;
+    }
+    executor()
+        .execute(
+            () -> {
+              try {
+                work.run();
+              } catch (RuntimeException e) {
+                log.error(
+                    "Unexpected error while handling a Kafka request; closing the connection"
+                        + " request=[{}]",
+                    context,
+                    e);
+                responder.close("unexpected error in the request handler");
+              }
+            });
+  }
+}

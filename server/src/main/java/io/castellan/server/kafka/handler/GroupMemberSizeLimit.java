@@ -1,0 +1,80 @@
+package io.castellan.server.kafka.handler;
+
+import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.CopartitionGroup;
+import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.KeyValue;
+import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.Subtopology;
+import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TopicInfo;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the size of the member data that is stored in one group record. The record is batched with
+ * those of other members, whose requests must not fail because one record is too large for the log.
+ */
+public final class GroupMemberSizeLimit {
+  /**
+   * At up to three bytes per character, this stays below the default {@code max.message.bytes} of 1
+   * MiB.
+   */
+  static final int MAX_CHARS = 256 * 1024;
+
+  private GroupMemberSizeLimit() {}
+
+  /** Returns the size of a list of names, in characters. */
+  public static long ofNames(@Nullable List<String> names) {
+    long chars = 0;
+    for (String name : names == null ? List.<String>of() : names) {
+      chars += name.length() + 1L;
+    }
+    return chars;
+  }
+
+  /** Returns the size of key-value pairs, such as a topic config, in characters. */
+  public static long ofPairs(@Nullable List<KeyValue> pairs) {
+    long chars = 0;
+    for (KeyValue pair : pairs == null ? List.<KeyValue>of() : pairs) {
+      chars += pair.key().length() + pair.value().length() + 2L;
+    }
+    return chars;
+  }
+
+  /** Returns the size of a Kafka Streams topology, in characters. */
+  public static long ofTopology(List<Subtopology> subtopologies) {
+    long chars = 0;
+    for (Subtopology subtopology : subtopologies) {
+      chars +=
+          subtopology.subtopologyId().length()
+              + ofNames(subtopology.sourceTopics())
+              + ofNames(subtopology.repartitionSinkTopics())
+              + ofTopics(subtopology.stateChangelogTopics())
+              + ofTopics(subtopology.repartitionSourceTopics());
+      for (CopartitionGroup copartitionGroup : subtopology.copartitionGroups()) {
+        chars +=
+            copartitionGroup.sourceTopics().size()
+                + copartitionGroup.repartitionSourceTopics().size()
+                + 1L;
+      }
+    }
+    return chars;
+  }
+
+  private static long ofTopics(List<TopicInfo> topics) {
+    long chars = 0;
+    for (TopicInfo topic : topics) {
+      chars += topic.name().length() + ofPairs(topic.topicConfigs()) + Long.BYTES;
+    }
+    return chars;
+  }
+
+  /** Returns the error message if the size exceeds the limit, otherwise null. */
+  public static @Nullable String checkLimit(String fieldName, long chars) {
+    return chars <= MAX_CHARS
+        ? null
+        : fieldName
+            + " has "
+            + chars
+            + " characters, which exceeds the limit of "
+            + MAX_CHARS
+            + ".";
+  }
+}

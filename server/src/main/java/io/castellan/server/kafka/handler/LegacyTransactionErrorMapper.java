@@ -1,0 +1,44 @@
+package io.castellan.server.kafka.handler;
+
+import io.castellan.kafka.protocol.ErrorCode;
+
+/** Maps transaction errors to the codes that older clients understand. */
+public final class LegacyTransactionErrorMapper {
+  private LegacyTransactionErrorMapper() {}
+
+  /**
+   * Returns the error code to send to a client of this version.
+   *
+   * @param fencedSince the first version that supports {@code PRODUCER_FENCED} (KIP-588)
+   */
+  public static short code(ErrorCode error, int version, int fencedSince) {
+    return error == ErrorCode.PRODUCER_FENCED && version < fencedSince
+        ? ErrorCode.INVALID_PRODUCER_EPOCH.code()
+        : error.code();
+  }
+
+  /**
+   * Maps a transaction coordinator's error for a client that sent its request to a partition leader
+   * or group coordinator. Unmapped, the client would treat it as fatal or look for another broker.
+   *
+   * @param supportsAbortable whether the client supports {@code TRANSACTION_ABORTABLE} (KIP-890)
+   * @param retriableError the error that makes the client retry on the same broker
+   */
+  public static ErrorCode fromCoordinator(
+      ErrorCode error, boolean supportsAbortable, ErrorCode retriableError) {
+    return switch (error) {
+      case TRANSACTION_ABORTABLE ->
+          supportsAbortable ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
+      case PRODUCER_FENCED -> ErrorCode.INVALID_PRODUCER_EPOCH;
+      case CONCURRENT_TRANSACTIONS,
+          // the coordinator's metadata lacks this partition so far
+          UNKNOWN_TOPIC_OR_PARTITION,
+          OPERATION_NOT_ATTEMPTED, // or another partition of the same request
+          COORDINATOR_LOAD_IN_PROGRESS,
+          COORDINATOR_NOT_AVAILABLE,
+          NOT_COORDINATOR ->
+          retriableError;
+      default -> error;
+    };
+  }
+}

@@ -1,0 +1,79 @@
+package io.castellan.server.kafka.handler;
+
+import io.castellan.server.kafka.network.RequestContext;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deduplicates the entries of a request. The work is done once per distinct entry, and the response
+ * repeats the result for each duplicate, as Apache Kafka does. A duplicate therefore costs only its
+ * encoding, which {@link RequestContext#onRepeatedResults} bounds.
+ *
+ * @param <T> the entry type
+ */
+public final class RequestEntryDeduplicator<T> {
+  private final List<T> distinct = new ArrayList<>();
+  private final BitSet repeated = new BitSet();
+
+  /** For each entry, the index of its first occurrence in {@link #distinct}. */
+  private final int[] slots;
+
+  private RequestEntryDeduplicator(int count) {
+    this.slots = new int[count];
+  }
+
+  public static <T extends Comparable<T>> RequestEntryDeduplicator<T> of(List<T> entries) {
+    return of(entries, entry -> entry);
+  }
+
+  /**
+   * Deduplicates entries by key.
+   *
+   * @param key returns equal keys for entries with the same result, or null for an entry that is
+   *     never a duplicate; keys are comparable so that a client cannot slow down the hash table
+   *     with collisions
+   */
+  public static <T, K extends Comparable<K>> RequestEntryDeduplicator<T> of(
+      List<T> entries, Function<T, @Nullable K> key) {
+    RequestEntryDeduplicator<T> repeats = new RequestEntryDeduplicator<>(entries.size());
+    Map<K, Integer> slotByKey = new HashMap<>();
+    for (int i = 0; i < entries.size(); i++) {
+      K entryKey = key.apply(entries.get(i));
+      Integer existingSlot =
+          entryKey == null ? null : slotByKey.putIfAbsent(entryKey, repeats.distinct.size());
+      if (existingSlot == null) {
+        repeats.slots[i] = repeats.distinct.size();
+        repeats.distinct.add(entries.get(i));
+      } else {
+        repeats.slots[i] = existingSlot;
+        repeats.repeated.set(existingSlot);
+      }
+    }
+    return repeats;
+  }
+
+  /** Returns the distinct entries in the order of their first occurrence. */
+  public List<T> distinct() {
+    return distinct;
+  }
+
+  /** Returns whether the request's entry at this index occurs more than once. */
+  boolean isRepeated(int entry) {
+    return repeated.get(slots[entry]);
+  }
+
+  /** Expands the results of the {@link #distinct} entries to one result per request entry. */
+  public <R> List<R> expand(RequestContext context, List<R> results) {
+    if (repeated.isEmpty()) {
+      return results;
+    }
+    context.onRepeatedResults();
+    return Arrays.stream(slots).mapToObj(results::get).toList();
+  }
+}

@@ -1,0 +1,92 @@
+package io.castellan.server.kafka.handler;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resolves the partition that a request refers to, by topic name or ID, or the error if this broker
+ * cannot serve it.
+ */
+public final class RequestedPartitionResolver {
+
+  /**
+   * The result of a lookup.
+   *
+   * @param error the error for the client, or {@code NONE}
+   * @param partition the partition, or null on error
+   */
+  public record Result(ErrorCode error, @Nullable HostedPartitionHandle partition) {
+    private static Result ofError(ErrorCode error) {
+      return new Result(error, null);
+    }
+  }
+
+  private final HostedPartitionRegistry table;
+  private final ClusterMetadataLookup cluster;
+
+  public RequestedPartitionResolver(HostedPartitionRegistry table, ClusterMetadataLookup cluster) {
+    this.table = table;
+    this.cluster = cluster;
+  }
+
+  /**
+   * Returns the name of the topic that a request refers to, or null if its topic ID is unknown.
+   *
+   * @param byId whether the request version identifies topics by ID
+   */
+  public @Nullable String topicName(boolean byId, String name, Uuid topicId) {
+    if (!byId) {
+      return name;
+    }
+    String hosted = table.topicName(topicId);
+    return hosted != null ? hosted : cluster.topicName(topicId);
+  }
+
+  /** Looks up a partition that this broker must lead. */
+  public Result findLeader(String topic, int partition) {
+    HostedPartitionHandle found = table.find(topic, partition);
+    if (found != null) {
+      ErrorCode error = found.role().error();
+      return error == ErrorCode.NONE ? new Result(error, found) : Result.ofError(error);
+    }
+    return Result.ofError(
+        cluster.exists(topic, partition)
+            ? ErrorCode.NOT_LEADER_OR_FOLLOWER
+            : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  }
+
+  /** Reports that one of a partition's files could not be read. */
+  public void onUnreadable(String topic, int partition) {
+    HostedPartitionHandle found = table.find(topic, partition);
+    if (found != null) {
+      found.onReadFailure();
+    }
+  }
+
+  /**
+   * Looks up a partition for reading. This broker must lead it, or follow it if the client may read
+   * from followers.
+   */
+  public Result findReadable(String topic, int partition, boolean allowsFollower) {
+    HostedPartitionHandle found = table.find(topic, partition);
+    return found != null && allowsFollower && found.role().isFollower()
+        ? new Result(ErrorCode.NONE, found)
+        : findLeader(topic, partition);
+  }
+
+  /** See {@link ClusterMetadataLookup#preferredReadReplica}. */
+  public int preferredReadReplica(List<Integer> brokers, String rack, int choice) {
+    return cluster.preferredReadReplica(brokers, rack, choice);
+  }
+
+  /**
+   * Returns a partition's leader for the hint in a response (KIP-951), or null if it is unknown.
+   */
+  ClusterMetadataLookup.@Nullable Leader leader(String topic, int partition, String listenerName) {
+    return cluster.leader(topic, partition, listenerName);
+  }
+}

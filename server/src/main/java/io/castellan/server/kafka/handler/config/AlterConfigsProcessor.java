@@ -1,0 +1,259 @@
+package io.castellan.server.kafka.handler.config;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.CleanerSettings;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.DynamicBrokerConfigKeys;
+import io.castellan.server.config.SocketLimits;
+import io.castellan.server.config.TopicConfig;
+import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
+import io.castellan.server.config.dynamic.DynamicConfigUpdateValidator;
+import io.castellan.server.config.dynamic.DynamicListenerConfig;
+import io.castellan.server.config.dynamic.ReplicationThrottleConfigKeys;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.admin.TopicConfigValidator;
+import io.castellan.server.kafka.admin.TopicNames;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.net.BlockingTaskThreadPools;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Alters the config of a topic, a group, this broker or the cluster-wide broker default, for both
+ * AlterConfigs and IncrementalAlterConfigs. Changes to read-only configs are rejected with Apache
+ * Kafka's messages.
+ */
+final class AlterConfigsProcessor {
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+  private final BrokerConfig config;
+  private final GroupAndClientMetricsConfigAlterer entityAlterer;
+  private final DynamicConfigPasswordCipher passwords;
+  private final ListenerConfigValidator listenerValidator;
+
+  AlterConfigsProcessor(
+      MetadataCache metadataCache,
+      ZkStores zkStores,
+      BrokerConfig config,
+      ListenerConfigValidator listenerValidator) {
+    this.entityAlterer = new GroupAndClientMetricsConfigAlterer(metadataCache, zkStores, config);
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
+    this.config = config;
+    this.passwords = DynamicConfigPasswordCipher.of(config.settings());
+    this.listenerValidator = listenerValidator;
+  }
+
+  /** Validates a config before it is written. */
+  private interface Validator {
+    void check(Map<String, String> before, Map<String, String> after)
+        throws InvalidAdminRequestException;
+  }
+
+  /** How a config is stored in ZooKeeper: as is, or with its passwords encrypted. */
+  private enum StorageFormat {
+    PLAIN,
+    ENCRYPTED
+  }
+
+  /** The resource being altered: its entity path, its validator and its storage format. */
+  private record Target(String entity, Validator check, StorageFormat format) {}
+
+  /**
+   * Alters one resource.
+   *
+   * @param context identifies the client
+   * @param names the config keys named in the request
+   * @param done receives the result, on any thread
+   */
+  void alter(
+      RequestContext context,
+      byte type,
+      String name,
+      Collection<String> names,
+      boolean validateOnly,
+      EntityConfigUpdater.Change change,
+      Consumer<KafkaAdminApiError> done) {
+    Target target;
+    try {
+      ConfigResourceAuthorizer.check(context, KafkaAclOperation.ALTER_CONFIGS, type, name);
+      if (GroupAndClientMetricsConfigAlterer.supports(type)) {
+        entityAlterer.alter(type, name, validateOnly, change, done);
+        return;
+      }
+      target = target(type, name, names);
+    } catch (InvalidAdminRequestException e) {
+      done.accept(e.error());
+      return;
+    }
+    // Password encryption is slow by design, and validation opens key stores, so both run on a
+    // background thread.
+    Executor executor =
+        target.format == StorageFormat.ENCRYPTED ? BlockingTaskThreadPools.cpu() : Runnable::run;
+    new EntityConfigUpdater(metadataCache, zkStores, target.entity, executor)
+        .apply(stored -> applyChange(target, stored, change), validateOnly, done);
+  }
+
+  private Map<String, String> applyChange(
+      Target target, Map<String, String> stored, EntityConfigUpdater.Change change)
+      throws InvalidAdminRequestException {
+    Map<String, String> before = TopicConfigValidator.mutableCopy(stored);
+    if (target.format == StorageFormat.ENCRYPTED) {
+      // an undecryptable value is left unchanged
+      before.putAll(passwords.decode(stored, unreadable -> {}));
+    }
+    Map<String, String> after = change.apply(TopicConfigValidator.mutableCopy(before));
+    target.check.check(before, after);
+    return target.format == StorageFormat.ENCRYPTED ? encrypt(after, stored) : after;
+  }
+
+  private Map<String, String> encrypt(Map<String, String> after, Map<String, String> stored)
+      throws InvalidAdminRequestException {
+    try {
+      return passwords.encode(after, stored);
+    } catch (ConfigException e) {
+      throw invalidBrokerConfig(
+          String.valueOf(metadataCache.brokerId()), String.valueOf(e.getMessage()));
+    }
+  }
+
+  private Target target(byte type, String name, Collection<String> names)
+      throws InvalidAdminRequestException {
+    if (type == ConfigResourceTypes.TOPIC) {
+      checkTopic(name);
+      return new Target(
+          "topics/" + name,
+          (before, after) ->
+              TopicConfigValidator.validateAltered(name, after, layers().effective()),
+          StorageFormat.PLAIN);
+    }
+    if (type == ConfigResourceTypes.BROKER) {
+      ConfigResourceTypes.checkBroker(name, metadataCache.brokerId());
+      String broker = name.isEmpty() ? BrokerConfigLayers.DEFAULT_NAME : name;
+      return new Target(
+          "brokers/" + broker,
+          (before, after) -> checkBroker(name, names, before, after),
+          StorageFormat.ENCRYPTED);
+    }
+    throw ConfigResourceTypes.unsupported(type);
+  }
+
+  private BrokerConfigLayers layers() {
+    return ConfigResourceTypes.layers(metadataCache, config);
+  }
+
+  private static void checkDynamic(String broker, Collection<String> names)
+      throws InvalidAdminRequestException {
+    rejectMatching(
+        names, DynamicBrokerConfigKeys::isReadOnly, "Cannot update these configs dynamically");
+    rejectMatching(
+        names,
+        name ->
+            DynamicBrokerConfigKeys.isStoreKey(name) && !DynamicBrokerConfigKeys.takesEffect(name),
+        "These security configs can be dynamically updated only per-listener using the listener"
+            + " prefix");
+    if (broker.isEmpty()) {
+      rejectMatching(
+          names,
+          DynamicBrokerConfigKeys::isPerBrokerOnly,
+          "Cannot update these configs at default cluster level, broker id must be specified");
+    }
+  }
+
+  private static void rejectMatching(
+      Collection<String> names, Predicate<String> filter, String reason)
+      throws InvalidAdminRequestException {
+    TreeSet<String> rejected = new TreeSet<>(names);
+    rejected.removeIf(filter.negate());
+    if (!rejected.isEmpty()) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REQUEST, reason + ": Set(" + String.join(", ", rejected) + ")");
+    }
+  }
+
+  /** Validates a broker config change. Invalid values that were already stored do not block it. */
+  private void checkBroker(
+      String name, Collection<String> names, Map<String, String> before, Map<String, String> after)
+      throws InvalidAdminRequestException {
+    // AlterConfigs also names the unchanged keys, so check only those that differ.
+    Map<String, String> changed = new TreeMap<>(after);
+    changed.entrySet().removeAll(before.entrySet());
+    checkDynamic(name, changed.keySet());
+    BrokerConfigLayers current = layers();
+    try {
+      ReplicationThrottleConfigKeys.check(after);
+      BrokerConfigLayers.check(current.file(), after, changed.keySet());
+      BrokerConfigLayers.checkProviders(current.file(), before, after);
+    } catch (ConfigException e) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REQUEST, String.valueOf(e.getMessage()));
+    }
+    try {
+      BrokerConfigLayers updated = withLayer(current, name, after);
+      DynamicConfigUpdateValidator.check(
+          withLayer(current, name, before).effective(), updated.effective());
+      SocketLimits.of(updated.effective());
+      TopicConfig.of(Map.of(), updated.effective());
+      CleanerSettings.checkChange(current.effective(), updated.effective());
+      Set<String> modifiedKeys = new HashSet<>(before.keySet());
+      modifiedKeys.removeAll(after.keySet());
+      modifiedKeys.addAll(names);
+      if (!name.isEmpty()
+          && modifiedKeys.stream().anyMatch(DynamicBrokerConfigKeys::isPerBrokerOnly)) {
+        listenerValidator.check(
+            DynamicListenerConfig.validateChange(current.file(), before, after));
+      }
+    } catch (ConfigException e) {
+      BrokerConfigLayers stored =
+          ConfigResourceTypes.layersIncludingInvalid(metadataCache, current);
+      Map<String, String> other = name.isEmpty() ? stored.dynamicBroker() : stored.dynamicDefault();
+      throw invalidBrokerConfig(
+          name, BrokerConfigLayers.redactedMessage(e, current.file(), List.of(after, other)));
+    }
+  }
+
+  /** The layers with one replaced: a broker's own, or the cluster default for an empty name. */
+  private static BrokerConfigLayers withLayer(
+      BrokerConfigLayers current, String name, Map<String, String> layer) {
+    return BrokerConfigLayers.withoutInvalid(
+        current.file(),
+        name.isEmpty() ? layer : current.dynamicDefault(),
+        name.isEmpty() ? current.dynamicBroker() : layer,
+        skipped -> {});
+  }
+
+  private static InvalidAdminRequestException invalidBrokerConfig(String broker, String reason) {
+    return new InvalidAdminRequestException(
+        ErrorCode.INVALID_REQUEST,
+        "Invalid config value for resource ConfigResource(type=BROKER, name='"
+            + broker
+            + "'): "
+            + reason);
+  }
+
+  private void checkTopic(String name) throws InvalidAdminRequestException {
+    if (name.isEmpty()) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REQUEST, "Default topic resources are not allowed.");
+    }
+    TopicNames.validateName(name);
+    if (metadataCache.image().topic(name) == null) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "The topic '" + name + "' does not exist.");
+    }
+  }
+}

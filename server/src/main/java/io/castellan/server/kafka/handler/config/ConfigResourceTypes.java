@@ -1,0 +1,70 @@
+package io.castellan.server.kafka.handler.config;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
+
+/** The wire codes of the config resource types, and helpers shared by the config handlers. */
+public final class ConfigResourceTypes {
+  static final byte TOPIC = 2;
+  static final byte BROKER = 4;
+  static final byte BROKER_LOGGER = 8;
+  static final byte CLIENT_METRICS = 16;
+  static final byte GROUP = 32;
+
+  private ConfigResourceTypes() {}
+
+  /** Checks that a broker resource name is this broker's ID, or empty for the cluster default. */
+  static void checkBroker(String name, int brokerId) throws InvalidAdminRequestException {
+    if (name.isEmpty()) {
+      return;
+    }
+    int requestedId;
+    try {
+      requestedId = Integer.parseInt(name);
+    } catch (NumberFormatException e) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REQUEST, "Broker id must be an integer, but it is: " + name);
+    }
+    if (requestedId != brokerId) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REQUEST,
+          "Unexpected broker id, expected " + brokerId + " or empty string, but received " + name);
+    }
+  }
+
+  /** Returns the path under {@code /config} for a group or a client metrics subscription. */
+  static String path(byte type, String name) {
+    return (type == GROUP ? "groups/" : "client-metrics/")
+        + ConfigEntityNameSanitizer.sanitize(name);
+  }
+
+  /** Returns this broker's current config layers: static, cluster default and per-broker. */
+  public static BrokerConfigLayers layers(MetadataCache metadataCache, BrokerConfig config) {
+    ClusterImage image = metadataCache.image();
+    return BrokerConfigLayers.withoutInvalid(
+        config.settings(),
+        image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME),
+        image.brokerConfig(String.valueOf(metadataCache.brokerId())),
+        problem -> {}); // already logged when the config changed
+  }
+
+  /** Returns the layers for DescribeConfigs, which also include stored values that are invalid. */
+  static BrokerConfigLayers layersIncludingInvalid(
+      MetadataCache metadataCache, BrokerConfigLayers layers) {
+    ClusterImage image = metadataCache.image();
+    return layers.withStoredValues(
+        image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME),
+        image.brokerConfig(String.valueOf(metadataCache.brokerId())));
+  }
+
+  /** Returns the exception for an unsupported resource type. */
+  static InvalidAdminRequestException unsupported(byte type) {
+    return new InvalidAdminRequestException(
+        ErrorCode.INVALID_REQUEST, "Unknown resource type " + type);
+  }
+}

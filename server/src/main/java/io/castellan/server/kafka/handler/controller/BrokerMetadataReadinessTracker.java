@@ -1,0 +1,104 @@
+package io.castellan.server.kafka.handler.controller;
+
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Detects when a controller on another broker has sent this broker enough state to serve clients:
+ * the cluster metadata and the roles of its replicas. Thread-safe.
+ *
+ * <p>A controller may first send only the live brokers, and assigns roles in batches, before or
+ * after the topic metadata. Serving clients in between would report topics as unknown, and some
+ * clients then drop their queued records.
+ */
+final class BrokerMetadataReadinessTracker {
+  /**
+   * Maximum wait for topics that exist in ZooKeeper but that the controller does not report, which
+   * can happen when all their replicas are down.
+   */
+  private static final int MAX_WAIT_MS = 5000;
+
+  private final MetadataCache metadataCache;
+  private final ZkStores zkStores;
+  private final HostedPartitionRegistry partitions;
+  private final CompletableFuture<Void> done = new CompletableFuture<>();
+  private volatile boolean metadataReceived;
+
+  /**
+   * Creates a tracker.
+   *
+   * @param partitions the partitions that this broker currently hosts
+   */
+  BrokerMetadataReadinessTracker(
+      MetadataCache metadataCache, ZkStores zkStores, HostedPartitionRegistry partitions) {
+    this.metadataCache = metadataCache;
+    this.zkStores = zkStores;
+    this.partitions = partitions;
+  }
+
+  CompletableFuture<Void> done() {
+    return done;
+  }
+
+  /** Called after an UpdateMetadata request has been applied to the image. */
+  void onMetadataUpdate() {
+    if (!metadataReceived) {
+      metadataReceived = true;
+      metadataCache.awaitImage(
+          latest -> done.isDone(), MAX_WAIT_MS, latest -> {}, () -> done.complete(null));
+    }
+    checkComplete();
+  }
+
+  /** Called after a LeaderAndIsr request has been applied. */
+  void onLeaderAndIsrApplied() {
+    checkComplete();
+  }
+
+  private void checkComplete() {
+    if (done.isDone() || !metadataReceived) {
+      return;
+    }
+    ClusterImage image = metadataCache.image();
+    if (image.topics().isEmpty()) {
+      var unused =
+          zkStores
+              .topicAdmin()
+              .hasTopics()
+              .thenAccept(
+                  hasTopics -> {
+                    if (!hasTopics) {
+                      done.complete(null);
+                    }
+                  });
+    } else if (containsAllHostedTopics(image) && hostsAllAssignedPartitions(image)) {
+      done.complete(null);
+    }
+  }
+
+  private boolean containsAllHostedTopics(ClusterImage image) {
+    return partitions
+        .all()
+        .allMatch(partition -> image.topic(partition.topicPartition().topic()) != null);
+  }
+
+  private boolean hostsAllAssignedPartitions(ClusterImage image) {
+    int self = metadataCache.brokerId();
+    for (TopicImage topic : image.topics().values()) {
+      for (PartitionImage partition : topic.partitions()) {
+        if (partition.leaderEpoch() >= 0
+            && partition.replicas().contains(self)
+            && !partition.failedReplicas().contains(self)
+            && partitions.find(topic.name(), partition.partition()) == null) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+}

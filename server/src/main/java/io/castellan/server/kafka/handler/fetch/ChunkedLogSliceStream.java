@@ -1,0 +1,108 @@
+package io.castellan.server.kafka.handler.fetch;
+
+import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.castellan.kafka.protocol.schema.RecordsStream;
+import io.castellan.kafka.protocol.schema.Streamable;
+import io.castellan.server.kafka.log.LogSegmentSlice;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends a log slice in chunks. For TLS connections each chunk is read into memory, so that only one
+ * chunk of a large response is buffered at a time. For backfills the chunks are paced, so that
+ * other connections are served in between. Both can apply at once. Owned by the connection's event
+ * loop.
+ */
+final class ChunkedLogSliceStream implements RecordsPayload, RecordsStream, Streamable {
+  private static final Logger log = LoggerFactory.getLogger(ChunkedLogSliceStream.class);
+
+  /** Roughly what sendfile transfers in the time that a small fetch takes. */
+  private static final int PACED_CHUNK_BYTES = 128 * 1024;
+
+  /** Several 16 KiB TLS records per socket write. */
+  private static final int BUFFERED_CHUNK_BYTES = 256 * 1024;
+
+  private final LogSegmentSlice slice;
+  private final Executor scheduler;
+  private final int chunkBytes;
+  private final boolean buffered;
+  private int sentBytes;
+
+  private ChunkedLogSliceStream(
+      LogSegmentSlice slice, Executor scheduler, int chunkBytes, boolean buffered) {
+    this.slice = slice;
+    this.scheduler = scheduler;
+    this.chunkBytes = chunkBytes;
+    this.buffered = buffered;
+  }
+
+  /**
+   * Returns a stream that reads each chunk into a buffer on demand. Takes ownership of the slice.
+   */
+  static ChunkedLogSliceStream buffered(LogSegmentSlice slice) {
+    return new ChunkedLogSliceStream(slice, Runnable::run, BUFFERED_CHUNK_BYTES, true);
+  }
+
+  /**
+   * Returns a stream of file regions, each sent when the scheduler allows. Takes ownership of the
+   * slice.
+   */
+  static ChunkedLogSliceStream paced(LogSegmentSlice slice, Executor scheduler) {
+    return new ChunkedLogSliceStream(slice, scheduler, PACED_CHUNK_BYTES, false);
+  }
+
+  @Override
+  public Object transfer(int frameBytes) {
+    return this;
+  }
+
+  @Override
+  public RecordsStream stream() {
+    return new ChunkedLogSliceStream(slice, scheduler, chunkBytes, true);
+  }
+
+  @Override
+  public int sizeInBytes() {
+    return slice.sizeInBytes();
+  }
+
+  @Override
+  public void next(Consumer<@Nullable Object> onChunk) {
+    scheduler.execute(() -> onChunk.accept(nextChunk()));
+  }
+
+  private @Nullable Object nextChunk() {
+    int from = sentBytes;
+    int bytes = Math.min(chunkBytes, slice.sizeInBytes() - from);
+    sentBytes += bytes;
+    ByteBuf buffer = null;
+    try {
+      if (!buffered) {
+        return new LogSliceFileRegion(slice.retainedSubSlice(from, bytes));
+      }
+      buffer = PooledByteBufAllocator.DEFAULT.directBuffer(bytes);
+      slice.readInto(buffer, from, bytes);
+      return buffer;
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      log.error(
+          "Failed to read records from a log segment while sending a fetch response; closing the"
+              + " connection segment=[{}]",
+          slice,
+          e);
+      ReferenceCountUtil.release(buffer);
+      return null;
+    }
+  }
+
+  @Override
+  public void release() {
+    slice.release();
+  }
+}

@@ -1,0 +1,118 @@
+package io.castellan.server.kafka.handler.fetch;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Fetch;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One partition of a Fetch: the client's request and, within a session, the offsets last sent to
+ * the client. Owned by the request, or by the thread that has claimed the session.
+ */
+public final class FetchRequestPartition {
+  private static final long NOT_SENT = -1;
+
+  private final String topic;
+  private final Uuid topicId;
+  private Fetch.Request.Partition request;
+  private long highWatermark = NOT_SENT;
+  private long logStartOffset = NOT_SENT;
+
+  /** The wake-up queue of the session; null if the partition is not in a session. */
+  private volatile @Nullable WokenFetchSessionPartitions wakeups;
+
+  /** The session's last fetch time when this partition was removed from it. */
+  private volatile long lastFetchBeforeRemovalMs = Long.MIN_VALUE;
+
+  FetchRequestPartition(String topic, Uuid topicId, Fetch.Request.Partition request) {
+    this.topic = topic;
+    this.topicId = topicId;
+    this.request = request;
+  }
+
+  /** Returns the topic name, which is empty if the request uses topic ids. */
+  public String topic() {
+    return topic;
+  }
+
+  /** Returns the topic id, which is zero if the request uses topic names. */
+  public Uuid topicId() {
+    return topicId;
+  }
+
+  /** Returns the client's latest fetch parameters for this partition. */
+  public Fetch.Request.Partition request() {
+    return request;
+  }
+
+  void updateRequest(Fetch.Request.Partition updated) {
+    request = updated;
+  }
+
+  void attachToSession(WokenFetchSessionPartitions sessionWakeups) {
+    wakeups = sessionWakeups;
+  }
+
+  void detachFromSession() {
+    lastFetchBeforeRemovalMs = lastFetchMs();
+    wakeups = null;
+  }
+
+  /**
+   * Unparks the partition; see {@link FetchContext#park}. Thread-safe.
+   *
+   * @param hasRecords true to complete a delayed fetch now, false if the change can wait for the
+   *     next response
+   */
+  public void wake(boolean hasRecords) {
+    WokenFetchSessionPartitions sessionWakeups = wakeups;
+    if (sessionWakeups != null) {
+      sessionWakeups.add(this, hasRecords);
+    }
+  }
+
+  /**
+   * Returns the monotonic time of the last fetch in the session while this partition was part of
+   * it.
+   */
+  public long lastFetchMs() {
+    WokenFetchSessionPartitions sessionWakeups = wakeups;
+    return sessionWakeups == null ? lastFetchBeforeRemovalMs : sessionWakeups.lastFetchMs();
+  }
+
+  /**
+   * Returns true if this high watermark and log start offset are the ones last sent to the client.
+   */
+  public boolean hasSentOffsets(long currentHighWatermark, long currentLogStartOffset) {
+    return highWatermark == currentHighWatermark && logStartOffset == currentLogStartOffset;
+  }
+
+  /** Remembers the offsets sent to the client in a response. */
+  void recordSent(Fetch.Response.PartitionData response) {
+    // After an error, the offsets are sent again with the first successful response.
+    boolean failed = response.errorCode() != ErrorCode.NONE.code() || diverges(response);
+    highWatermark = failed ? NOT_SENT : response.highWatermark();
+    logStartOffset = response.logStartOffset();
+  }
+
+  /**
+   * Returns true if the response has records, an error or changed metadata, and so belongs in an
+   * incremental fetch response.
+   */
+  boolean mustRespond(Fetch.Response.PartitionData response) {
+    return recordsBytes(response) > 0
+        || response.highWatermark() != highWatermark
+        || response.logStartOffset() != logStartOffset
+        || response.preferredReadReplica() >= 0
+        || response.errorCode() != ErrorCode.NONE.code()
+        || diverges(response);
+  }
+
+  private static boolean diverges(Fetch.Response.PartitionData response) {
+    return response.divergingEpoch().epoch() >= 0;
+  }
+
+  static int recordsBytes(Fetch.Response.PartitionData response) {
+    return response.records() == null ? 0 : response.records().sizeInBytes();
+  }
+}

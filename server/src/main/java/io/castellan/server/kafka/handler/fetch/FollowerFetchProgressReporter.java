@@ -1,0 +1,180 @@
+package io.castellan.server.kafka.handler.fetch;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.partition.DelayedFetchTrigger;
+import io.castellan.server.kafka.partition.FollowerFetchInfo;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.ParkedFollower;
+import io.castellan.server.kafka.partition.PartitionRole;
+import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
+import io.castellan.server.lane.Lane;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The follower that sent a Fetch request. Its fetch offset acknowledges all earlier records. That
+ * progress is reported to the partitions once per request, however many passes the fetch takes.
+ */
+final class FollowerFetchProgressReporter {
+  private record Progress(HostedPartitionHandle partition, FollowerFetchInfo fetch) {}
+
+  private final int brokerId;
+  private final long brokerEpoch;
+  private final ReplicationThrottle throttle;
+  private final Map<Lane, List<Progress>> unreported = new LinkedHashMap<>();
+  private boolean reported;
+
+  private FollowerFetchProgressReporter(
+      int brokerId, long brokerEpoch, ReplicationThrottle throttle) {
+    this.brokerId = brokerId;
+    this.brokerEpoch = brokerEpoch;
+    this.throttle = throttle;
+  }
+
+  /**
+   * Returns the follower that sent the request, or null for any kind of consumer.
+   *
+   * @param throttle the leader-side replication throttle
+   */
+  static @Nullable FollowerFetchProgressReporter of(
+      Fetch.Request request, ReplicationThrottle throttle) {
+    Fetch.Request.ReplicaState state = request.replicaState();
+    if (state.replicaId() >= 0) {
+      return new FollowerFetchProgressReporter(
+          state.replicaId(), state.replicaEpoch(), throttle); // since version 15
+    }
+    return request.replicaId() >= 0
+        ? new FollowerFetchProgressReporter(request.replicaId(), -1, throttle)
+        : null;
+  }
+
+  int brokerId() {
+    return brokerId;
+  }
+
+  /**
+   * Returns the error for a broker that is not a replica of the partition. If it sent a matching
+   * leader epoch, it may know of a reassignment that has not reached this broker yet.
+   */
+  ErrorCode notReplicaError(Fetch.Request.Partition requested) {
+    return requested.currentLeaderEpoch() >= 0
+        ? ErrorCode.UNKNOWN_LEADER_EPOCH
+        : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+  }
+
+  /** Returns whether the follower is outside the ISR and over the replication quota. */
+  boolean isThrottled(HostedPartitionHandle partition, PartitionRole role) {
+    return !role.isr().contains(brokerId) && throttle.shouldThrottle(partition.topicPartition());
+  }
+
+  /** Charges bytes sent to the follower against the replication quota. */
+  void onSent(String topic, int partition, int bytes) {
+    throttle.record(new TopicPartition(topic, partition), bytes);
+  }
+
+  /**
+   * A partition that the follower has fully replicated and that is fully committed, so no producer
+   * waits for its next fetch.
+   *
+   * @param watch used to wait if the partition cannot be parked
+   */
+  record CaughtUpPartition(
+      FetchRequestPartition target,
+      HostedPartitionHandle partition,
+      int leaderEpoch,
+      LogView view,
+      DelayedFetchTrigger.Watch watch) {
+
+    /**
+     * Returns whether the follower already knows the current high watermark and log start offset.
+     */
+    boolean isUpToDate() {
+      return target.hasSentOffsets(view.highWatermark(), view.logStartOffset());
+    }
+  }
+
+  private record ParkedSessionPartition(FetchRequestPartition target, int brokerId)
+      implements ParkedFollower {
+    @Override
+    public long lastFetchMs() {
+      return target.lastFetchMs();
+    }
+
+    @Override
+    public void wake(boolean records) {
+      target.wake(records);
+    }
+  }
+
+  /**
+   * Returns whether the follower is in the ISR and caught up, so that its fetches can skip the
+   * partition until it changes.
+   */
+  boolean isCaughtUp(PartitionRole role, LogView view, Fetch.Request.Partition requested) {
+    return requested.fetchOffset() == view.logEndOffset()
+        && view.highWatermark() == view.logEndOffset()
+        && role.isr().contains(brokerId);
+  }
+
+  /** Registers the follower to be woken when the partitions change, with one task per lane. */
+  void park(List<CaughtUpPartition> caughtUp) {
+    Map<Lane, List<CaughtUpPartition>> byLane = new LinkedHashMap<>();
+    for (CaughtUpPartition entry : caughtUp) {
+      byLane.computeIfAbsent(entry.partition.lane(), lane -> new ArrayList<>()).add(entry);
+    }
+    byLane.forEach(
+        (lane, all) ->
+            runOnLane(
+                all.get(0).partition,
+                () ->
+                    all.forEach(
+                        entry ->
+                            entry.partition.parkFollower(
+                                new ParkedSessionPartition(entry.target, brokerId),
+                                entry.leaderEpoch,
+                                entry.view))));
+  }
+
+  private static void runOnLane(HostedPartitionHandle entry, Runnable task) {
+    if (entry.canRunInline()) {
+      entry.lane().executeInline(task); // producers with acks=all are waiting for this
+    } else {
+      entry.lane().execute(task);
+    }
+  }
+
+  /** Records the follower's fetch offset for a partition whose log has not diverged. */
+  void recordProgress(
+      HostedPartitionHandle partition, int leaderEpoch, Fetch.Request.Partition requested) {
+    if (!reported) {
+      unreported
+          .computeIfAbsent(partition.lane(), lane -> new ArrayList<>())
+          .add(
+              new Progress(
+                  partition,
+                  new FollowerFetchInfo(
+                      brokerId,
+                      brokerEpoch,
+                      leaderEpoch,
+                      requested.fetchOffset(),
+                      requested.logStartOffset())));
+    }
+  }
+
+  /** Reports the recorded progress to the partitions, with one task per lane. */
+  void report() {
+    reported = true;
+    unreported.forEach(
+        (lane, all) ->
+            runOnLane(
+                all.get(0).partition(),
+                () -> all.forEach(entry -> entry.partition().onFollowerFetch(entry.fetch()))));
+    unreported.clear();
+  }
+}

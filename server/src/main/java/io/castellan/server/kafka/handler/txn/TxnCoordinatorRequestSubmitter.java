@@ -1,0 +1,77 @@
+package io.castellan.server.kafka.handler.txn;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.txn.core.ProducerIdAndEpochResult;
+import io.castellan.server.kafka.txn.core.ProducerIdManager;
+import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
+import java.util.function.Consumer;
+
+/**
+ * Submits InitProducerId and EndTxn requests to the transaction coordinator, and resubmits one with
+ * a new producer ID if it turns out to need one. Thread-safe.
+ */
+final class TxnCoordinatorRequestSubmitter {
+  private final ProducerIdManager ids;
+  private final CoordinatorRouter<TransactionCoordinatorShard> transactions;
+
+  /** A coordinator operation that can be run again. */
+  interface Request {
+    /**
+     * Runs the operation on the shard's lane.
+     *
+     * @param newProducerId an unused producer ID, or -1 for none
+     */
+    void run(
+        TransactionCoordinatorShard shard,
+        long newProducerId,
+        Consumer<ProducerIdAndEpochResult> callback,
+        long nowMs,
+        CoordinatorEffects out);
+  }
+
+  TxnCoordinatorRequestSubmitter(
+      ProducerIdManager ids, CoordinatorRouter<TransactionCoordinatorShard> transactions) {
+    this.ids = ids;
+    this.transactions = transactions;
+  }
+
+  /**
+   * Submits a request.
+   *
+   * @param callback receives the granted producer ID and epoch, or the error
+   */
+  void submit(
+      String transactionalId, Request request, Consumer<ProducerIdAndEpochResult> callback) {
+    submit(transactionalId, request, RecordBatch.NO_PRODUCER_ID, callback);
+  }
+
+  private void submit(
+      String transactionalId,
+      Request request,
+      long newProducerId,
+      Consumer<ProducerIdAndEpochResult> callback) {
+    Consumer<ProducerIdAndEpochResult> onResult =
+        granted -> {
+          if (granted.needsProducerId()) {
+            ids.next(
+                id -> {
+                  if (id == null) {
+                    callback.accept(
+                        ProducerIdAndEpochResult.forError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
+                  } else {
+                    submit(transactionalId, request, id, callback);
+                  }
+                });
+          } else {
+            callback.accept(granted);
+          }
+        };
+    transactions.submit(
+        transactionalId,
+        (shard, nowMs, out) -> request.run(shard, newProducerId, onResult, nowMs, out),
+        error -> callback.accept(ProducerIdAndEpochResult.forError(error)));
+  }
+}

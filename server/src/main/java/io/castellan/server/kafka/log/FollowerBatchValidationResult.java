@@ -1,0 +1,50 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.Records;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of validating the batches that a follower fetched: CRCs must match, and offsets must
+ * ascend from the log end offset.
+ *
+ * <p>If DeleteRecords moved the leader's log start offset into the middle of a batch, an empty
+ * replica receives that whole batch first. Only such a batch may start below the log end offset.
+ * The replica's log then starts at that batch until its log start offset catches up with the
+ * leader's.
+ *
+ * @param error the validation error, or null if the batches are valid
+ * @param validBytes the number of bytes in complete batches
+ * @param firstOffset the base offset of the first batch, or -1 if there is none
+ * @param nextOffset the offset after the last batch
+ */
+record FollowerBatchValidationResult(
+    @Nullable String error, int validBytes, long firstOffset, long nextOffset) {
+
+  static FollowerBatchValidationResult validate(
+      Records records, long logStartOffset, long logEndOffset) {
+    boolean logIsEmpty = logStartOffset == logEndOffset;
+    long first = -1;
+    long next = logEndOffset;
+    try {
+      while (records.next()) {
+        records.ensureValid();
+        long base = records.baseOffset();
+        long last = records.lastOffset();
+        boolean spansStart = logIsEmpty && first < 0 && last >= next;
+        if ((base < next && !spansStart) || last < base) {
+          return new FollowerBatchValidationResult(
+              "batch offsets: " + base + " to " + last + " (expected: >= " + next + ", ascending)",
+              0,
+              -1,
+              next);
+        }
+        first = first < 0 ? base : first;
+        next = last + 1;
+      }
+    } catch (InvalidRecordException e) {
+      return new FollowerBatchValidationResult(String.valueOf(e.getMessage()), 0, -1, next);
+    }
+    return new FollowerBatchValidationResult(null, records.position(), first, next);
+  }
+}

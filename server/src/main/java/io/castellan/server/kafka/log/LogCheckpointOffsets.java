@@ -1,0 +1,16 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.server.kafka.common.TopicPartition;
+
+/**
+ * The offsets of one log to checkpoint, captured on its lane.
+ *
+ * @param logStartOffset the log start offset, or -1 if it equals the first segment's base offset
+ * @param cleanerOffset the first dirty offset, or -1 if the log was never compacted
+ */
+public record LogCheckpointOffsets(
+    TopicPartition topicPartition,
+    long recoveryPoint,
+    long logStartOffset,
+    long highWatermark,
+    long cleanerOffset) {}

@@ -1,0 +1,169 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.PageCacheEstimator;
+import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
+import io.castellan.server.storage.StorageException;
+import io.netty.buffer.ByteBuf;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A range of batches in a segment file, for zero-copy transfer. It holds a reference that keeps the
+ * file open: call {@link #release} exactly once, from any thread, after the last byte is sent.
+ */
+public final class LogSegmentSlice {
+  private final LogView view;
+  private final LogSegment segment;
+  private final int position;
+  private final int size;
+
+  /** Creates a slice that takes over one reference to the segment. */
+  LogSegmentSlice(LogView view, LogSegment segment, int position, int size) {
+    this.view = view;
+    this.segment = segment;
+    this.position = position;
+    this.size = size;
+  }
+
+  /** Returns the log view that this slice was read from. */
+  LogView view() {
+    return view;
+  }
+
+  /** Returns the segment's file channel, for positional reads and sendfile only. */
+  public FileChannel channel() {
+    return segment.channel();
+  }
+
+  /** Returns the path of the segment file, for messages. */
+  public Path path() {
+    return segment.path();
+  }
+
+  /** Returns the slice's start position in the file. */
+  public long position() {
+    return position;
+  }
+
+  /** Returns the size of the slice, which may end in a partial batch. */
+  public int sizeInBytes() {
+    return size;
+  }
+
+  /** Returns true if the reader's upper offset limit lies in a later segment than this slice. */
+  public boolean hasLaterSegment(FetchIsolation isolation) {
+    return view.isInLaterSegment(view.maxReadOffset(isolation), segment.baseOffset());
+  }
+
+  /**
+   * Returns true if the slice is probably in the page cache. Otherwise a thread that may block
+   * should {@linkplain #loadIntoPageCache load it} before it is sent.
+   */
+  public boolean isLikelyCached() {
+    return segment.pageCache().isLikelyCached(position, size, segment.sizeInBytes());
+  }
+
+  /** Returns true if the slice was appended very recently, meaning that its reader is caught up. */
+  public boolean isRecentlyWritten() {
+    return segment.pageCache().isRecentlyWritten(position, segment.sizeInBytes());
+  }
+
+  /**
+   * Loads the slice into the page cache. May block on disk.
+   *
+   * @return true if it was already cached and the following bytes seem to be; false for a backfill
+   */
+  public boolean loadIntoPageCache() {
+    return segment.pageCache().load(path(), channel(), position, size, segment.sizeInBytes());
+  }
+
+  /**
+   * Prefetches the next slice-sized range of the segment into the page cache. May block on disk.
+   */
+  public void readAhead() throws IOException {
+    int end = position + size;
+    PageCacheEstimator.readAhead(channel(), end, Math.min(size, segment.sizeInBytes() - end));
+  }
+
+  /**
+   * Reads part of the slice into a buffer.
+   *
+   * @param from the start position within the slice
+   * @throws IOException if the read fails or the file is too short
+   */
+  public void readInto(ByteBuf buffer, int from, int bytes) throws IOException {
+    for (int totalRead = 0; totalRead < bytes; ) {
+      int bytesRead =
+          buffer.writeBytes(channel(), (long) position + from + totalRead, bytes - totalRead);
+      if (bytesRead < 0) {
+        throw new EOFException("unexpected end of file");
+      }
+      totalRead += bytesRead;
+    }
+  }
+
+  public long segmentBaseOffset() {
+    return segment.baseOffset();
+  }
+
+  /**
+   * Returns the headers of the complete batches in the slice.
+   *
+   * @param untilOffset batches that start at or after this offset are omitted, except the first
+   */
+  public List<LogSliceBatchHeader> batches(long untilOffset) {
+    List<LogSliceBatchHeader> batches = new ArrayList<>();
+    SegmentBatchHeaderCursor cursor =
+        SegmentBatchHeaderCursor.threadLocal().reset(path(), channel(), position, position + size);
+    try {
+      while (cursor.next() && (batches.isEmpty() || cursor.baseOffset() < untilOffset)) {
+        boolean isLegacy = cursor.magic() < RecordBatch.MAGIC;
+        batches.add(
+            new LogSliceBatchHeader(
+                cursor.baseOffset(),
+                cursor.lastOffset(),
+                cursor.position() - position,
+                cursor.sizeInBytes(),
+                !isLegacy && cursor.batch().isControl(),
+                !isLegacy && cursor.batch().isTransactional()
+                    ? cursor.batch().producerId()
+                    : RecordBatch.NO_PRODUCER_ID));
+      }
+    } catch (InvalidRecordException e) {
+      throw StorageException.corrupt(path(), String.valueOf(e.getMessage()));
+    }
+    return batches;
+  }
+
+  /**
+   * Returns a sub-slice that takes over this slice's reference, so this slice must not be released.
+   */
+  public LogSegmentSlice subSlice(int from, int length) {
+    return new LogSegmentSlice(view, segment, position + from, length);
+  }
+
+  /** Returns a sub-slice with its own reference, so both slices must be released. */
+  public LogSegmentSlice retainedSubSlice(int from, int length) {
+    if (!segment.retain()) {
+      throw new IllegalStateException("Log slice was used after it was released: " + this);
+    }
+    return subSlice(from, length);
+  }
+
+  /** Releases the reference to the segment. */
+  public void release() {
+    segment.release();
+  }
+
+  @Override
+  public String toString() {
+    return path() + " from " + position + ", " + size + " bytes";
+  }
+}

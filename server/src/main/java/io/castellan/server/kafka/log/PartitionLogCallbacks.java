@@ -1,0 +1,46 @@
+package io.castellan.server.kafka.log;
+
+/**
+ * Callbacks from a {@link PartitionLog} to the partition that owns it. Called on the log's lane.
+ */
+public interface PartitionLogCallbacks {
+  /**
+   * The owner of a log that serves no partition, such as a future log. Such a log is never
+   * repaired.
+   */
+  PartitionLogCallbacks NONE =
+      new PartitionLogCallbacks() {
+        @Override
+        public RateLimitedPartitionLogger logger() {
+          return new RateLimitedPartitionLogger(Runnable::run);
+        }
+
+        @Override
+        public boolean allowsRepair() {
+          return false;
+        }
+
+        @Override
+        public void onRecordsLost(long fromOffset) {}
+
+        @Override
+        public void onRepaired() {}
+      };
+
+  /** Returns the rate-limited logger for messages about the partition. */
+  RateLimitedPartitionLogger logger();
+
+  /**
+   * Returns true if missing files may be recreated, which is not the case if their volume is gone.
+   */
+  boolean allowsRepair();
+
+  /**
+   * Reports that records from this offset are about to be dropped. Called during a repair, before
+   * readers see the gap, so the owner must not call back into the log.
+   */
+  void onRecordsLost(long fromOffset);
+
+  /** Reports that missing files were recreated. The owner must not call back into the log. */
+  void onRepaired();
+}

@@ -1,0 +1,223 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.server.config.TopicConfig;
+import io.castellan.server.kafka.log.producer.ProducerStateManager;
+import io.castellan.server.kafka.log.producer.ProducerStateSnapshotFile;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Tracks how much of a log has been fsynced, and flushes the rest. Owned by the partition's lane.
+ *
+ * <p>Invariant: the recovery point advances only after the records, the indexes of closed segments,
+ * the producer snapshots and the leader epochs below it have been fsynced. Recovery can therefore
+ * trust those files below the recovery point and rebuild everything above it from the batches.
+ */
+final class PartitionLogFlusher {
+  private static final Logger log = LoggerFactory.getLogger(PartitionLogFlusher.class);
+
+  /**
+   * The recovery mark interval is extended once per this many producers, which keeps a mark at
+   * about 1% of the data written between marks.
+   */
+  private static final int PRODUCERS_PER_MARK_INTERVAL = 300;
+
+  private final Path directory;
+  private final LeaderEpochFileCache epochs;
+  private long recoveryPoint;
+  private long unflushedRecords;
+  private long unflushedSinceMs = -1;
+  private List<Path> unflushedSnapshots = new ArrayList<>();
+  private boolean taskInFlight;
+
+  /** The recovery point to advance to when the in-flight flush task succeeds. */
+  private long taskEndOffset;
+
+  private boolean directorySynced;
+
+  private long markedSegment = -1;
+  private int markedPosition;
+  private boolean markFailureLogged;
+
+  /** Whether the active segment's indexes have been written since they were last fsynced. */
+  private boolean indexesWritten;
+
+  PartitionLogFlusher(Path directory, LeaderEpochFileCache epochs, long recoveryPoint) {
+    this.directory = directory;
+    this.epochs = epochs;
+    this.recoveryPoint = recoveryPoint;
+  }
+
+  long recoveryPoint() {
+    return recoveryPoint;
+  }
+
+  void onAppend(long count, long nowMs) {
+    unflushedRecords += count;
+    unflushedSinceMs = unflushedSinceMs < 0 ? nowMs : unflushedSinceMs;
+  }
+
+  /** Records that files were created, renamed or deleted, so the directory needs an fsync. */
+  void onDirectoryChanged() {
+    directorySynced = false;
+  }
+
+  void onSnapshot(Path snapshot) {
+    unflushedSnapshots.add(snapshot);
+  }
+
+  /**
+   * Seals the active segment before a roll. Recovery skips a fully flushed segment, so in that case
+   * the trimming of its preallocated space must be fsynced too, or a power loss could undo it.
+   */
+  void seal(LogSegment active, long endOffset, TopicConfig config) {
+    active.seal();
+    if (config.preallocate() && recoveryPoint == endOffset) {
+      active.fsync();
+    }
+  }
+
+  /** Records that the active segment's indexes were written to their files. */
+  void onSealed() {
+    indexesWritten = true;
+  }
+
+  void onTruncate(long endOffset) {
+    LogRecoveryStartMarkFile.delete(directory);
+    markedSegment = -1;
+    recoveryPoint = Math.min(recoveryPoint, endOffset);
+    // records appended after the truncation are not covered by the in-flight task
+    taskEndOffset = Math.min(taskEndOffset, endOffset);
+    // otherwise a power loss could resurrect deleted segments after new records
+    directorySynced = false;
+  }
+
+  /**
+   * Writes a recovery mark at the log end offset if the active segment has grown by more than
+   * {@code intervalBytes} since the last mark, and returns true if it did. Nothing is fsynced. A
+   * failure is harmless because the previous mark remains valid.
+   */
+  boolean maybeWriteRecoveryMark(
+      LogSegment active, long endOffset, ProducerStateManager producers, int intervalBytes) {
+    int from = active.baseOffset() == markedSegment ? markedPosition : 0;
+    int intervalMultiplier = 1 + producers.all().size() / PRODUCERS_PER_MARK_INTERVAL;
+    if (active.sizeInBytes() - from <= (long) intervalMultiplier * intervalBytes) {
+      return false;
+    }
+    markedSegment = active.baseOffset();
+    // even on failure, so that the retry waits for another interval
+    markedPosition = active.sizeInBytes();
+    try {
+      active.indexes().writeEntries();
+      new LogRecoveryStartMarkFile(
+              endOffset, epochs.entriesBefore(endOffset), List.copyOf(producers.all()))
+          .write(directory, HostCrashDetector.currentBootId());
+      return true;
+    } catch (StorageException e) {
+      log.atLevel(markFailureLogged ? Level.DEBUG : Level.WARN)
+          .log(
+              "Failed to write the recovery mark; recovery after a crash will scan more of the log"
+                  + " reason={}",
+              e.getMessage());
+      markFailureLogged = true;
+      return false;
+    }
+  }
+
+  boolean isFlushDue(TopicConfig config, long nowMs) {
+    return unflushedRecords >= config.flushMessages()
+        || (unflushedSinceMs >= 0 && nowMs - unflushedSinceMs >= config.flushMs());
+  }
+
+  /** Fsyncs the whole log and advances the recovery point to the log end offset. */
+  void flush(LogSegment[] segments, long endOffset) {
+    int active = segments.length - 1;
+    for (int i = firstUnflushedIndex(segments); i < active; i++) {
+      segments[i].fsyncWithIndexes();
+    }
+    segments[active].fsync();
+    unflushedSnapshots.forEach(ProducerStateSnapshotFile::fsync);
+    unflushedSnapshots.clear();
+    if (!directorySynced) {
+      fsyncDirectory(directory);
+      // A new log creates its files with its first record, and the directory needs another fsync
+      // then.
+      directorySynced = segments[active].hasFiles();
+    }
+    epochs.writeIfDirty();
+    recoveryPoint = endOffset;
+    unflushedRecords = 0;
+    unflushedSinceMs = -1;
+  }
+
+  /**
+   * Fsyncs the whole log, including the active segment's indexes, unless nothing has changed since
+   * the last flush.
+   */
+  void flushForClose(LogSegment[] segments, long endOffset) {
+    boolean written = indexesWritten || !unflushedSnapshots.isEmpty();
+    if (recoveryPoint < endOffset || (written && endOffset > 0)) {
+      flush(segments, endOffset);
+      segments[segments.length - 1].fsyncWithIndexes();
+    }
+    indexesWritten = false;
+  }
+
+  /**
+   * Returns a task that fsyncs the unflushed closed segments, or null if there are none or a task
+   * is already in flight.
+   */
+  @Nullable SegmentFlushTask nextFlushTask(LogSegment[] segments) {
+    long activeBase = segments[segments.length - 1].baseOffset();
+    if (taskInFlight || recoveryPoint >= activeBase) {
+      return null;
+    }
+    List<LogSegment> closed = new ArrayList<>();
+    for (int i = firstUnflushedIndex(segments); i < segments.length - 1; i++) {
+      if (segments[i].retain()) {
+        closed.add(segments[i]);
+      }
+    }
+    List<Path> snapshots = unflushedSnapshots;
+    unflushedSnapshots = new ArrayList<>();
+    taskInFlight = true;
+    taskEndOffset = activeBase;
+    return new SegmentFlushTask(directory, closed, snapshots);
+  }
+
+  /**
+   * Returns the index of the segment that contains the recovery point. Flushing starts there and
+   * goes in offset order, so that a power loss midway leaves a prefix of the log.
+   */
+  private int firstUnflushedIndex(LogSegment[] segments) {
+    int first = segments.length - 1;
+    while (first > 0 && segments[first].baseOffset() > recoveryPoint) {
+      first--;
+    }
+    return first;
+  }
+
+  /** Fsyncs the partition directory and its parent, which makes the file names durable. */
+  static void fsyncDirectory(Path directory) {
+    DurableFileOps.fsyncDirectory(directory);
+    DurableFileOps.fsyncParent(directory);
+  }
+
+  void onFlushed(SegmentFlushTask task) {
+    taskInFlight = false;
+    if (task.isDone()) {
+      epochs.writeIfDirty();
+      recoveryPoint = Math.max(recoveryPoint, taskEndOffset);
+    } else {
+      unflushedSnapshots.addAll(task.snapshots());
+    }
+  }
+}

@@ -1,0 +1,165 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.server.config.TopicConfig;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.LogSegmentRepairer;
+import io.castellan.server.kafka.log.segment.PostRecoverySegmentCrcCheck;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Repairs an open log after its files were deleted externally or a {@link
+ * PostRecoverySegmentCrcCheck} found corruption. Runs on the log's lane.
+ *
+ * <p>A deleted active segment that is still open is copied back from its file descriptor, because
+ * appends may have been acknowledged since the deletion. Any other deleted segment is dropped,
+ * which frees the disk space as the operator intended. Offsets are never reused: the log end offset
+ * is unchanged, and consumers skip the gap as they skip one left by compaction.
+ */
+final class PartitionLogRepairer {
+  private static final Logger log = LoggerFactory.getLogger(PartitionLogRepairer.class);
+
+  private final TopicPartition partition;
+  private final Path directory;
+  private final LogSegments segments;
+  private final TopicConfig config;
+  private final PartitionLogCallbacks owner;
+  private final long endOffset;
+  private final Runnable publish;
+
+  /**
+   * Creates a repair for one log.
+   *
+   * @param publish publishes the changed segment list to readers
+   */
+  PartitionLogRepairer(
+      PartitionLog partitionLog,
+      LogSegments segments,
+      PartitionLogCallbacks owner,
+      Runnable publish) {
+    this.partition = partitionLog.topicPartition();
+    this.directory = partitionLog.directory();
+    this.config = partitionLog.config();
+    this.endOffset = partitionLog.logEndOffset();
+    this.segments = segments;
+    this.owner = owner;
+    this.publish = publish;
+  }
+
+  /**
+   * Repairs all segments. After a {@link StorageException}, the segment list is consistent and the
+   * repair can be retried.
+   */
+  void run() {
+    if (!owner.allowsRepair()) {
+      throw StorageException.failed(
+          "find the files of", directory, new NoSuchFileException(directory.toString()));
+    }
+    if (!Files.isDirectory(directory)) {
+      DurableFileOps.createDirectory(directory);
+      warn(
+          "Partition directory was deleted while the server was running; created it again",
+          "directory={}",
+          directory);
+    }
+    LogRecoveryStartMarkFile.delete(directory);
+
+    LogSegment active = segments.active();
+    if (active.sizeInBytes() > 0 && !active.isOpen() && active.isLogMissing()) {
+      // The new active segment's file name preserves the log end offset.
+      segments.add(endOffset, config, active.createdMs());
+      publish.run();
+    }
+    for (LogSegment segment : segments.array()) {
+      repair(segment);
+    }
+  }
+
+  private void repair(LogSegment segment) {
+    boolean missing = segment.isLogMissing();
+    PostRecoverySegmentCrcCheck verification = segment.verification();
+    if (missing && segment != segments.active()) {
+      dropSegment(segment);
+    } else if (missing
+        || segment.isDamaged()
+        || (verification != null && segment.isIndexMissing())) {
+      copySegment(segment, missing);
+    } else if (segment.isIndexMissing()) {
+      replace(segment, LogSegmentRepairer.reindex(segment, config.indexIntervalBytes()));
+      warn(
+          "Index was deleted while the server was running; rebuilt it",
+          "segment={}",
+          segment.path());
+    }
+  }
+
+  private void dropSegment(LogSegment segment) {
+    long nextOffset = segments.endOffsetOf(segment, endOffset);
+    if (segment.sizeInBytes() > 0) {
+      owner.onRecordsLost(segment.baseOffset());
+    }
+    segments.substitute(segment, null);
+    publish.run();
+    segment.releaseByOwner();
+    warn(
+        "Segment was deleted while the server was running; this replica has lost its records. Use"
+            + " retention or kafka-delete-records.sh to free disk space",
+        "file={} fromOffset={} untilOffset={}",
+        segment.path(),
+        segment.baseOffset(),
+        nextOffset);
+    segment.deleteFiles();
+  }
+
+  private void copySegment(LogSegment segment, boolean missing) {
+    long nextOffset = segments.endOffsetOf(segment, endOffset);
+    if (segment.isDamaged() && segment == segments.active() && segment.baseOffset() < endOffset) {
+      // roll first, because the repair may drop the last batch
+      segments.add(endOffset, config, segment.createdMs());
+      publish.run();
+    }
+    LogSegmentRepairer.Result copied =
+        LogSegmentRepairer.copy(
+            segment, nextOffset, config.indexIntervalBytes(), owner::onRecordsLost);
+    if (copied.lostFrom() >= 0) {
+      owner
+          .logger()
+          .log(
+              log,
+              Level.ERROR,
+              "Removed damaged record batches from a segment and kept the rest. The disk lost"
+                  + " unflushed writes, for example in a forced volume detach or a snapshot"
+                  + " restore",
+              partition,
+              "file={} firstLostOffset={} bytes={}",
+              segment.path(),
+              copied.lostFrom(),
+              segment.sizeInBytes() - copied.segment().sizeInBytes());
+    }
+    replace(segment, copied.segment());
+    if (missing) {
+      warn(
+          "Active segment was deleted while the server was running; restored it from the open file",
+          "file={} bytes={}",
+          segment.path(),
+          copied.segment().sizeInBytes());
+    }
+  }
+
+  private void replace(LogSegment old, LogSegment next) {
+    segments.substitute(old, next);
+    publish.run();
+    old.releaseByOwner();
+  }
+
+  private void warn(String message, String format, Object... values) {
+    owner.logger().log(log, Level.WARN, message, partition, format, values);
+  }
+}

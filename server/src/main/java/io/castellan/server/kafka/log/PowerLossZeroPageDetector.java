@@ -1,0 +1,83 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
+/**
+ * Distinguishes a power loss from other corruption. If the file size reached the disk but some
+ * pages did not, the file reads as zeros from the last flushed byte to the end of that page.
+ */
+final class PowerLossZeroPageDetector {
+  private static final int PAGE_BYTES = 4096;
+  private static final int CHUNK_BYTES = 1 << 16;
+
+  private PowerLossZeroPageDetector() {}
+
+  /** Returns true if the corrupt batch at this position contains zero-filled lost pages. */
+  static boolean hasLostPages(LogSegment segment, int position) {
+    int size = segment.sizeInBytes();
+    int remaining = size - position - RecordBatch.LOG_OVERHEAD;
+    if (remaining < 0) {
+      return false;
+    }
+    int length = read(segment, position + Long.BYTES, Integer.BYTES).getInt();
+    // An impossible length is another kind of corruption, unless the header itself is zeroed.
+    int until =
+        position + RecordBatch.LOG_OVERHEAD + (length < 0 || length > remaining ? 0 : length);
+    for (int from = position; from < until; ) {
+      int pageEnd = Math.min(size, (from / PAGE_BYTES + 1) * PAGE_BYTES);
+      if (isZero(read(segment, from, pageEnd - from))) {
+        return true;
+      }
+      from = pageEnd;
+    }
+    return false;
+  }
+
+  /**
+   * Returns true if the file really ends inside the batch at this position. Returns false if only
+   * the length field is corrupt, in which case the remaining bytes match the CRC.
+   */
+  static boolean isPartialBatch(LogSegment segment, int position) {
+    int size = segment.sizeInBytes();
+    if (size - position < RecordBatch.HEADER_SIZE) {
+      return true;
+    }
+    int checksum = read(segment, position + RecordBatch.CRC_OFFSET, Integer.BYTES).getInt();
+    CRC32C crc = new CRC32C();
+    int from = position + RecordBatch.ATTRIBUTES_OFFSET;
+    while (from < size) {
+      ByteBuffer chunk = read(segment, from, Math.min(CHUNK_BYTES, size - from));
+      from += chunk.remaining();
+      crc.update(chunk);
+    }
+    return (int) crc.getValue() != checksum;
+  }
+
+  private static boolean isZero(ByteBuffer bytes) {
+    while (bytes.hasRemaining()) {
+      if (bytes.get() != 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static ByteBuffer read(LogSegment segment, int position, int length) {
+    ByteBuffer bytes = ByteBuffer.allocate(length);
+    try {
+      while (bytes.hasRemaining()) {
+        if (segment.channel().read(bytes, position + bytes.position()) < 0) {
+          break;
+        }
+      }
+    } catch (IOException e) {
+      throw StorageException.failed("read at position " + position, segment.path(), e);
+    }
+    return bytes.flip();
+  }
+}

@@ -1,0 +1,68 @@
+package io.castellan.server.kafka.log;
+
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.kafka.protocol.record.EntryReader;
+import io.castellan.kafka.protocol.record.Expansion;
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.kafka.protocol.record.Records;
+import io.castellan.server.config.TopicConfig;
+import io.netty.buffer.ByteBuf;
+
+/**
+ * Rebuilds an append as a single batch of magic 2, in order to change its codec, make its offset
+ * deltas consecutive or up-convert an older format.
+ */
+final class RecordBatchRewriter {
+  private RecordBatchRewriter() {}
+
+  /** Returns the size limit for a decompressed record that is held in memory during a rewrite. */
+  static int maxRecordBytes(int storedBytes, TopicConfig config) {
+    return Math.min(
+        config.conversion().maxDecompressedBytes(), Expansion.maxForRequest(storedBytes));
+  }
+
+  /**
+   * Rewrites the readable bytes of {@code from} into {@code to}. Stops one record after the output
+   * exceeds {@code max.message.bytes}; the caller must reject such an incomplete batch.
+   */
+  static void rewrite(ByteBuf from, ByteBuf to, Compression codec, TopicConfig config)
+      throws InvalidRecordException {
+    RecordBatchBuilder builder =
+        new RecordBatchBuilder(to).compression(codec, CompressionPolicy.level(config, codec));
+    boolean finished = false;
+    Records entries = new Records().wrap(from);
+    try (EntryReader reader = new EntryReader(maxRecordBytes(from.readableBytes(), config))) {
+      while (entries.next()) {
+        copyProducerState(entries, builder);
+        reader.open(entries);
+        // Write at least one record even if the header alone exceeds the limit: a batch must not be
+        // empty.
+        while ((builder.count() == 0 || builder.sizeInBytes() <= config.maxMessageBytes())
+            && reader.next()) {
+          builder.append(reader.record());
+        }
+      }
+      builder.finish();
+      finished = true;
+    } finally {
+      if (!finished) {
+        builder.abandon();
+      }
+    }
+  }
+
+  private static void copyProducerState(Records entry, RecordBatchBuilder builder) {
+    if (entry.magic() == RecordBatch.MAGIC) {
+      RecordBatch batch = entry.batch();
+      if (batch.hasProducerId()) {
+        builder.producer(
+            batch.producerId(),
+            batch.producerEpoch(),
+            batch.baseSequence(),
+            batch.isTransactional());
+      }
+    }
+  }
+}

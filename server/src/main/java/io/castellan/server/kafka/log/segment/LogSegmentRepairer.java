@@ -1,0 +1,168 @@
+package io.castellan.server.kafka.log.segment;
+
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.server.storage.StorageException;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.function.LongConsumer;
+
+/**
+ * Builds a replacement for a segment whose files were deleted or corrupted while the log is open.
+ * Runs on the log's lane.
+ *
+ * <p>The replacement is a new {@link LogSegment}, so readers of the old one are unaffected. It is
+ * built under temporary names that startup deletes, and its log file is renamed last. A failure
+ * therefore leaves the old segment in use, and the next check detects the problem again.
+ */
+public final class LogSegmentRepairer {
+  private static final String SUFFIX = ".repair" + SegmentFiles.DELETED;
+
+  /**
+   * The result of copying a segment.
+   *
+   * @param lostFrom the first offset that was lost, or -1 if every batch was copied
+   */
+  public record Result(LogSegment segment, long lostFrom) {}
+
+  /** The end of a run of valid batches, as a file position and the next offset. */
+  record ValidRangeEnd(int position, long offset) {}
+
+  private LogSegmentRepairer() {}
+
+  /** Rebuilds the indexes from the log file, which is not modified. */
+  public static LogSegment reindex(LogSegment old, int indexIntervalBytes) {
+    return install(old, old.path(), old.sizeInBytes(), indexIntervalBytes);
+  }
+
+  /**
+   * Copies a segment's valid batches into a new file. An open file stays readable after it is
+   * deleted.
+   *
+   * @param endOffset the offset after the segment
+   * @param onLoss receives the first lost offset before the corrupt file is replaced
+   */
+  public static Result copy(
+      LogSegment old, long endOffset, int indexIntervalBytes, LongConsumer onLoss) {
+    Path copy = old.path().resolveSibling(old.path().getFileName() + SUFFIX);
+    long lostFrom = -1;
+    try {
+      int bytes;
+      try (FileChannel to =
+          FileChannel.open(
+              copy,
+              StandardOpenOption.CREATE,
+              StandardOpenOption.TRUNCATE_EXISTING,
+              StandardOpenOption.WRITE)) {
+        int size = old.sizeInBytes();
+        long offset = old.baseOffset();
+        for (int from = 0; from >= 0 && from < size; ) {
+          ValidRangeEnd end =
+              scanValid(
+                  SegmentBatchHeaderCursor.threadLocalForRecovery()
+                      .reset(old.path(), old.channel(), from, size),
+                  offset,
+                  endOffset,
+                  size);
+          transfer(old, from, end.position, to);
+          offset = end.offset;
+          if (end.position < size && lostFrom < 0) {
+            lostFrom = offset;
+            onLoss.accept(lostFrom);
+          }
+          from =
+              end.position == size
+                  ? size
+                  : (int) SegmentTornWriteDetector.findValidBatchAfter(old, end.position, offset);
+        }
+        bytes = (int) to.position();
+      } catch (IOException e) {
+        throw StorageException.failed("write", copy, e);
+      }
+      return new Result(install(old, copy, bytes, indexIntervalBytes), lostFrom);
+    } finally {
+      SegmentFiles.delete(copy);
+    }
+  }
+
+  /**
+   * Advances a cursor over batches with valid CRCs and ascending offsets.
+   *
+   * @param offset the lowest valid offset for the first batch
+   * @param endOffset an exclusive upper bound on offsets, needed because the CRC does not cover the
+   *     base offset
+   * @param stopPosition the scan ends at the first batch boundary at or after this position
+   */
+  static ValidRangeEnd scanValid(
+      SegmentBatchHeaderCursor cursor, long offset, long endOffset, int stopPosition) {
+    int position = cursor.position();
+    long next = offset;
+    try {
+      while (position < stopPosition
+          && cursor.next()
+          && cursor.baseOffset() >= next
+          && cursor.lastOffset() >= next
+          && cursor.lastOffset() < endOffset) {
+        cursor.ensureValid();
+        position = cursor.end();
+        next = cursor.lastOffset() + 1;
+      }
+    } catch (InvalidRecordException e) {
+      return new ValidRangeEnd(position, next);
+    }
+    return new ValidRangeEnd(position, next);
+  }
+
+  private static void transfer(LogSegment old, int from, int until, FileChannel to)
+      throws IOException {
+    for (long position = from; position < until; ) {
+      long transferred = old.channel().transferTo(position, until - position, to);
+      if (transferred <= 0) {
+        throw new EOFException("unexpected end of file " + old.path() + " at position " + position);
+      }
+      position += transferred;
+    }
+  }
+
+  private static LogSegment install(
+      LogSegment old, Path logFile, int bytes, int indexIntervalBytes) {
+    LogSegment next = old.replacement(logFile, bytes, SUFFIX);
+    List<Path> temporary = next.indexes().files();
+    boolean installed = false;
+    try {
+      temporary.forEach(SegmentFiles::delete);
+      index(next, indexIntervalBytes);
+      old.txnIndex().all().forEach(next.txnIndex()::append);
+      next.seal();
+      next.fsyncWithIndexes();
+      next.renameToFinalNames();
+      installed = true;
+      return next;
+    } finally {
+      if (!installed) {
+        next.release();
+        temporary.forEach(SegmentFiles::delete);
+      }
+    }
+  }
+
+  private static void index(LogSegment segment, int indexIntervalBytes) {
+    SegmentBatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
+    try {
+      while (cursor.next()) {
+        long last = cursor.lastOffset();
+        segment.updateIndexes(
+            cursor.position(),
+            cursor.sizeInBytes(),
+            last,
+            new TimestampOffset(cursor.maxTimestamp(), last),
+            indexIntervalBytes);
+      }
+    } catch (InvalidRecordException e) {
+      throw StorageException.corrupt(segment.path(), e.position(), String.valueOf(e.getMessage()));
+    }
+  }
+}

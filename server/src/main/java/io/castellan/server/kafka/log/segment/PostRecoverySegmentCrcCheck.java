@@ -1,0 +1,127 @@
+package io.castellan.server.kafka.log.segment;
+
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.storage.StorageException;
+
+/**
+ * The CRC check of the batches between the recovery point and the {@code LogRecoveryStartMarkFile},
+ * which recovery skipped. They were never fsynced, so a volume that was detached or restored from a
+ * snapshot may have lost them without a reboot.
+ *
+ * <p>One background thread calls {@link #verifyNextChunk} until all are verified. A reader on any
+ * thread that gets there first verifies the batches that it is about to return. A corrupt batch is
+ * therefore never served, and startup does not wait for the check.
+ */
+public final class PostRecoverySegmentCrcCheck {
+  private static final int STEP_BYTES = 16 << 20;
+
+  private final LogSegment segment;
+  private final long fromOffset;
+  private final long endOffset;
+  private volatile int verifiedPosition;
+  private volatile int endPosition;
+  private volatile boolean damaged;
+
+  /**
+   * Creates a pending check.
+   *
+   * @param fromOffset the recovery point
+   * @param endOffset the offset of the recovery mark
+   * @param verifiedPosition the position of a batch at or before the recovery point
+   * @param endPosition the position of the recovery mark
+   */
+  PostRecoverySegmentCrcCheck(
+      LogSegment segment, long fromOffset, long endOffset, int verifiedPosition, int endPosition) {
+    this.segment = segment;
+    this.fromOffset = fromOffset;
+    this.endOffset = endOffset;
+    this.verifiedPosition = verifiedPosition;
+    this.endPosition = endPosition;
+  }
+
+  /** Returns the offset that the recovery point must not pass until the check is done. */
+  public long fromOffset() {
+    return fromOffset;
+  }
+
+  /** Returns whether every batch has been checked and is valid. */
+  boolean isDone() {
+    return verifiedPosition >= endPosition;
+  }
+
+  /** Returns whether a damaged batch was found, which {@link PartitionLog#repair} removes. */
+  public boolean isDamaged() {
+    return damaged;
+  }
+
+  /** Returns whether a read from this position may meet unchecked batches. */
+  public boolean isPendingAt(int position) {
+    return position < endPosition && !isDone();
+  }
+
+  /** Limits the check to a position before the segment is truncated there. */
+  void truncateTo(int position) {
+    endPosition = Math.min(endPosition, position);
+  }
+
+  /** Verifies the next chunk of batches. May block on disk. */
+  public void verifyNextChunk() {
+    if (!segment.retain()) {
+      return; // the log is closed, or has dropped the segment
+    }
+    int end = endPosition;
+    try {
+      int start = verifiedPosition;
+      int targetPosition = (int) Math.min(end, (long) start + STEP_BYTES);
+      verifiedPosition =
+          endOfValidBatches(
+              SegmentBatchHeaderCursor.threadLocalForRecovery(), start, targetPosition);
+    } catch (StorageException e) {
+      if (endPosition == end) {
+        // otherwise the file was truncated during the read, and the next call retries
+        throw e;
+      }
+    } finally {
+      segment.release();
+    }
+  }
+
+  /**
+   * Returns how many bytes of a read are verified and may be served.
+   *
+   * @param position the position of the read's first batch
+   * @throws StorageException if the first batch is corrupt
+   */
+  public int validBytes(int position, int bytes) {
+    int start = Math.max(position, verifiedPosition);
+    int targetPosition = Math.min(endPosition, position + bytes);
+    int reached =
+        start >= targetPosition
+            ? targetPosition
+            : endOfValidBatches(SegmentBatchHeaderCursor.threadLocal(), start, targetPosition);
+    if (reached >= targetPosition) {
+      return bytes;
+    }
+    if (reached == position) {
+      throw StorageException.corrupt(
+          segment.path(), position, "the batch is damaged and will be removed by a log repair");
+    }
+    return reached - position;
+  }
+
+  /**
+   * Returns the end position of the valid batches, which is below {@code targetPosition} only if a
+   * batch is corrupt.
+   */
+  private int endOfValidBatches(SegmentBatchHeaderCursor cursor, int start, int targetPosition) {
+    cursor.reset(segment.path(), segment.channel(), start, endPosition);
+    int reached =
+        LogSegmentRepairer.scanValid(cursor, segment.baseOffset(), endOffset, targetPosition)
+            .position();
+    if (reached < Math.min(targetPosition, endPosition)) {
+      damaged = true;
+      segment.requestRepair();
+    }
+    return reached;
+  }
+}

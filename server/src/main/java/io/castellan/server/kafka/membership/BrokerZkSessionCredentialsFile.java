@@ -1,0 +1,66 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.server.storage.CheckpointFile;
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zkclient.ZkSessionCredentials;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the ZooKeeper session's key, so that after a kill the next process can close that session
+ * and register immediately. The file is derived state: without it, the next process waits for the
+ * session to expire. I/O errors are therefore only logged, and the broker keeps running on a failed
+ * or full disk.
+ */
+final class BrokerZkSessionCredentialsFile {
+  private static final Logger log = LoggerFactory.getLogger(BrokerZkSessionCredentialsFile.class);
+
+  private final @Nullable CheckpointFile file;
+
+  /**
+   * Creates the store.
+   *
+   * @param path the file, or null to store nothing
+   */
+  BrokerZkSessionCredentialsFile(@Nullable Path path) {
+    this.file = path == null ? null : new CheckpointFile(path);
+  }
+
+  /** Returns the key of a session that was not closed, or null. */
+  @Nullable ZkSessionCredentials read() {
+    try {
+      String line = file == null ? null : file.read();
+      return line == null ? null : ZkSessionCredentials.fromLine(line);
+    } catch (StorageException unreadable) {
+      log.warn(
+          "Cannot read the file with the broker's previous ZooKeeper session ID and password;"
+              + " broker registration may be delayed until that session expires reason={}",
+          unreadable.getMessage());
+      return null;
+    }
+  }
+
+  void write(ZkSessionCredentials session) {
+    write(session.toLine());
+  }
+
+  /** Clears the key after the session has been closed. */
+  void clear() {
+    write("");
+  }
+
+  private void write(String text) {
+    try {
+      if (file != null) {
+        file.write(text);
+      }
+    } catch (StorageException failed) {
+      log.warn(
+          "Cannot save the broker's ZooKeeper session ID and password to disk; after a crash, the"
+              + " restarted broker will have to wait for this session to expire reason={}",
+          failed.getMessage());
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.server.kafka.controller.BrokerMembershipConfig;
+import io.castellan.server.kafka.zk.data.FeatureZnode;
+import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Chooses the znode format that this broker writes. It follows {@code
+ * inter.broker.protocol.version} if that is set, and otherwise uses a format that the existing
+ * brokers can read, so that joining an old cluster does not crash them.
+ */
+final class KafkaZnodeVersionSelector {
+  private static final Logger log = LoggerFactory.getLogger(KafkaZnodeVersionSelector.class);
+  private static final String IBP_KEY = "inter.broker.protocol.version";
+  private static final String OLD_CLUSTER_VERSION = "2.7";
+  private static final String PRE_FEATURES_VERSION = "2.6";
+
+  /** Brokers before this version cannot read the feature znode that later ones write. */
+  private static final String FEATURE_ZNODE_V2_VERSION = "3.3";
+
+  private KafkaZnodeVersionSelector() {}
+
+  static void detect(
+      RetryingZkClient znodes,
+      BrokerMembershipConfig settings,
+      Consumer<KafkaZnodeVersions> callback) {
+    znodes.read(
+        FeatureZnode.PATH,
+        false,
+        result -> {
+          String old = result.isOk() ? detectOldVersion(result.get().data()) : null;
+          if (settings.config().settings().isSet(IBP_KEY)) {
+            String configured = settings.config().controller().interBrokerVersion();
+            if (old != null && settings.format().featureVersion() > 1) {
+              log.warn(
+                  "The configured {}={} is newer than the Kafka {} metadata format found in"
+                      + " ZooKeeper. If this broker becomes controller, brokers older than Kafka {}"
+                      + " cannot read what it writes. Upgrade them first or lower the setting",
+                  IBP_KEY,
+                  configured,
+                  old,
+                  FEATURE_ZNODE_V2_VERSION);
+            }
+            callback.accept(settings.format());
+            return;
+          }
+          if (old != null) {
+            log.info(
+                "Found ZooKeeper metadata from brokers older than Kafka {}; this broker writes"
+                    + " znodes in the Kafka {} format to stay compatible with them",
+                FEATURE_ZNODE_V2_VERSION,
+                old);
+          }
+          callback.accept(old == null ? settings.format() : KafkaZnodeVersions.of(old));
+        });
+  }
+
+  /**
+   * Returns the old protocol version that the feature znode indicates, or null for a current
+   * cluster.
+   */
+  private static @Nullable String detectOldVersion(byte @Nullable [] data) {
+    try {
+      return !FeatureZnode.isVersion1(data)
+          ? null
+          : FeatureZnode.decode(data).enabled() ? OLD_CLUSTER_VERSION : PRE_FEATURES_VERSION;
+    } catch (MalformedKafkaZnodeException e) {
+      log.error(
+          "Cannot parse the /feature znode ({}); assuming that the cluster has old brokers and"
+              + " writing znodes in their format. Set {} to choose the format",
+          e.getMessage(),
+          IBP_KEY);
+      return OLD_CLUSTER_VERSION; // Every broker can read this format.
+    }
+  }
+}

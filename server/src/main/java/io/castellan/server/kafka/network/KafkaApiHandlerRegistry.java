@@ -1,0 +1,114 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.kafka.protocol.ApiKey;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps each API to its handler and supported versions. ApiVersions responses are built from this
+ * registry.
+ *
+ * <p>Handlers are registered while the broker is assembled. Once a listener is open, the only
+ * allowed change is to lower an advertised version.
+ */
+public final class KafkaApiHandlerRegistry {
+
+  /**
+   * An API that the broker serves.
+   *
+   * @param minVersion the lowest served version, inclusive
+   * @param maxVersion the highest served version, inclusive
+   * @param counts the number of requests per version
+   * @param latencies the request latencies
+   */
+  public record ServedApi(
+      KafkaApiHandlerBinding<?, ?> route,
+      short minVersion,
+      short maxVersion,
+      RequestCountsByVersion counts,
+      KafkaApiLatencyStats latencies) {
+
+    public ApiKey api() {
+      return route.api();
+    }
+
+    /** Returns the number of requests received with a supported version. */
+    public long count(int version) {
+      return counts.get(version);
+    }
+
+    /** Returns whether the version is supported. */
+    public boolean serves(int version) {
+      return version >= minVersion && version <= maxVersion;
+    }
+  }
+
+  private final Map<ApiKey, ServedApi> table = new EnumMap<>(ApiKey.class);
+
+  private final Map<ApiKey, Short> maxAdvertisedVersions = new ConcurrentHashMap<>();
+
+  /** Serves an API in every version that the protocol module can read and write. */
+  public <Q extends Record, R extends Record> void register(
+      Class<Q> requestType, KafkaApiHandler<Q, R> handler) {
+    KafkaApiHandlerBinding<Q, R> route = new KafkaApiHandlerBinding<>(requestType, handler);
+    add(route, route.api().maxVersion());
+  }
+
+  /** Serves an API up to and including {@code maxVersion}. */
+  public <Q extends Record, R extends Record> void register(
+      Class<Q> requestType, KafkaApiHandler<Q, R> handler, int maxVersion) {
+    add(new KafkaApiHandlerBinding<>(requestType, handler), maxVersion);
+  }
+
+  private void add(KafkaApiHandlerBinding<?, ?> route, int maxVersion) {
+    ApiKey api = route.api();
+    if (!api.serves(maxVersion)) {
+      throw new IllegalArgumentException(
+          String.format(
+              "%s has no version %d; its versions are %d to %d",
+              api, maxVersion, api.minVersion(), api.maxVersion()));
+    }
+    ServedApi served =
+        new ServedApi(
+            route,
+            api.minVersion(),
+            (short) maxVersion,
+            new RequestCountsByVersion(api.minVersion(), maxVersion),
+            new KafkaApiLatencyStats());
+    if (table.putIfAbsent(api, served) != null) {
+      throw new IllegalArgumentException(api + " already has a handler");
+    }
+  }
+
+  /**
+   * Stops advertising versions above {@code maxVersion}. Clients that already use a higher version
+   * are still served.
+   *
+   * @return true if the API was not capped before
+   */
+  public boolean capAdvertisedVersion(ApiKey api, int maxVersion) {
+    return maxAdvertisedVersions.put(api, (short) maxVersion) == null;
+  }
+
+  /**
+   * Returns the highest advertised version, which is below the minimum version if the API is not
+   * advertised.
+   */
+  public short maxAdvertisedVersion(ServedApi served) {
+    return maxAdvertisedVersions.getOrDefault(served.api(), served.maxVersion());
+  }
+
+  /** Returns the entry for an API, or null if it has no handler. */
+  public @Nullable ServedApi find(ApiKey api) {
+    return table.get(api);
+  }
+
+  /** Returns all registered APIs in ascending key order. */
+  public Collection<ServedApi> servedApis() {
+    return Collections.unmodifiableCollection(table.values());
+  }
+}

@@ -1,0 +1,244 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.server.auth.Principal;
+import io.castellan.server.auth.SaslServerExchange;
+import io.castellan.server.auth.SaslServerMechanism;
+import io.castellan.server.lane.Clock;
+import java.util.List;
+import java.util.Objects;
+import javax.security.sasl.SaslException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The authentication state of one connection and the expiry of its SASL session. Owned by the
+ * connection's event loop.
+ *
+ * <p>A client selects a mechanism, exchanges tokens, and may then send any request. If sessions
+ * expire, it re-authenticates on the same connection (KIP-368) with the same principal and
+ * mechanism.
+ */
+public final class KafkaConnectionAuthenticator {
+  /** Determines which requests the client may send next. */
+  private enum State {
+    /** Waiting for a SaslHandshake request. */
+    HANDSHAKE,
+    /** Waiting for tokens in SaslAuthenticate requests. */
+    AUTHENTICATE,
+    /** Waiting for raw tokens without a request header, as sent by clients before 1.0. */
+    AUTHENTICATE_RAW,
+    /** Authenticated: all requests are accepted. */
+    COMPLETE,
+    /** Authentication failed: no request is accepted. */
+    FAILED
+  }
+
+  private final @Nullable ListenerSaslConfig saslConfig;
+  private final Clock clock;
+  private State state;
+  private KafkaConnectionIdentity identity;
+  private @Nullable SaslServerMechanism mechanism;
+  private @Nullable SaslServerExchange exchange;
+  private boolean reauthenticating;
+  private boolean tokenAuthenticated;
+  private long expiresMs = Long.MAX_VALUE;
+
+  /**
+   * Creates the state for a new connection.
+   *
+   * @param identity the identity before authentication
+   * @param saslConfig null if the listener does not use SASL
+   */
+  public KafkaConnectionAuthenticator(
+      KafkaConnectionIdentity identity, @Nullable ListenerSaslConfig saslConfig, Clock clock) {
+    this.identity = identity;
+    this.saslConfig = saslConfig;
+    this.clock = clock;
+    this.state = saslConfig == null ? State.COMPLETE : State.HANDSHAKE;
+  }
+
+  /** Returns the client's identity as authenticated so far. */
+  public KafkaConnectionIdentity identity() {
+    return identity;
+  }
+
+  /** Sets the principal from the client's TLS certificate. */
+  void onCertificate(Principal principal) {
+    identity = identity.withPrincipal(principal);
+  }
+
+  /**
+   * Fails authentication because no mapping rule matches the subject of the client's certificate.
+   */
+  void onUnmappedCertificate() {
+    state = State.FAILED;
+  }
+
+  /** Returns why the request is not allowed in the current state, or null if it is allowed. */
+  @Nullable String rejectionReason(ApiKey api) {
+    boolean isHandshake = api == ApiKey.SASL_HANDSHAKE;
+    return switch (state) {
+      case COMPLETE -> isHandshake || !isSessionExpired() ? null : "SASL session expired";
+      case HANDSHAKE ->
+          isHandshake || api == ApiKey.API_VERSIONS
+              ? null
+              : api + " request before SASL authentication";
+      case AUTHENTICATE ->
+          api == ApiKey.SASL_AUTHENTICATE ? null : api + " request during SASL authentication";
+      case AUTHENTICATE_RAW, FAILED -> api + " request after failed authentication";
+    };
+  }
+
+  private boolean isSessionExpired() {
+    return expiresMs != Long.MAX_VALUE && clock.monotonicMs() > expiresMs;
+  }
+
+  /**
+   * Returns the largest frame that the client may send now. Before authentication this is the
+   * maximum SASL token size.
+   *
+   * @param maxRequestBytes the limit for authenticated clients
+   */
+  int maxFrameBytes(int maxRequestBytes) {
+    return state == State.COMPLETE || saslConfig == null
+        ? maxRequestBytes
+        : Math.min(maxRequestBytes, saslConfig.maxTokenBytes());
+  }
+
+  /** Returns whether the next frame is a SASL token without a request header. */
+  boolean expectsRawTokens() {
+    return state == State.AUTHENTICATE_RAW;
+  }
+
+  /**
+   * Returns whether the first frame may be a raw token. Kafka 0.9 clients start GSSAPI without a
+   * handshake.
+   */
+  boolean allowsRawGssapiStart() {
+    return state == State.HANDSHAKE
+        && !reauthenticating
+        && saslConfig != null
+        && saslConfig.find("GSSAPI") != null;
+  }
+
+  /** Returns the names of the enabled SASL mechanisms. */
+  public List<String> mechanisms() {
+    return saslConfig == null ? List.of() : saslConfig.mechanismNames();
+  }
+
+  /** Returns how long the response to a failed authentication is delayed. */
+  public int failureDelayMs() {
+    return saslConfig == null ? 0 : saslConfig.failureDelayMs();
+  }
+
+  /** Returns whether a SaslHandshake request is allowed now. */
+  public boolean canHandshake() {
+    return saslConfig != null && (state == State.HANDSHAKE || canReauthenticate());
+  }
+
+  private boolean canReauthenticate() {
+    return state == State.COMPLETE && expiresMs != Long.MAX_VALUE;
+  }
+
+  /**
+   * Selects the SASL mechanism that the client requested.
+   *
+   * @param raw whether tokens will arrive without request headers
+   * @return true if the mechanism is enabled and, on re-authentication, unchanged
+   */
+  public boolean selectMechanism(String name, boolean raw) {
+    SaslServerMechanism chosen = saslConfig == null ? null : saslConfig.find(name);
+    reauthenticating = state == State.COMPLETE;
+    if (chosen == null || (reauthenticating && chosen != mechanism)) {
+      state = State.FAILED;
+      return false;
+    }
+    mechanism = chosen;
+    state = raw ? State.AUTHENTICATE_RAW : State.AUTHENTICATE;
+    return true;
+  }
+
+  /** Returns whether a SaslAuthenticate request is expected. */
+  public boolean expectsSaslAuthenticate() {
+    return state == State.AUTHENTICATE;
+  }
+
+  /**
+   * Evaluates a SASL token from the client.
+   *
+   * @return the challenge to send, or null if the mechanism has none for its final token
+   * @throws SaslException if authentication fails; the caller must close the connection
+   */
+  public byte @Nullable [] evaluateToken(byte[] token) throws SaslException {
+    SaslServerMechanism chosen =
+        Objects.requireNonNull(mechanism, "No SASL mechanism has been selected");
+    ListenerSaslConfig config =
+        Objects.requireNonNull(saslConfig, "SASL is not enabled on this listener");
+    try {
+      if (token.length > config.maxTokenBytes()) {
+        throw new SaslException(
+            "SASL token of " + token.length + " bytes exceeds sasl.server.max.receive.size");
+      }
+      SaslServerExchange current = exchange;
+      if (current == null) {
+        current = chosen.newExchange();
+        exchange = current;
+      }
+      byte[] challenge = current.evaluateResponse(token);
+      if (current.isComplete()) {
+        complete(current, config.sessionLifetimeMs(chosen, current));
+      }
+      return challenge;
+    } catch (SaslException | RuntimeException e) {
+      state = State.FAILED;
+      close();
+      throw e instanceof SaslException saslFailure
+          ? saslFailure
+          : new SaslException(e.toString(), e);
+    }
+  }
+
+  private void complete(SaslServerExchange completed, long sessionMs) throws SaslException {
+    Principal principal = new Principal(Principal.USER, completed.authorizationId());
+    if (reauthenticating && !principal.equals(identity.principal())) {
+      throw new SaslException(
+          "Cannot change principals during re-authentication from "
+              + identity.principal()
+              + ": "
+              + principal);
+    }
+    expiresMs = sessionMs == Long.MAX_VALUE ? Long.MAX_VALUE : clock.monotonicMs() + sessionMs;
+    tokenAuthenticated = completed.isTokenAuthenticated();
+    close();
+    identity = identity.withPrincipal(principal);
+    state = State.COMPLETE;
+  }
+
+  /** Returns whether the client is authenticated. */
+  public boolean isComplete() {
+    return state == State.COMPLETE;
+  }
+
+  /** Returns whether the client authenticated with a delegation token. */
+  public boolean isTokenAuthenticated() {
+    return tokenAuthenticated;
+  }
+
+  /** Returns the remaining session lifetime, or 0 if the session does not expire. */
+  public long sessionLifetimeMs() {
+    return expiresMs == Long.MAX_VALUE ? 0 : Math.max(1, expiresMs - clock.monotonicMs());
+  }
+
+  /** Returns the name of the selected mechanism, or an empty string if there is none. */
+  public String mechanism() {
+    return mechanism == null ? "" : mechanism.name();
+  }
+
+  /** Discards the SASL exchange in progress. */
+  void close() {
+    if (exchange != null) {
+      exchange.close();
+      exchange = null;
+    }
+  }
+}

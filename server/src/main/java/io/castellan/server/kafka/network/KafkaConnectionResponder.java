@@ -1,0 +1,166 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.MessageLimitExceededException;
+import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.castellan.server.kafka.quota.ClientQuotaType;
+import io.castellan.server.metrics.ConcurrentSummaryMetric;
+import io.castellan.server.net.ResponseSlot;
+import io.netty.buffer.ByteBufAllocator;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The responder for a request that arrived on a connection. The completing thread encodes the
+ * response, which keeps that work off the event loop, and the connection sends it in request order.
+ */
+final class KafkaConnectionResponder<R extends Record> implements KafkaResponder<R> {
+  private static final Logger log = LoggerFactory.getLogger(KafkaConnectionResponder.class);
+
+  private final RequestContext context;
+  private final Codec<R> codec;
+  private final ByteBufAllocator allocator;
+  private final ResponseSlot reply;
+  private final ConcurrentSummaryMetric latency;
+  private final IntConsumer throttler;
+  private final long startNanos = System.nanoTime();
+  private final AtomicBoolean completed = new AtomicBoolean();
+
+  /**
+   * Creates the responder for one request.
+   *
+   * @param latency records the request latency
+   * @param throttler throttles the client for the given milliseconds; called on any thread
+   */
+  KafkaConnectionResponder(
+      RequestContext context,
+      Codec<R> codec,
+      ByteBufAllocator allocator,
+      ResponseSlot reply,
+      ConcurrentSummaryMetric latency,
+      IntConsumer throttler) {
+    this.latency = latency;
+    this.throttler = throttler;
+    this.context = context;
+    this.codec = codec;
+    this.allocator = allocator;
+    this.reply = reply;
+  }
+
+  @Override
+  public void send(R response) {
+    send(response, reply::send);
+  }
+
+  @Override
+  public void sendAndClose(R response) {
+    send(response, reply::sendAndClose);
+  }
+
+  private void send(R response, Consumer<OutboundFrame> sender) {
+    if (context.quotas().hasQuota(ClientQuotaType.REQUEST_PERCENTAGE)) {
+      context.recordQuotaUsage(ClientQuotaType.REQUEST_PERCENTAGE, 0);
+    }
+    int throttleMs = context.throttleMs();
+    OutboundFrame frame;
+    try {
+      frame =
+          encode(
+              throttleMs == 0
+                  ? response
+                  : ThrottleTimeSetter.withThrottleTime(response, throttleMs));
+    } catch (RequestLimitExceededException e) {
+      reject(e);
+      return;
+    } catch (RuntimeException | OutOfMemoryError encodeFailure) {
+      // Running out of direct memory must close only this connection and not stop the calling lane.
+      log.error(
+          "Failed to encode the response, closing the connection request=[{}]",
+          context,
+          encodeFailure);
+      complete(reply::close);
+      return;
+    }
+    if (!complete(() -> sender.accept(frame))) {
+      frame.release();
+    }
+  }
+
+  /**
+   * Encodes a response. One that turns out to be large is encoded again into memory that is
+   * accounted for.
+   */
+  private OutboundFrame encode(R response) throws RequestLimitExceededException {
+    ApiKey api = context.api();
+    if (api == ApiKey.FETCH
+        || api == ApiKey.SHARE_FETCH
+        || api == ApiKey.PRODUCE
+        || KafkaRequestResourceLimits.isControlPlane(api)) {
+      // These responses report completed work or carry records, and their size is linear in the
+      // request size.
+      return encode(response, allocator, Integer.MAX_VALUE);
+    }
+    KafkaRequestResourceLimits limits = KafkaRequestResourceLimits.get();
+    try {
+      return encode(
+          response,
+          allocator,
+          Math.min(LargeMessageMemoryLimiter.THRESHOLD_BYTES, limits.maxResponseBytes()));
+    } catch (MessageLimitExceededException large) {
+      return LargeMessageMemoryLimiter.INSTANCE.encode(
+          (buffers, maxBytes) ->
+              encode(response, buffers, Math.min(maxBytes, context.maxBytesWithRepeats())),
+          limits);
+    }
+  }
+
+  private OutboundFrame encode(R response, ByteBufAllocator buffers, int maxBytes) {
+    return OutboundFrame.response(
+        buffers,
+        context.api(),
+        context.version(),
+        context.header().correlationId(),
+        codec,
+        response,
+        maxBytes);
+  }
+
+  @Override
+  public void reject(String reason) {
+    reject(new RequestLimitExceededException(reason, false));
+  }
+
+  private void reject(RequestLimitExceededException reason) {
+    complete(() -> OverLimitKafkaRequestRejector.reject(context, reason, codec, allocator, reply));
+  }
+
+  @Override
+  public void sendNoResponse() {
+    complete(reply::skip);
+  }
+
+  @Override
+  public void close(String reason) {
+    if (complete(reply::close)) {
+      log.warn("Closing connection without a response request=[{}] reason={}", context, reason);
+    }
+  }
+
+  private boolean complete(Runnable completion) {
+    if (!completed.compareAndSet(false, true)) {
+      return false;
+    }
+    latency.add(KafkaApiLatencyStats.micros(System.nanoTime() - startNanos));
+    context.releaseFrame();
+    completion.run();
+    int throttleMs = context.throttleMs();
+    if (throttleMs > 0) {
+      throttler.accept(throttleMs); // KIP-219: send the response now and delay the next request.
+    }
+    return true;
+  }
+}

@@ -1,0 +1,97 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.FieldSchema;
+import io.castellan.kafka.protocol.schema.FieldType;
+import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.castellan.server.net.ResponseSlot;
+import io.netty.buffer.ByteBufAllocator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rejects a request that exceeds a limit. Sends {@code INVALID_REQUEST} if the response has a
+ * top-level error code, and otherwise closes the connection. A retriable rejection also closes the
+ * connection, because every client retries after a disconnect. Thread-safe.
+ */
+final class OverLimitKafkaRequestRejector {
+  private static final Logger log = LoggerFactory.getLogger(OverLimitKafkaRequestRejector.class);
+
+  private OverLimitKafkaRequestRejector() {}
+
+  /**
+   * Logs the rejection and completes the reply.
+   *
+   * @return whether the connection is closed
+   */
+  static <R extends Record> boolean reject(
+      RequestContext context,
+      RequestLimitExceededException cause,
+      Codec<R> codec,
+      ByteBufAllocator allocator,
+      ResponseSlot reply) {
+    R response =
+        cause.isRetriable() || !context.authenticator().isComplete()
+            ? null
+            : errorResponse(codec, cause.getMessage());
+    log.warn(
+        "Rejected a request{}: {} request=[{}]",
+        response == null ? " and closed its connection" : "",
+        cause.getMessage(),
+        context);
+    if (response == null) {
+      reply.close();
+      return true;
+    }
+    reply.send(
+        OutboundFrame.response(
+            allocator,
+            context.api(),
+            context.version(),
+            context.header().correlationId(),
+            codec,
+            response));
+    return false;
+  }
+
+  /**
+   * Returns a response with the error and default values in all other fields, or null if it has no
+   * top-level error code.
+   */
+  @SuppressWarnings("unchecked") // A codec's schema describes the codec's own type.
+  static <R extends Record> @Nullable R errorResponse(Codec<R> codec, @Nullable String message) {
+    List<FieldSchema> fields = codec.schema().fields();
+    if (fields.stream().noneMatch(field -> field.present() && field.name().equals("errorCode"))) {
+      return null;
+    }
+    Class<?>[] types = new Class<?>[fields.size()];
+    @Nullable Object[] values = new @Nullable Object[fields.size()];
+    for (FieldSchema field : fields) {
+      types[field.index()] = field.accessor().getReturnType();
+      values[field.index()] =
+          switch (field.present() ? field.name() : "") {
+            case "errorCode" -> ErrorCode.INVALID_REQUEST.code();
+            case "errorMessage" -> message;
+            default -> defaultOf(field);
+          };
+    }
+    try {
+      return (R) codec.schema().type().getDeclaredConstructor(types).newInstance(values);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(codec.schema() + ": cannot be constructed", e);
+    }
+  }
+
+  /**
+   * Returns a field's default value. A null string default becomes empty in versions where the
+   * field is not nullable.
+   */
+  private static @Nullable Object defaultOf(FieldSchema field) {
+    boolean needsText =
+        field.present() && !field.nullable() && field.type() == FieldType.Scalar.STRING;
+    return needsText && field.defaultValue() == null ? "" : field.defaultValue();
+  }
+}

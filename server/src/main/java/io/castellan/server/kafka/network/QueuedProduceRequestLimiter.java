@@ -1,0 +1,76 @@
+package io.castellan.server.kafka.network;
+
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Limits the number and total size of Produce requests waiting to be written, across all
+ * connections ({@code queued.max.requests}, {@code queued.max.request.bytes}). Thread-safe.
+ *
+ * <p>Apache Kafka bounds the queue in front of its request handler threads. Castellan has no such
+ * queue: only records waiting for the disk can pile up, so those are counted until their buffers
+ * are released. While the budget is exhausted, reading pauses on each connection that sends another
+ * Produce request. Requests already read are still served, and consumers and followers are not
+ * delayed by producers. Each connection can exceed the budget by at most one read.
+ */
+public final class QueuedProduceRequestLimiter {
+  private final int maxRequests;
+  private final long maxBytes;
+  private final AtomicInteger requests = new AtomicInteger();
+  private final AtomicLong bytes = new AtomicLong();
+  private final ConcurrentLinkedQueue<Runnable> waiters = new ConcurrentLinkedQueue<>();
+
+  /**
+   * Creates a budget.
+   *
+   * @param maxBytes 0 or less for no byte limit
+   */
+  public QueuedProduceRequestLimiter(int maxRequests, long maxBytes) {
+    this.maxRequests = maxRequests;
+    this.maxBytes = maxBytes <= 0 ? Long.MAX_VALUE : maxBytes;
+  }
+
+  /** Returns a budget without limits. */
+  public static QueuedProduceRequestLimiter unbounded() {
+    return new QueuedProduceRequestLimiter(Integer.MAX_VALUE, 0);
+  }
+
+  /**
+   * Counts a request until {@link #release}.
+   *
+   * @return whether the budget is now exhausted
+   */
+  boolean acquire(int requestBytes) {
+    requests.incrementAndGet();
+    bytes.addAndGet(requestBytes);
+    return isExhausted();
+  }
+
+  /** Stops counting a request whose buffer has been released. */
+  void release(int requestBytes) {
+    requests.decrementAndGet();
+    bytes.addAndGet(-requestBytes);
+    if (!waiters.isEmpty()) {
+      runWaiters();
+    }
+  }
+
+  /** Runs a task, on any thread, as soon as the budget is no longer exhausted. */
+  void whenAvailable(Runnable task) {
+    waiters.add(task);
+    // The last request may have been released before the task was queued.
+    runWaiters();
+  }
+
+  private void runWaiters() {
+    Runnable next;
+    while (!isExhausted() && (next = waiters.poll()) != null) {
+      next.run();
+    }
+  }
+
+  private boolean isExhausted() {
+    return requests.get() >= maxRequests || bytes.get() >= maxBytes;
+  }
+}

@@ -1,0 +1,54 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.server.kafka.quota.ClientQuotaManager;
+import io.castellan.server.kafka.quota.ClientQuotaType;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures the event loop time that a connection uses for the {@code request_percentage} quota,
+ * from the first request of a read until the read's data has been written. Active only if a request
+ * quota is configured. Owned by the connection's event loop.
+ */
+final class RequestQuotaTimeMeter {
+  private static final double NANOS_PER_PERCENT = TimeUnit.SECONDS.toNanos(1) / 100.0;
+
+  private final ClientQuotaManager quotas;
+  private long startNanos;
+  private boolean measuring;
+  private @Nullable RequestContext lastRequest;
+
+  RequestQuotaTimeMeter(ClientQuotaManager quotas) {
+    this.quotas = quotas;
+  }
+
+  /** Starts measuring when the first request of a read arrives. */
+  void begin() {
+    if (!measuring && quotas.hasQuota(ClientQuotaType.REQUEST_PERCENTAGE)) {
+      measuring = true;
+      startNanos = System.nanoTime();
+    }
+  }
+
+  /** Remembers the request whose client is charged for the time. */
+  void onRequest(RequestContext context) {
+    if (measuring) {
+      lastRequest = context;
+    }
+  }
+
+  /** Stops measuring at the end of the read and records the time against the quota. */
+  void end() {
+    if (measuring) {
+      measuring = false;
+      RequestContext request = lastRequest;
+      lastRequest = null;
+      double percent = (System.nanoTime() - startNanos) / NANOS_PER_PERCENT;
+      if (request != null && request.isExempt()) {
+        quotas.recordExempt(percent);
+      } else if (request != null) {
+        request.recordQuotaUsage(ClientQuotaType.REQUEST_PERCENTAGE, percent);
+      }
+    }
+  }
+}

@@ -1,0 +1,244 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.log.LeaderEpochFileCache;
+import io.castellan.server.kafka.log.LogAppendResult;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
+import io.castellan.server.kafka.replication.core.FollowerLogEpochView;
+import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
+import io.netty.buffer.ByteBuf;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Replicates a partition from one leader in one leader epoch: truncates the diverging part of the
+ * log and appends the fetched records. Owned by the partition's lane.
+ */
+final class FollowerPartitionReplicator implements FollowerLogEpochView {
+  private static final Logger logger = LoggerFactory.getLogger(FollowerPartitionReplicator.class);
+  private static final ReplicaFetcherAction BACK_OFF = new ReplicaFetcherAction.BackOff();
+
+  private final Partition partition;
+  private final StorageLane storage;
+  private final int leader;
+  private final int leaderEpoch;
+  private final FollowerFetchStateMachine sync;
+  private final PartitionReplicationStats stats;
+  private final ReplicaFetcherService fetchers;
+
+  /** Whether the checkpoints may still cover records that have been truncated. */
+  private boolean checkpointsStale;
+
+  private volatile long leaderHighWatermark;
+  private volatile boolean stopped;
+
+  FollowerPartitionReplicator(
+      Partition partition,
+      StorageLane storage,
+      LeaderAndIsrState partitionState,
+      PartitionReplicationContext context) {
+    this.partition = partition;
+    this.storage = storage;
+    this.leader = partitionState.leader();
+    this.leaderEpoch = partitionState.leaderEpoch();
+    this.stats = context.stats();
+    this.fetchers = context.fetchers();
+    this.sync = new FollowerFetchStateMachine(fetchers.truncateOnFetch(), this);
+  }
+
+  /**
+   * Stops following, because the partition became leader, got a new leader epoch or was stopped.
+   */
+  void stop() {
+    stopped = true;
+    fetchers.onPartitionRemoved(partition.topicPartition(), leader);
+  }
+
+  /** Returns true if the partition still follows this leader in this leader epoch. Thread-safe. */
+  boolean isCurrent() {
+    return !stopped;
+  }
+
+  int leader() {
+    return leader;
+  }
+
+  int leaderEpoch() {
+    return leaderEpoch;
+  }
+
+  /** Returns the high watermark from the leader's last Fetch response. Thread-safe. */
+  long leaderHighWatermark() {
+    return leaderHighWatermark;
+  }
+
+  /**
+   * Passes the next action to the fetcher. After a truncation, the checkpoints are rewritten first,
+   * as in Apache Kafka. Otherwise crash recovery would treat the newly fetched records as already
+   * flushed, skip them and miss the start of their leader epoch. If the disk is full, the partition
+   * backs off instead, because the fetcher's other partitions wait for this callback.
+   */
+  void reportNextAction(ReplicaFetcherAction next, Consumer<ReplicaFetcherAction> callback) {
+    if (checkpointsStale) {
+      storage.refreshCheckpoints(
+          partition.topicPartition(),
+          () -> {
+            checkpointsStale = false;
+            callback.accept(next);
+          },
+          () -> callback.accept(BACK_OFF));
+    } else {
+      callback.accept(next);
+    }
+  }
+
+  /** Performs any pending truncation and returns the next request to send to the leader. */
+  ReplicaFetcherAction nextAction() {
+    while (true) {
+      FollowerFetchStateMachine.Step step = sync.next();
+      if (step instanceof FollowerFetchStateMachine.Truncate truncation) {
+        truncate(truncation);
+      } else if (step instanceof FollowerFetchStateMachine.TruncateFullyAndStartAt restart) {
+        logger.warn(
+            "Follower log ends below the leader's log start offset; deleting it and restarting"
+                + " there partition={} logEndOffset={} leaderLogStartOffset={}",
+            partition.topicPartition(),
+            logEndOffset(),
+            restart.offset());
+        checkpointsStale = true;
+        log().truncateFullyAndStartAt(restart.offset(), nowMs());
+      } else {
+        return new ReplicaFetcherAction.SendRequest(step, logStartOffset());
+      }
+      sync.onTruncated();
+    }
+  }
+
+  private void truncate(FollowerFetchStateMachine.Truncate truncation) {
+    if (truncation.committedRecords() > 0) {
+      stats.onCommittedRecordsLost(truncation.committedRecords());
+      logger.error(
+          "Truncating committed records that the new leader does not have, probably after an"
+              + " unclean leader election partition={} leader={} leaderEpoch={} fromOffset={}"
+              + " lostRecords={}",
+          partition.topicPartition(),
+          leader,
+          leaderEpoch,
+          truncation.offset(),
+          truncation.committedRecords());
+    } else if (truncation.offset() < logEndOffset()) {
+      logger.info(
+          "Truncating the follower log to match the leader partition={} leader={} leaderEpoch={}"
+              + " from={} to={}",
+          partition.topicPartition(),
+          leader,
+          leaderEpoch,
+          logEndOffset(),
+          truncation.offset());
+    }
+    checkpointsStale |= truncation.offset() < logEndOffset();
+    log().truncateTo(truncation.offset(), nowMs());
+  }
+
+  ReplicaFetcherAction onFetched(ByteBuf records, long highWatermark, long leaderLogStartOffset) {
+    if (records.isReadable()) {
+      partition.topicIdState().awaitPersisted();
+      LogAppendResult result =
+          log().append(records, leaderEpoch, nowMs(), AppendOrigin.REPLICATION);
+      if (result.error() != ErrorCode.NONE) {
+        logger.error(
+            "Rejected invalid records fetched from the leader and will retry partition={} leader={}"
+                + " reason={}",
+            partition.topicPartition(),
+            leader,
+            result.message());
+        return BACK_OFF;
+      }
+      partition.onReplicated(records.readableBytes());
+      stats.onReplicated(records.readableBytes());
+    }
+    leaderHighWatermark = highWatermark;
+    if (highWatermark > highWatermark()) {
+      // Never lower the high watermark: a new leader may report an older one than readers here have
+      // already seen.
+      log().updateHighWatermark(highWatermark);
+    }
+    long start = Math.min(leaderLogStartOffset, highWatermark());
+    if (start > logStartOffset()) {
+      partition
+          .logger()
+          .log(
+              logger,
+              Level.INFO,
+              "Deleting records that the leader has deleted",
+              partition.topicPartition(),
+              "leader={} fromOffset={} untilOffset={}",
+              leader,
+              logStartOffset(),
+              start);
+      log().advanceLogStartOffset(start, nowMs());
+    }
+    return nextAction();
+  }
+
+  ReplicaFetcherAction onDiverging(LeaderEpochEndOffset end) {
+    if (!sync.onDiverging(end)) {
+      logger.error(
+          "Leader returned a diverging epoch that requires no truncation; will retry partition={}"
+              + " leader={} divergingEpoch={} logEndOffset={}",
+          partition.topicPartition(),
+          leader,
+          end,
+          logEndOffset());
+      return BACK_OFF;
+    }
+    return nextAction();
+  }
+
+  ReplicaFetcherAction onEpochEnd(LeaderEpochEndOffset end) {
+    sync.onEpochEnd(end);
+    return nextAction();
+  }
+
+  ReplicaFetcherAction onOutOfRange(long leaderLogStartOffset, long leaderLogEndOffset) {
+    return sync.onOutOfRange(leaderLogStartOffset, leaderLogEndOffset) ? nextAction() : BACK_OFF;
+  }
+
+  private PartitionLog log() {
+    return partition.log();
+  }
+
+  private long nowMs() {
+    return partition.lane().clock().wallClockMs();
+  }
+
+  @Override
+  public long logStartOffset() {
+    return log().logStartOffset();
+  }
+
+  @Override
+  public long logEndOffset() {
+    return log().logEndOffset();
+  }
+
+  @Override
+  public long highWatermark() {
+    return log().highWatermark();
+  }
+
+  @Override
+  public int latestEpoch() {
+    return log().view().latestLeaderEpoch();
+  }
+
+  @Override
+  public LeaderEpochEndOffset endOffsetForEpoch(int epoch) {
+    LeaderEpochFileCache.Entry end = log().view().endOffsetForEpoch(epoch);
+    return new LeaderEpochEndOffset(end.epoch(), end.startOffset());
+  }
+}

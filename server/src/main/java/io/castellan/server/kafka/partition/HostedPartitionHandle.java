@@ -1,0 +1,225 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.kafka.protocol.record.Records;
+import io.castellan.server.config.TopicConfig;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.CompressionPolicy;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.producer.ActiveProducer;
+import io.castellan.server.kafka.network.LaneTaskBatcher;
+import io.castellan.server.lane.Lane;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The thread-safe interface to a partition: its published state, and methods that queue work on its
+ * lane.
+ *
+ * <p>Work that one thread submits for a partition runs in order.
+ */
+public final class HostedPartitionHandle implements DelayedFetchPartitionView {
+  private final Partition partition;
+
+  HostedPartitionHandle(Partition partition) {
+    this.partition = partition;
+  }
+
+  public Partition partition() {
+    return partition;
+  }
+
+  public TopicPartition topicPartition() {
+    return partition.topicPartition();
+  }
+
+  /**
+   * Returns the partition's current role. Read it before the view, which is then at least as new as
+   * the role.
+   */
+  public PartitionRole role() {
+    return partition.role();
+  }
+
+  /** Returns the latest snapshot of the log. */
+  public LogView view() {
+    return partition.view();
+  }
+
+  /**
+   * Returns true if a consumer can fetch this offset from every replica in the ISR. Only a leader
+   * knows this.
+   */
+  public boolean isReadableOnAllIsr(long offset) {
+    return partition.isReadableOnAllIsr(offset);
+  }
+
+  /** Returns the topic id, or null if the topic has none. */
+  public @Nullable Uuid topicId() {
+    return partition.topicId();
+  }
+
+  /** Returns the entry of {@code log.dirs} that holds the log. */
+  public Path logDirectory() {
+    return partition.logDirectory();
+  }
+
+  /** Returns the topic config. */
+  public TopicConfig config() {
+    return partition.config();
+  }
+
+  /**
+   * Returns how far this follower's log end offset is behind the leader's high watermark, or 0 on a
+   * leader.
+   */
+  public long lag() {
+    return partition.lag();
+  }
+
+  @Override
+  public Lane lane() {
+    return partition.lane();
+  }
+
+  @Override
+  public boolean canRunInline() {
+    return partition.canAppendWithoutBlocking();
+  }
+
+  @Override
+  public long readableBytes() {
+    return partition.readableBytes();
+  }
+
+  @Override
+  public long appendedBytes() {
+    return partition.appendedBytes();
+  }
+
+  @Override
+  public long lastStableOffset() {
+    return partition.view().lastStableOffset();
+  }
+
+  @Override
+  public void addDelayedFetch(DelayedFetchTrigger fetch, DelayedFetchTrigger.Watch watch) {
+    partition.addDelayedFetch(fetch, watch);
+  }
+
+  /**
+   * Reports that a log file could not be read. As in Apache Kafka, one bad block fails only that
+   * request. The log directory goes offline only if a test write to it fails too.
+   */
+  public void onReadFailure() {
+    partition.onReadFailure();
+  }
+
+  /** Queues an append on the partition's lane. */
+  public void append(PartitionAppendRequest append) {
+    if (canAppendInline(append)) {
+      partition.lane().execute(() -> partition.onAppend(append));
+    } else {
+      partition.lane().executeOnLaneThread(() -> partition.onAppend(append));
+    }
+  }
+
+  /** Queues an append, and runs the lane on the calling thread if the append cannot block. */
+  public void appendInline(PartitionAppendRequest append) {
+    if (canAppendInline(append)) {
+      partition.lane().executeInline(() -> partition.onAppend(append));
+    } else {
+      append(append);
+    }
+  }
+
+  /**
+   * Queues a client's append. Runs on the connection's event loop.
+   *
+   * @param burst the requests from the same socket read, which are passed to the lane together
+   */
+  public void append(PartitionAppendRequest append, LaneTaskBatcher burst) {
+    burst.execute(partition.lane(), () -> partition.onAppend(append), canAppendInline(append));
+  }
+
+  /**
+   * Returns true if the append needs no blocking I/O and no compression codec, since a small
+   * compressed batch can expand to gigabytes. Only the first entry of a client's append is ever
+   * decompressed.
+   */
+  private boolean canAppendInline(PartitionAppendRequest append) {
+    return partition.canAppendWithoutBlocking()
+        && !Records.beginsCompressed(append.records())
+        && CompressionPolicy.targetCodec(config(), Compression.NONE) == Compression.NONE;
+  }
+
+  /**
+   * Waits until the whole ISR has everything that is now in the log.
+   *
+   * @param callback called on the lane with {@code NONE}, {@code REQUEST_TIMED_OUT} or the role's
+   *     error
+   */
+  public void awaitReplicas(int timeoutMs, Consumer<ErrorCode> callback) {
+    partition.lane().execute(() -> partition.onAwaitReplicas(timeoutMs, callback));
+  }
+
+  /** Records a follower's fetch offset. Runs on the partition's lane. */
+  public void onFollowerFetch(FollowerFetchInfo fetch) {
+    partition.onFollowerFetch(fetch);
+  }
+
+  /** Parks a caught-up follower until the partition changes. Runs on the partition's lane. */
+  public void parkFollower(ParkedFollower follower, int leaderEpoch, LogView seenView) {
+    PartitionRole role = partition.role();
+    if (role.isLeader()
+        && role.leaderEpoch() == leaderEpoch
+        && role.isr().contains(follower.brokerId())
+        && partition.view() == seenView) {
+      partition.delayedFetches().parkedFollowers().add(follower, seenView);
+    } else {
+      follower.wake(true); // the partition changed after the follower's read
+    }
+  }
+
+  /**
+   * Deletes the records before an offset (KIP-107).
+   *
+   * @param beforeOffset the new log start offset, or -1 for the high watermark
+   * @param timeoutMs how long to wait for the other replicas
+   * @param callback called on the lane with the error code and the low watermark, which is -1 on an
+   *     error
+   */
+  public void deleteRecords(
+      long beforeOffset, int timeoutMs, BiConsumer<ErrorCode, Long> callback) {
+    partition
+        .lane()
+        .executeOnLaneThread(
+            () ->
+                partition.delayedDeleteRecords().deleteRecords(beforeOffset, timeoutMs, callback));
+  }
+
+  /**
+   * Lists the partition's active producers.
+   *
+   * @param callback called on the lane with the error code and the producers, which are empty on an
+   *     error
+   */
+  public void describeProducers(BiConsumer<ErrorCode, List<ActiveProducer>> callback) {
+    partition.lane().execute(() -> describeProducersNow(callback));
+  }
+
+  private void describeProducersNow(BiConsumer<ErrorCode, List<ActiveProducer>> callback) {
+    ErrorCode error = partition.role().error();
+    callback.accept(error, error == ErrorCode.NONE ? partition.log().activeProducers() : List.of());
+  }
+
+  /** Applies a new topic config. */
+  void updateConfig(TopicConfig config) {
+    partition.lane().execute(() -> partition.onConfig(config));
+  }
+}

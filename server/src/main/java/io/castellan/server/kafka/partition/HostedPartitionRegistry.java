@@ -1,0 +1,86 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.common.TopicPartition;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The partitions that this broker serves, by topic name and topic id. Thread-safe; only {@link
+ * ReplicaManager} modifies it.
+ */
+public final class HostedPartitionRegistry {
+  private final ConcurrentHashMap<String, ConcurrentHashMap<Integer, HostedPartitionHandle>>
+      topics = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<Uuid, String> topicNames = new ConcurrentHashMap<>();
+  private volatile Runnable onChange = () -> {};
+
+  /**
+   * Sets the listener for added and removed partitions.
+   *
+   * @param listener runs on the modifying thread and must not block
+   */
+  public void setChangeListener(Runnable listener) {
+    onChange = listener;
+  }
+
+  /** Returns a hosted partition, or null if this broker does not host it. */
+  public @Nullable HostedPartitionHandle find(String topic, int partition) {
+    ConcurrentHashMap<Integer, HostedPartitionHandle> partitions = topics.get(topic);
+    return partitions == null ? null : partitions.get(partition);
+  }
+
+  /** Returns a hosted partition, or null if this broker does not host it. */
+  public @Nullable HostedPartitionHandle find(TopicPartition topicPartition) {
+    return find(topicPartition.topic(), topicPartition.partition());
+  }
+
+  /** Returns the name of a topic id, or null if this broker hosts none of its partitions. */
+  public @Nullable String topicName(Uuid topicId) {
+    return topicNames.get(topicId);
+  }
+
+  /** Returns the hosted partitions of a topic in no particular order. */
+  public Collection<HostedPartitionHandle> ofTopic(String topic) {
+    ConcurrentHashMap<Integer, HostedPartitionHandle> partitions = topics.get(topic);
+    return partitions == null ? List.of() : partitions.values();
+  }
+
+  /** Returns all hosted partitions in no particular order. */
+  public Stream<HostedPartitionHandle> all() {
+    return topics.values().stream().flatMap(partitions -> partitions.values().stream());
+  }
+
+  void put(HostedPartitionHandle partition, Uuid topicId) {
+    TopicPartition key = partition.topicPartition();
+    topics.compute(
+        key.topic(),
+        (topic, existing) -> {
+          ConcurrentHashMap<Integer, HostedPartitionHandle> partitions =
+              existing == null ? new ConcurrentHashMap<>() : existing;
+          partitions.put(key.partition(), partition);
+          if (!topicId.isZero()) {
+            topicNames.put(topicId, topic);
+          }
+          return partitions;
+        });
+    onChange.run();
+  }
+
+  void remove(TopicPartition key) {
+    topics.computeIfPresent(
+        key.topic(),
+        (topic, partitions) -> {
+          partitions.remove(key.partition());
+          if (!partitions.isEmpty()) {
+            return partitions;
+          }
+          topicNames.values().removeIf(topic::equals);
+          return null;
+        });
+    onChange.run();
+  }
+}

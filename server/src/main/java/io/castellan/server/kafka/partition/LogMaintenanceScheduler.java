@@ -1,0 +1,390 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.SegmentFlushTask;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.segment.PostRecoverySegmentCrcCheck;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.storage.StorageException;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Schedules periodic log maintenance: retention, flushing closed segments, checkpoints, producer
+ * expiration, ISR shrinking and file deletion. Owned by its own lane, which may block on disk. Work
+ * that touches a log runs on that log's storage lane.
+ */
+public final class LogMaintenanceScheduler {
+
+  /**
+   * The intervals of the maintenance tasks.
+   *
+   * @param initialDelayMs the delay before the first retention check
+   * @param retentionCheckMs {@code log.retention.check.interval.ms}
+   * @param flushCheckMs {@code log.flush.scheduler.interval.ms}
+   * @param highWatermarkCheckpointMs {@code replica.high.watermark.checkpoint.interval.ms}
+   * @param offsetCheckpointMs the interval of the recovery point and log start offset checkpoints
+   * @param producerExpirationCheckMs the interval of the check for idle producers
+   * @param isrCheckMs the interval of the check for lagging followers
+   */
+  public record Config(
+      long initialDelayMs,
+      long retentionCheckMs,
+      long flushCheckMs,
+      long highWatermarkCheckpointMs,
+      long offsetCheckpointMs,
+      long producerExpirationCheckMs,
+      long isrCheckMs) {}
+
+  /**
+   * Bounds how much of each log is scanned after a process crash, apart from the last few seconds
+   * of records.
+   */
+  private static final int RECOVERY_MARK_INTERVAL_BYTES = 4 << 20;
+
+  private static final Logger LOG = LoggerFactory.getLogger(LogMaintenanceScheduler.class);
+
+  /**
+   * The number of recovery marks written per task, which keeps the lane from being blocked for more
+   * than a few milliseconds.
+   */
+  private static final int MARKS_PER_TASK = 10;
+
+  /** How soon a deleted active segment is restored. A crash before then loses its records. */
+  private static final long FILE_CHECK_MS = 1000;
+
+  /**
+   * The number of active segments per lane that each frequent check covers. The rest are checked at
+   * the checkpoint interval.
+   */
+  private static final int FILES_PER_CHECK = 256;
+
+  /**
+   * The delay before a failed CRC check is retried. The log's recovery point cannot advance until
+   * it completes.
+   */
+  private static final long VERIFY_RETRY_MS = 30_000;
+
+  private final Config config;
+  private final LongSupplier producerExpirationMs;
+  private final LogManager logManager;
+  private final Lane lane;
+  private final LogDirCheckpointWriter checkpoints;
+
+  /** The lane that fsyncs the closed segments of each log directory. */
+  private final Map<LogDirectory, Lane> flushLanes = new HashMap<>();
+
+  /**
+   * Creates the scheduler.
+   *
+   * @param producerExpirationMs a thread-safe supplier of {@code producer.id.expiration.ms}
+   * @param lane the owning lane, which must be the checkpoint lane of {@code logManager}; it must
+   *     not block for longer than a checkpoint write, because truncating followers and the
+   *     controller wait for it
+   * @param flushLanes the lanes that fsync segments, ideally one per log directory
+   */
+  public LogMaintenanceScheduler(
+      Config config,
+      LongSupplier producerExpirationMs,
+      LogManager logManager,
+      Lane lane,
+      LaneGroup flushLanes) {
+    this.config = config;
+    this.producerExpirationMs = producerExpirationMs;
+    this.logManager = logManager;
+    this.lane = lane;
+    for (LogDirectory directory : logManager.directories().online()) {
+      this.flushLanes.put(directory, flushLanes.forHash(this.flushLanes.size()));
+    }
+    this.checkpoints = logManager.checkpoints();
+  }
+
+  /** Schedules the periodic tasks. Thread-safe, and may be called before the lane is started. */
+  public void start() {
+    lane.execute(
+        () -> {
+          schedulePeriodic(
+              config.initialDelayMs(), config.retentionCheckMs(), this::applyRetention);
+          schedulePeriodic(config.isrCheckMs(), config.isrCheckMs(), this::shrinkIsrs);
+          schedulePeriodic(config.flushCheckMs(), config.flushCheckMs(), this::flushDue);
+          schedulePeriodic(
+              config.producerExpirationCheckMs(),
+              config.producerExpirationCheckMs(),
+              this::expireProducers);
+          long intervalMs = config.highWatermarkCheckpointMs();
+          schedulePeriodic(intervalMs, intervalMs, checkpoints::writeHighWatermarks);
+          schedulePeriodic(intervalMs, intervalMs, this::flushClosedSegments);
+          schedulePeriodic(intervalMs, intervalMs, this::writeRecoveryMarks);
+          schedulePeriodic(intervalMs, intervalMs, this::deleteFiles);
+          schedulePeriodic(FILE_CHECK_MS, FILE_CHECK_MS, () -> checkAppendedFiles(FILES_PER_CHECK));
+          schedulePeriodic(intervalMs, intervalMs, () -> checkAppendedFiles(Integer.MAX_VALUE));
+          for (StorageLane owner : logManager.storageLanes()) {
+            owner.lane().execute(() -> verifyNext(owner, owner.all().iterator()));
+          }
+          schedulePeriodic(
+              config.offsetCheckpointMs(), config.offsetCheckpointMs(), checkpoints::writeOffsets);
+        });
+  }
+
+  private void schedulePeriodic(long initialDelayMs, long periodMs, Runnable work) {
+    if (periodMs == Long.MAX_VALUE) {
+      return; // disabled, which is the default for log.flush.scheduler.interval.ms
+    }
+    lane.schedule(
+        initialDelayMs,
+        () -> {
+          work.run();
+          schedulePeriodic(periodMs, periodMs, work);
+        });
+  }
+
+  private void forEachLog(BiConsumer<PartitionLog, Long> work) {
+    for (StorageLane owner : logManager.storageLanes()) {
+      owner
+          .lane()
+          .executeOnLaneThread(
+              () -> {
+                long nowMs = owner.lane().clock().wallClockMs();
+                owner
+                    .all()
+                    .forEach(
+                        entry -> entry.partition().runMaintenance(log -> work.accept(log, nowMs)));
+              });
+    }
+  }
+
+  private void applyRetention() {
+    for (StorageLane owner : logManager.storageLanes()) {
+      owner
+          .lane()
+          .executeOnLaneThread(
+              () -> owner.all().forEach(entry -> applyRetention(entry.partition())));
+    }
+  }
+
+  /**
+   * Applies retention, unless the topic config is unknown, because the broker's default retention
+   * may be shorter.
+   */
+  static void applyRetention(Partition partition) {
+    // Run the repair as a separate task, because it may fail for lack of the disk space that
+    // retention frees.
+    partition.runMaintenance(PartitionLog::checkOpenFiles);
+    partition.runMaintenance(
+        log -> {
+          if (partition.isConfigured()) {
+            log.applyRetention(partition.lane().clock().wallClockMs());
+            partition.dataLossHandler().restoreTopicId(log);
+          } else if (partition.markUnassigned()) {
+            partition
+                .logger()
+                .log(
+                    LOG,
+                    Level.WARN,
+                    "No controller has assigned this log to the broker, so it is not served and"
+                        + " retention does not apply. If its topic no longer exists (for example,"
+                        + " because ZooKeeper lost its data), stop the broker and delete the"
+                        + " directory",
+                    partition.topicPartition(),
+                    "directory={} bytes={}",
+                    log.directory(),
+                    log.view().sizeInBytes());
+          }
+        });
+  }
+
+  private void checkAppendedFiles(int maxFiles) {
+    for (StorageLane owner : logManager.storageLanes()) {
+      owner
+          .lane()
+          .executeOnLaneThread(
+              () -> {
+                int remaining = maxFiles;
+                for (StorageLane.HostedPartition entry : owner.all()) {
+                  if (entry.partition().log().hasUncheckedAppends() && remaining-- > 0) {
+                    entry.partition().runMaintenance(PartitionLog::checkAppendedFile);
+                  }
+                }
+              });
+    }
+  }
+
+  /**
+   * Runs the deferred CRC checks of a storage lane's logs, one log at a time. Runs on that lane.
+   */
+  private void verifyNext(StorageLane owner, Iterator<StorageLane.HostedPartition> pending) {
+    while (pending.hasNext()) {
+      StorageLane.HostedPartition entry = pending.next();
+      if (entry.partition().log().pendingVerification() != null) {
+        verify(entry, () -> verifyNext(owner, pending));
+        return;
+      }
+    }
+  }
+
+  /**
+   * Runs a log's deferred CRC check in chunks, so that the flush lane can do other work in between.
+   */
+  private void verify(StorageLane.HostedPartition entry, Runnable next) {
+    Partition partition = entry.partition();
+    PostRecoverySegmentCrcCheck pending = partition.log().pendingVerification();
+    if (pending == null
+        || pending.isDamaged()
+        || partition.log().isClosed()
+        || partition.isOffline()) {
+      next.run(); // any corruption has already triggered a repair
+      return;
+    }
+    flushLanes
+        .getOrDefault(entry.directory(), lane)
+        .execute(
+            () -> {
+              try {
+                pending.verifyNextChunk();
+                partition.lane().execute(() -> verify(entry, next));
+              } catch (StorageException failed) {
+                LOG.warn(
+                    "Background check of the record batches that were unflushed at the last"
+                        + " shutdown failed; they will be checked when they are first read"
+                        + " partition={} reason={}",
+                    partition.topicPartition(),
+                    failed.getMessage());
+                partition.onReadFailure();
+                partition.lane().execute(next);
+                if (failed.isRetriable()) {
+                  Lane owner = partition.lane();
+                  owner.execute(
+                      () -> owner.schedule(VERIFY_RETRY_MS, () -> verify(entry, () -> {})));
+                }
+              }
+            });
+  }
+
+  private void shrinkIsrs() {
+    for (StorageLane owner : logManager.storageLanes()) {
+      owner.lane().execute(() -> owner.all().forEach(entry -> entry.partition().maybeShrinkIsr()));
+    }
+  }
+
+  private void flushDue() {
+    forEachLog((log, nowMs) -> log.flushIfDue(nowMs));
+  }
+
+  private void expireProducers() {
+    long idleMs = producerExpirationMs.getAsLong();
+    forEachLog((log, nowMs) -> log.expireProducers(nowMs, idleMs));
+  }
+
+  private void deleteFiles() {
+    for (StorageLane owner : logManager.storageLanes()) {
+      owner
+          .lane()
+          .executeOnLaneThread(() -> owner.runDeletions(owner.lane().clock().wallClockMs()));
+    }
+  }
+
+  /** Fsyncs closed segments on the flush lanes, so that appends do not wait for it. */
+  private void flushClosedSegments() {
+    for (StorageLane owner : logManager.storageLanes()) {
+      owner
+          .lane()
+          .execute(
+              () -> {
+                for (StorageLane.HostedPartition entry : owner.all()) {
+                  entry
+                      .partition()
+                      .runMaintenance(
+                          log -> {
+                            SegmentFlushTask task = log.pendingFlush();
+                            if (task != null) {
+                              flushLanes
+                                  .getOrDefault(entry.directory(), lane)
+                                  .execute(() -> flush(entry.partition(), log, task));
+                            }
+                          });
+                }
+              });
+    }
+  }
+
+  /** Writes recovery marks, which bound how much is scanned after a process crash. */
+  private void writeRecoveryMarks() {
+    for (StorageLane owner : logManager.storageLanes()) {
+      owner
+          .lane()
+          .execute(() -> writeSomeRecoveryMarks(owner.lane(), List.copyOf(owner.all()).iterator()));
+    }
+  }
+
+  /**
+   * Writes a few recovery marks at a time, because thousands may be due after startup and appends
+   * must not wait for them.
+   */
+  private static void writeSomeRecoveryMarks(
+      Lane lane, Iterator<StorageLane.HostedPartition> pending) {
+    int[] marked = {0};
+    while (marked[0] < MARKS_PER_TASK && pending.hasNext()) {
+      pending
+          .next()
+          .partition()
+          .runMaintenance(
+              log -> {
+                // A closed log was deleted meanwhile and is ignored.
+                if (!log.isClosed() && log.maybeWriteRecoveryMark(RECOVERY_MARK_INTERVAL_BYTES)) {
+                  marked[0]++;
+                }
+              });
+    }
+    if (pending.hasNext()) {
+      // Use a delay, because staged appends are committed only when the lane's queue is empty.
+      lane.schedule(1, () -> writeSomeRecoveryMarks(lane, pending));
+    }
+  }
+
+  /** Writes a directory's cleaner offset checkpoint. Thread-safe. */
+  public void onCleaned(LogDirectory directory) {
+    checkpoints.writeCleanerCheckpoint(directory);
+  }
+
+  /**
+   * Runs a flush task on the calling thread and reports the result on the partition's lane.
+   *
+   * @param from the log that created the task; the result is ignored if a move has since replaced
+   *     that log
+   */
+  public static void flush(Partition partition, PartitionLog from, SegmentFlushTask task) {
+    StorageException[] failed = new StorageException[1];
+    try {
+      task.run();
+    } catch (StorageException e) {
+      failed[0] = e;
+    }
+    partition
+        .lane()
+        .execute(
+            () ->
+                partition.runMaintenance(
+                    log -> {
+                      if (log != from) {
+                        return;
+                      }
+                      log.onFlushed(task);
+                      // A closed log was deleted meanwhile and is ignored.
+                      if (failed[0] != null && !log.isClosed()) {
+                        throw failed[0];
+                      }
+                      if (!task.isDone()) {
+                        // A segment file is missing and may have been deleted externally.
+                        partition.scheduleRepair();
+                      }
+                    }));
+  }
+}

@@ -1,0 +1,217 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.config.TopicConfig;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Loads the logs of all directories in parallel at startup and logs its progress.
+ *
+ * <p>A corrupt log is reported and left closed, and only its partition is offline. A failed disk
+ * takes its directory offline. On a full disk, logs that need space to open are retried later and
+ * the others are served.
+ */
+final class PartitionLogStartupLoader {
+  private static final Logger log = LoggerFactory.getLogger(PartitionLogStartupLoader.class);
+  private static final long PROGRESS_SECONDS = 5;
+
+  /** A loaded log with its directory and owning lane. */
+  record LoadedLog(LogDirectory directory, StorageLane owner, PartitionLog partitionLog) {}
+
+  /** Maps each partition to its storage lane. */
+  interface LaneAssigner {
+    StorageLane of(TopicPartition partition);
+  }
+
+  private final LogDirectories directories;
+  private final LaneAssigner laneAssigner;
+  private final TopicConfig config;
+  private final Clock clock;
+  private final ConcurrentLinkedQueue<LoadedLog> loaded = new ConcurrentLinkedQueue<>();
+  private final Map<TopicPartition, StorageException> corruptLogs = new ConcurrentHashMap<>();
+  private final AtomicInteger done = new AtomicInteger();
+
+  /**
+   * Creates a loader.
+   *
+   * @param config the log config to use until the topic configs are known
+   */
+  PartitionLogStartupLoader(
+      LogDirectories directories, LaneAssigner laneAssigner, TopicConfig config, Clock clock) {
+    this.directories = directories;
+    this.laneAssigner = laneAssigner;
+    this.config = config;
+    this.clock = clock;
+  }
+
+  /**
+   * Loads all logs and blocks until done.
+   *
+   * @param threadsPerDirectory {@code num.recovery.threads.per.data.dir}
+   */
+  void run(int threadsPerDirectory) {
+    long startedMs = clock.monotonicMs();
+    directories.markInUse();
+    List<LaneGroup> groups = new ArrayList<>();
+    int total = 0;
+    CountDownLatch finished;
+    List<Runnable> starts = new ArrayList<>();
+    List<LogDirectory> online = directories.online();
+    finished = new CountDownLatch(online.size() * threadsPerDirectory);
+    for (LogDirectory directory : online) {
+      List<TopicPartition> partitions =
+          directory.partitions().stream()
+              .filter(partition -> directories.directoryOf(partition) == directory)
+              .toList();
+      total += partitions.size();
+      if (!partitions.isEmpty()) {
+        log.info(
+            "Loading logs directory={} partitionCount={} cleanShutdown={}",
+            directory.path(),
+            partitions.size(),
+            directory.hadCleanShutdown());
+      }
+      ConcurrentLinkedQueue<TopicPartition> remaining = new ConcurrentLinkedQueue<>(partitions);
+      LaneGroup threads =
+          new LaneGroup(
+              "recovery-" + groups.size(), threadsPerDirectory, 1, clock, (lane, error) -> {});
+      groups.add(threads);
+      threads
+          .all()
+          .forEach(
+              lane ->
+                  starts.add(
+                      () ->
+                          lane.execute(
+                              () -> {
+                                try {
+                                  loadLogs(directory, remaining);
+                                } finally {
+                                  finished.countDown();
+                                }
+                              })));
+    }
+    starts.forEach(Runnable::run);
+    groups.forEach(LaneGroup::start);
+    await(finished, total, startedMs);
+    groups.forEach(LaneGroup::close);
+    if (total > 0) {
+      log.info(
+          "Loaded partition logs count={} corrupt={} ms={}",
+          loaded.size(),
+          corruptLogs.size(),
+          clock.monotonicMs() - startedMs);
+    }
+  }
+
+  private void await(CountDownLatch finished, int total, long startedMs) {
+    try {
+      while (!finished.await(PROGRESS_SECONDS, TimeUnit.SECONDS)) {
+        log.info(
+            "Still loading logs {}", progress(done.get(), total, clock.monotonicMs() - startedMs));
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("Interrupted while loading logs", e);
+    }
+  }
+
+  /** Formats the progress, rate and estimated remaining time for a log line. */
+  static String progress(int done, int total, long elapsedMs) {
+    String text = "done=" + done + " total=" + total;
+    if (done == 0 || elapsedMs <= 0) {
+      return text;
+    }
+    long remainingSeconds = (total - done) * elapsedMs / done / 1000;
+    return text + " perSecond=" + done * 1000L / elapsedMs + " secondsLeft=" + remainingSeconds;
+  }
+
+  private void loadLogs(LogDirectory directory, ConcurrentLinkedQueue<TopicPartition> remaining) {
+    TopicPartition partition;
+    while ((partition = remaining.poll()) != null && !directories.isOffline(directory)) {
+      StorageLane owner = laneAssigner.of(partition);
+      try {
+        directories.checkNoConflictingLog(partition);
+        loaded.add(
+            new LoadedLog(
+                directory,
+                owner,
+                directory.openLog(
+                    partition,
+                    config,
+                    owner.deletions(),
+                    owner.lane()::assertOwner,
+                    PartitionLogStartupLoader::onSegment,
+                    clock.wallClockMs())));
+      } catch (StorageException e) {
+        onFailure(directory, partition, e);
+      } catch (RuntimeException unexpected) {
+        // Corrupt files can cause any exception; keep loading the other logs.
+        log.error("Unexpected failure while opening a log partition={}", partition, unexpected);
+        onFailure(
+            directory,
+            partition,
+            StorageException.corrupt(directory.directoryOf(partition), unexpected.toString()));
+      }
+      done.incrementAndGet();
+    }
+  }
+
+  /**
+   * Logs at DEBUG only, because thousands of small logs would flood the output. The periodic
+   * progress line covers a long recovery.
+   */
+  private static void onSegment(TopicPartition partition, Path segment, int remaining) {
+    log.debug(
+        "Recovering segment partition={} segment={} remainingSegments={}",
+        partition,
+        segment.getFileName(),
+        remaining);
+  }
+
+  private void onFailure(LogDirectory directory, TopicPartition partition, StorageException e) {
+    if (e.isFull()) {
+      log.error(
+          "Cannot open the log for lack of disk space or file descriptors; will retry when the"
+              + " partition is assigned partition={} reason={}",
+          partition,
+          e.getMessage());
+    } else if (e.getCause() instanceof IOException) {
+      directories.takeOffline(directory.path(), e);
+    } else {
+      log.error(
+          "Cannot load a corrupt log; the partition stays offline partition={} reason={}",
+          partition,
+          e.getMessage());
+      corruptLogs.put(partition, e);
+    }
+  }
+
+  /** Returns the loaded logs whose directories are still online. */
+  List<LoadedLog> loadedLogs() {
+    ArrayDeque<LoadedLog> all = new ArrayDeque<>(loaded);
+    return all.stream().filter(entry -> !directories.isOffline(entry.directory())).toList();
+  }
+
+  /** Returns the partitions whose logs are corrupt, with the errors. */
+  Map<TopicPartition, StorageException> corruptLogs() {
+    return Map.copyOf(corruptLogs);
+  }
+}

@@ -1,0 +1,182 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.PartitionLogCallbacks;
+import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import java.nio.file.Files;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Handles a replica whose log has lost records while its disk still works. Owned by the partition's
+ * lane.
+ *
+ * <p>If other replicas are in the ISR, they have the records. This replica then reports a storage
+ * error until the controller removes it from the ISR, truncates its log at the first lost offset,
+ * and fetches the rest again. If it is the only ISR member, it continues with the gap.
+ */
+final class ReplicaDataLossHandler implements PartitionLogCallbacks {
+  private static final Logger log = LoggerFactory.getLogger(ReplicaDataLossHandler.class);
+  private static final long NONE_LOST = Long.MAX_VALUE;
+  private static final long REPORT_INTERVAL_MS = 5_000;
+
+  private final Partition partition;
+  private final StorageLane storage;
+  private final int brokerId;
+  private final Runnable reportToController;
+  private @Nullable LogDirectory directory;
+  private long firstLostOffset = NONE_LOST;
+  private boolean reporting;
+
+  /**
+   * Creates a handler.
+   *
+   * @param reportToController asks the controller to resend this broker's partition states
+   */
+  ReplicaDataLossHandler(
+      Partition partition, StorageLane storage, int brokerId, Runnable reportToController) {
+    this.partition = partition;
+    this.storage = storage;
+    this.brokerId = brokerId;
+    this.reportToController = reportToController;
+  }
+
+  /** Sets the directory that holds the log and returns this handler. */
+  PartitionLogCallbacks withDirectory(LogDirectory logDirectory) {
+    directory = logDirectory;
+    return this;
+  }
+
+  /**
+   * Loads a data loss that the previous process had not resolved. Call before the first
+   * LeaderAndIsr request.
+   */
+  void restore() {
+    firstLostOffset = ReplicaDataLossMarkerFile.read(partition.log().directory()).orElse(NONE_LOST);
+  }
+
+  @Override
+  public RateLimitedPartitionLogger logger() {
+    return storage.logger();
+  }
+
+  @Override
+  public boolean allowsRepair() {
+    return directory != null && directory.isInPlace();
+  }
+
+  @Override
+  public void onRecordsLost(long fromOffset) {
+    PartitionRole role = partition.role();
+    if (role.isLeader() && role.isr().size() == 1) {
+      return;
+    }
+    if (fromOffset < firstLostOffset) {
+      firstLostOffset = fromOffset;
+      ReplicaDataLossMarkerFile.write(partition.log().directory(), fromOffset);
+    }
+    if (role.isLeader() || role.isFollower()) {
+      partition.markOffline();
+      partition.lane().execute(this::startReporting);
+    }
+  }
+
+  @Override
+  public void onRepaired() {
+    partition
+        .lane()
+        .executeOnLaneThread(
+            () ->
+                partition.runMaintenance(
+                    repaired -> {
+                      restoreTopicId(repaired);
+                      storage.refreshCheckpoints(partition.topicPartition(), () -> {}, () -> {});
+                    }));
+  }
+
+  /** Rewrites {@code partition.metadata} if it has been deleted externally. */
+  void restoreTopicId(PartitionLog partitionLog) {
+    Uuid topicId = partition.topicId();
+    if (topicId != null
+        && partition.topicIdState().isOnDisk()
+        && Files.notExists(partitionLog.directory().resolve(PartitionMetadataFile.FILE))) {
+      PartitionMetadataFile.write(partitionLog.directory(), topicId);
+    }
+  }
+
+  /**
+   * Reports to the controller that the partition is offline until restart, although its directory
+   * is online.
+   */
+  void onOffline() {
+    firstLostOffset = NONE_LOST;
+    reportToController.run();
+  }
+
+  /**
+   * Returns true if records were lost and {@link #prepareForRole} has not resolved the loss yet.
+   */
+  boolean isPending() {
+    return firstLostOffset != NONE_LOST;
+  }
+
+  /**
+   * Resolves a pending data loss if the new partition state allows it. Returns false if the replica
+   * must stay offline until it is removed from the ISR.
+   */
+  boolean prepareForRole(LeaderAndIsrState partitionState) {
+    if (!isPending()) {
+      return true;
+    }
+    boolean inSync = partitionState.isr().contains(brokerId);
+    if (inSync && partitionState.isr().size() > 1) {
+      partition.markOffline();
+      startReporting();
+      return false;
+    }
+    partition.onStop();
+    if (!inSync && partitionState.leader() < 0) {
+      return true; // an unclean election may still need the records after the gap
+    }
+    PartitionLog local = partition.log();
+    if (!inSync) {
+      logger()
+          .log(
+              log,
+              Level.WARN,
+              "Truncating a replica that has lost records, to fetch them from the leader again",
+              partition.topicPartition(),
+              "leader={} fromOffset={} untilOffset={}",
+              partitionState.leader(),
+              firstLostOffset,
+              local.logEndOffset());
+      local.truncateTo(firstLostOffset, partition.lane().clock().wallClockMs());
+      local.flush();
+    }
+    restoreTopicId(local);
+    ReplicaDataLossMarkerFile.delete(local.directory());
+    firstLostOffset = NONE_LOST;
+    storage.refreshCheckpoints(partition.topicPartition(), () -> {}, () -> {});
+    return true;
+  }
+
+  private void startReporting() {
+    if (!reporting) {
+      reporting = true;
+      report();
+    }
+  }
+
+  private void report() {
+    reporting = isPending() && partition.isOffline() && !partition.log().isClosed();
+    if (reporting) {
+      reportToController.run();
+      partition.lane().schedule(REPORT_INTERVAL_MS, this::report);
+    }
+  }
+}

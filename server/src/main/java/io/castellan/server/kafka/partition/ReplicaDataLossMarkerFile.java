@@ -1,0 +1,64 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.storage.CheckpointFile;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.OptionalLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The {@code castellan.lost} file in a partition's directory, which holds the first offset that the
+ * replica has lost and not fetched again. A repaired log looks intact, so without this file a
+ * restart would leave a replica with a gap in the ISR.
+ *
+ * <p>A stale file only causes an unnecessary fetch from the leader.
+ */
+final class ReplicaDataLossMarkerFile {
+  private static final Logger log = LoggerFactory.getLogger(ReplicaDataLossMarkerFile.class);
+
+  static final String NAME = "castellan.lost";
+
+  private ReplicaDataLossMarkerFile() {}
+
+  /** Returns the first lost offset, if any; 0 if the file is unreadable. */
+  static OptionalLong read(Path directory) {
+    Path file = directory.resolve(NAME);
+    try {
+      String text = Files.exists(file) ? new CheckpointFile(file).read() : null;
+      return text == null
+          ? OptionalLong.empty()
+          : OptionalLong.of(Math.max(0, Long.parseLong(text.strip())));
+    } catch (StorageException | NumberFormatException e) {
+      log.warn(
+          "Cannot read a replica's data loss marker file; the whole partition will be replicated"
+              + " again if another replica is in sync file={}",
+          file);
+      return OptionalLong.of(0);
+    }
+  }
+
+  /**
+   * Writes the first lost offset. A failure is only logged, because on a full disk the repair that
+   * follows may be what frees space.
+   */
+  static void write(Path directory, long fromOffset) {
+    try {
+      new CheckpointFile(directory.resolve(NAME)).write(fromOffset + "\n");
+    } catch (StorageException e) {
+      log.warn(
+          "Failed to write the data loss marker file of a replica that lost records. Do not restart"
+              + " the broker until the replica is back in the ISR directory={} firstLostOffset={}"
+              + " reason={}",
+          directory,
+          fromOffset,
+          e.getMessage());
+    }
+  }
+
+  static void delete(Path directory) {
+    DurableFileOps.delete(directory.resolve(NAME));
+  }
+}

@@ -1,0 +1,160 @@
+package io.castellan.server.kafka.replication.core;
+
+import java.util.ArrayDeque;
+
+/**
+ * The state machine that truncates a follower's log to a prefix of the leader's and then fetches,
+ * within one leader epoch.
+ *
+ * <p>Unreplicated records from a former leader must be removed before anything is appended. Since
+ * Kafka 2.7, the follower sends its last fetched epoch, and a leader whose log diverges responds
+ * with that epoch's end offset instead of records (KIP-595). Older leaders are first sent
+ * OffsetForLeaderEpoch (KIP-101, KIP-279). In both cases the logs match up to the end of their last
+ * common epoch, and the rest is truncated.
+ */
+public final class FollowerFetchStateMachine {
+  /** The follower's next step. */
+  public sealed interface Step
+      permits Fetch, FetchEpochEndOffset, Truncate, TruncateFullyAndStartAt {}
+
+  /**
+   * Fetch from the leader.
+   *
+   * @param offset the follower's log end offset
+   * @param lastEpoch the follower's latest leader epoch if the leader reports diverging epochs,
+   *     otherwise {@link LeaderEpochEndOffset#UNDEFINED_EPOCH}
+   */
+  public record Fetch(long offset, int lastEpoch) implements Step {}
+
+  /**
+   * Send OffsetForLeaderEpoch to the leader.
+   *
+   * @param epoch the follower's latest epoch that the leader may also have
+   */
+  public record FetchEpochEndOffset(int epoch) implements Step {}
+
+  /**
+   * Truncate the records and leader epochs at and above an offset. This is needed even if no record
+   * is removed, because a former leader may have an empty epoch that the new leader does not know.
+   *
+   * @param offset the new log end offset
+   * @param committedRecords the number of truncated offsets below the high watermark, which were
+   *     lost in an unclean leader election
+   */
+  public record Truncate(long offset, long committedRecords) implements Step {}
+
+  /**
+   * Delete the whole log, because it ends below the leader's log start offset.
+   *
+   * @param offset the new log start and end offset
+   */
+  public record TruncateFullyAndStartAt(long offset) implements Step {}
+
+  private final boolean truncatesOnFetch;
+  private final FollowerLogEpochView log;
+  private final ArrayDeque<Step> pendingSteps = new ArrayDeque<>(2);
+
+  /**
+   * Starts following a leader.
+   *
+   * @param truncatesOnFetch whether Fetch v12 or later is used
+   * @param log the follower's log
+   */
+  public FollowerFetchStateMachine(boolean truncatesOnFetch, FollowerLogEpochView log) {
+    this.truncatesOnFetch = truncatesOnFetch;
+    this.log = log;
+    int latest = log.latestEpoch();
+    if (latest == LeaderEpochEndOffset.UNDEFINED_EPOCH) {
+      // Without leader epochs, only records below the high watermark are known to match the
+      // leader's.
+      truncateTo(log.highWatermark());
+    } else if (!truncatesOnFetch) {
+      pendingSteps.add(new FetchEpochEndOffset(latest));
+    }
+  }
+
+  /** Returns the next step, which stays the same until it is completed or gets a response. */
+  public Step next() {
+    Step first = pendingSteps.peek();
+    if (first != null) {
+      return first;
+    }
+    int lastEpoch = truncatesOnFetch ? log.latestEpoch() : LeaderEpochEndOffset.UNDEFINED_EPOCH;
+    return new Fetch(log.logEndOffset(), lastEpoch);
+  }
+
+  /** Records that a {@link Truncate} or {@link TruncateFullyAndStartAt} step has been performed. */
+  public void onTruncated() {
+    pendingSteps.remove();
+  }
+
+  /**
+   * Handles the leader's response to {@link FetchEpochEndOffset}.
+   *
+   * @param leaderEpochEnd {@link LeaderEpochEndOffset#UNDEFINED} if the leader does not know the
+   *     epoch; it has only an offset if the leader is too old to return an epoch
+   */
+  public void onEpochEnd(LeaderEpochEndOffset leaderEpochEnd) {
+    pendingSteps.clear();
+    truncateToCommonPrefix(leaderEpochEnd, true);
+  }
+
+  /**
+   * Handles a diverging epoch in the leader's response to {@link Fetch}.
+   *
+   * @return false if it requires no truncation, so that fetching again would get the same response
+   */
+  public boolean onDiverging(LeaderEpochEndOffset leaderEpochEnd) {
+    if (leaderEpochEnd.epoch() >= log.latestEpoch()
+        && leaderEpochEnd.endOffset() >= log.logEndOffset()) {
+      return false;
+    }
+    truncateToCommonPrefix(leaderEpochEnd, false);
+    return true;
+  }
+
+  /**
+   * Handles OFFSET_OUT_OF_RANGE in the leader's response to {@link Fetch}.
+   *
+   * @return false if the fetch offset is within the leader's range after all, so the follower
+   *     should back off and retry
+   */
+  public boolean onOutOfRange(long leaderStartOffset, long leaderEndOffset) {
+    if (leaderEndOffset < log.logEndOffset()) {
+      truncateTo(leaderEndOffset);
+    } else if (leaderStartOffset > log.logEndOffset()) {
+      pendingSteps.add(new TruncateFullyAndStartAt(leaderStartOffset));
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  private void truncateToCommonPrefix(LeaderEpochEndOffset leaderEpochEnd, boolean continueLookup) {
+    if (leaderEpochEnd.endOffset() == LeaderEpochEndOffset.UNDEFINED_OFFSET) {
+      truncateTo(log.highWatermark());
+      return;
+    }
+    LeaderEpochEndOffset localEpochEnd =
+        leaderEpochEnd.epoch() == LeaderEpochEndOffset.UNDEFINED_EPOCH
+            ? LeaderEpochEndOffset.UNDEFINED
+            : log.endOffsetForEpoch(leaderEpochEnd.epoch());
+    if (localEpochEnd.endOffset() == LeaderEpochEndOffset.UNDEFINED_OFFSET) {
+      truncateTo(leaderEpochEnd.endOffset());
+    } else if (localEpochEnd.epoch() == leaderEpochEnd.epoch()) {
+      truncateTo(Math.min(localEpochEnd.endOffset(), leaderEpochEnd.endOffset()));
+    } else {
+      // The follower does not have the leader's epoch. Truncate to the end of its own previous
+      // epoch, which may still diverge.
+      truncateTo(localEpochEnd.endOffset());
+      if (continueLookup) {
+        pendingSteps.add(new FetchEpochEndOffset(localEpochEnd.epoch()));
+      }
+    }
+  }
+
+  private void truncateTo(long offset) {
+    long end = Math.min(offset, log.logEndOffset());
+    pendingSteps.add(new Truncate(end, Math.max(0, log.highWatermark() - end)));
+  }
+}

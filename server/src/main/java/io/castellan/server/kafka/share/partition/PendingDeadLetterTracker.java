@@ -1,0 +1,75 @@
+package io.castellan.server.kafka.share.partition;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Tracks records that are being written to the dead-letter topic (KIP-1191). Their ARCHIVING state
+ * is persisted first, so the next leader repeats the write if this one fails. Dead letters may thus
+ * be duplicated, but are not lost in a failover. Owned by its share partition.
+ */
+final class PendingDeadLetterTracker {
+  private final SharePartitionInFlightRecords window;
+
+  /** The offsets that were explicitly rejected, as far as this leader knows. */
+  private final Set<Long> rejected = new HashSet<>();
+
+  private final Set<Long> inFlight = new HashSet<>();
+
+  PendingDeadLetterTracker(SharePartitionInFlightRecords window) {
+    this.window = window;
+  }
+
+  /** Records whether an acknowledgement rejected the offsets. Its state write may still fail. */
+  void onAcknowledged(long first, long last, boolean isRejected) {
+    for (long offset = first; offset <= last; offset++) {
+      if (isRejected) {
+        rejected.add(offset);
+      } else {
+        rejected.remove(offset);
+      }
+    }
+  }
+
+  /** Returns the records that have entered the ARCHIVING state since the last call. */
+  List<DeadLetterOffsetRange> pollNew() {
+    List<DeadLetterOffsetRange> ranges = new ArrayList<>();
+    for (OffsetRangeMap.Range<InFlightState> run : window.all()) {
+      if (run.value().isArchiving()) {
+        pollNew(run, ranges);
+      }
+    }
+    return ranges;
+  }
+
+  private void pollNew(
+      OffsetRangeMap.Range<InFlightState> run, List<DeadLetterOffsetRange> ranges) {
+    long first = run.first();
+    while (first <= run.last()) {
+      boolean isRejected = rejected.contains(first);
+      long next = first;
+      while (next <= run.last() && rejected.contains(next) == isRejected && inFlight.add(next)) {
+        next++;
+      }
+      if (next > first) {
+        ranges.add(
+            new DeadLetterOffsetRange(first, next - 1, run.value().deliveryCount(), isRejected));
+      }
+      first = Math.max(next, first + 1);
+    }
+  }
+
+  /** Called when the dead-letter write has succeeded or has been abandoned. */
+  void onFinished(DeadLetterOffsetRange records) {
+    for (long offset = records.firstOffset(); offset <= records.lastOffset(); offset++) {
+      inFlight.remove(offset);
+      rejected.remove(offset);
+    }
+  }
+
+  boolean isIdle() {
+    return inFlight.isEmpty();
+  }
+}

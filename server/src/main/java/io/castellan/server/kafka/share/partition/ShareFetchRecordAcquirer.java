@@ -1,0 +1,125 @@
+package io.castellan.server.kafka.share.partition;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Acquires the available records among the fetched batches for one member, within the limits of the
+ * request and the group. Each instance is used once.
+ *
+ * <p>A record with a high delivery count may be a poison record that makes its whole batch fail.
+ * From half the delivery limit on, such records are therefore delivered in shrinking batches, and
+ * alone on the last attempt, as in Apache Kafka.
+ */
+final class ShareFetchRecordAcquirer {
+  private final SharePartitionInFlightRecords window;
+  private final ShareFetchAcquireParams request;
+  private final SharePartitionConfig config;
+  private final long lockDeadlineMs;
+  private final List<AcquiredRecords> acquired = new ArrayList<>();
+  private long remaining;
+  private boolean finished;
+
+  ShareFetchRecordAcquirer(
+      SharePartitionInFlightRecords window,
+      ShareFetchAcquireParams request,
+      SharePartitionConfig config,
+      long nowMs) {
+    this.window = window;
+    this.request = request;
+    this.config = config;
+    this.lockDeadlineMs = nowMs + config.lockDurationMs();
+    this.remaining = request.maxRecords();
+  }
+
+  /**
+   * Acquires records and returns their ranges.
+   *
+   * @param fetchOffset the offset from which the log was read
+   * @param batches the batches read from that offset, in order
+   */
+  List<AcquiredRecords> acquire(long fetchOffset, List<ShareFetchBatchRange> batches) {
+    long next = Math.max(fetchOffset, window.start());
+    for (ShareFetchBatchRange batch : batches) {
+      boolean full = next >= window.end() && window.size() >= config.maxLocks();
+      if (finished || remaining <= 0 || full) {
+        break;
+      }
+      if (batch.lastOffset() < next) {
+        continue;
+      }
+      window.skip(next, batch.firstOffset() - 1); // the gap was removed by compaction
+      long first = Math.max(batch.firstOffset(), next);
+      if (batch.skipped()) {
+        window.skip(first, batch.lastOffset());
+      } else {
+        acquireRange(first, batch.lastOffset());
+      }
+      next = batch.lastOffset() + 1;
+    }
+    window.advance();
+    return acquired;
+  }
+
+  private void acquireRange(long first, long last) {
+    for (OffsetRangeMap.Range<InFlightState> run : window.between(first, last)) {
+      if (finished || (request.strictRecordLimit() && remaining <= 0)) {
+        return;
+      }
+      if (run.value().isAvailable()) {
+        acquireRange(run);
+      }
+    }
+  }
+
+  private void acquireRange(OffsetRangeMap.Range<InFlightState> run) {
+    long size = request.strictRecordLimit() ? Math.min(run.size(), remaining) : run.size();
+    if (run.first() >= window.end()) {
+      long freeSlots = config.maxLocks() - window.size();
+      // A batch is acquired whole even if it exceeds the lock limit, unless it is huge.
+      size =
+          Math.min(
+              size,
+              request.strictRecordLimit() || freeSlots <= 0
+                  ? freeSlots
+                  : freeSlots + config.maxLocks());
+    }
+    size = throttleRedelivery(run.value().deliveryCount(), size);
+    if (size <= 0) {
+      finished = true;
+      return;
+    }
+    long last = run.first() + size - 1;
+    window.update(
+        run.first(), last, before -> before.acquiredBy(request.memberId(), lockDeadlineMs));
+    addAcquired(run.first(), last, (short) (run.value().deliveryCount() + 1));
+    remaining -= size;
+  }
+
+  /** Returns how many records with the given delivery count may be acquired together. */
+  private long throttleRedelivery(int count, long size) {
+    int limit = config.deliveryLimit();
+    int half = (limit + 1) / 2;
+    if (count == 0 || count < half) {
+      return size;
+    }
+    finished = true;
+    if (count >= limit - 1) {
+      return acquired.isEmpty() ? Math.min(size, 1) : 0;
+    }
+    return Math.min(size, Math.max(1, size >> (count - half + 1)));
+  }
+
+  private void addAcquired(long first, long last, short count) {
+    int at = acquired.size() - 1;
+    AcquiredRecords before = at < 0 ? null : acquired.get(at);
+    if (before != null
+        && before.lastOffset() + 1 == first
+        && before.deliveryCount() == count
+        && before.count() < request.batchSize()) {
+      acquired.set(at, new AcquiredRecords(before.firstOffset(), last, count));
+    } else {
+      acquired.add(new AcquiredRecords(first, last, count));
+    }
+  }
+}

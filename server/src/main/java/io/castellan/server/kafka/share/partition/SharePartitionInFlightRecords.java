@@ -1,0 +1,182 @@
+package io.castellan.server.kafka.share.partition;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The in-flight records of a share partition, from the share-partition start offset (SPSO) to the
+ * share-partition end offset (SPEO). Every offset in that range has a state. Owned by its share
+ * partition.
+ */
+final class SharePartitionInFlightRecords {
+  private final OffsetRangeMap<InFlightState> states = new OffsetRangeMap<>();
+  private long start;
+  private long end;
+
+  /**
+   * Restores a window from persisted state.
+   *
+   * @param start the share-partition start offset
+   * @param storedBatches the persisted states from that offset on; offsets in the gaps were never
+   *     delivered
+   */
+  SharePartitionInFlightRecords(long start, List<SharePartitionStateBatch> storedBatches) {
+    this.start = start;
+    this.end = start;
+    for (SharePartitionStateBatch batch : storedBatches) {
+      if (batch.lastOffset() >= start) {
+        extendTo(batch.lastOffset());
+        states.set(
+            Math.max(batch.firstOffset(), start),
+            batch.lastOffset(),
+            InFlightState.of(batch.state(), batch.deliveryCount()));
+      }
+    }
+    advance();
+  }
+
+  /** Returns the share-partition start offset: the first record whose delivery is not complete. */
+  long start() {
+    return start;
+  }
+
+  /** Returns the offset after the last record that was ever acquired. */
+  long end() {
+    return end;
+  }
+
+  /** Returns the number of offsets in the window. */
+  long size() {
+    return end - start;
+  }
+
+  /** Returns the first available offset, or the end of the window if there is none. */
+  long firstAvailable() {
+    for (OffsetRangeMap.Range<InFlightState> run : states.all()) {
+      if (run.value().isAvailable()) {
+        return run.first();
+      }
+    }
+    return end;
+  }
+
+  /** Returns the number of available records in the window. */
+  long availableCount() {
+    long count = 0;
+    for (OffsetRangeMap.Range<InFlightState> run : states.all()) {
+      if (run.value().isAvailable()) {
+        count += run.size();
+      }
+    }
+    return count;
+  }
+
+  /** Extends the window to include an offset. */
+  private void extendTo(long lastOffset) {
+    if (lastOffset >= end) {
+      states.set(end, lastOffset, InFlightState.UNDELIVERED);
+      end = lastOffset + 1;
+    }
+  }
+
+  /**
+   * Returns the states of an offset range. Offsets beyond the window are reported as undelivered.
+   */
+  List<OffsetRangeMap.Range<InFlightState>> between(long first, long last) {
+    List<OffsetRangeMap.Range<InFlightState>> found = new ArrayList<>(states.between(first, last));
+    long from = Math.max(first, end);
+    if (from <= last) {
+      found.add(new OffsetRangeMap.Range<>(from, last, InFlightState.UNDELIVERED));
+    }
+    return found;
+  }
+
+  /** Returns all states in the window, valid until the next change. */
+  Collection<OffsetRangeMap.Range<InFlightState>> all() {
+    return states.all();
+  }
+
+  /** Computes a record's new state from its current one. */
+  interface StateUpdate {
+    InFlightState apply(InFlightState before);
+  }
+
+  /**
+   * Updates the states of an offset range. Offsets before the window are complete and are ignored.
+   */
+  void update(long first, long last, StateUpdate change) {
+    if (last < start) {
+      return;
+    }
+    extendTo(last);
+    states.update(
+        Math.max(first, start), last, before -> before == null ? null : change.apply(before));
+  }
+
+  /** Archives the available records in a range without delivering them. */
+  void skip(long first, long last) {
+    update(first, last, before -> before.isAvailable() ? InFlightState.SKIPPED : before);
+  }
+
+  /** Advances the start offset past completed records. */
+  void advance() {
+    OffsetRangeMap.Range<InFlightState> first;
+    while ((first = states.first()) != null && isComplete(first.value())) {
+      start = first.last() + 1;
+      states.removeBelow(start);
+    }
+  }
+
+  private static boolean isComplete(InFlightState inFlight) {
+    return inFlight.state().isFinal() && inFlight.pendingState() == null;
+  }
+
+  /**
+   * Moves the window up to the log start offset, dropping earlier records even if they are
+   * acquired.
+   */
+  void onLogStartOffset(long logStartOffset) {
+    if (logStartOffset > start) {
+      start = logStartOffset;
+      end = Math.max(end, start);
+      states.removeBelow(start);
+      advance();
+    }
+  }
+
+  /**
+   * Returns the number of records in the window that are complete, or will be once pending writes
+   * commit.
+   */
+  int completeCount() {
+    long count = 0;
+    for (OffsetRangeMap.Range<InFlightState> run : states.all()) {
+      RecordState next = run.value().pendingState();
+      if (next == null ? run.value().state().isFinal() : next.isFinal()) {
+        count += run.size();
+      }
+    }
+    return (int) Math.min(count, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Returns the earliest acquisition lock expiry; {@link Long#MAX_VALUE} if no record is acquired.
+   */
+  long earliestLockExpiryMs() {
+    long first = Long.MAX_VALUE;
+    for (OffsetRangeMap.Range<InFlightState> run : states.all()) {
+      if (run.value().isAcquired()) {
+        first = Math.min(first, run.value().lockedUntilMs());
+      }
+    }
+    return first;
+  }
+
+  /** Returns the state of an offset; null if it is outside the window. */
+  @Nullable InFlightState at(long offset) {
+    List<OffsetRangeMap.Range<InFlightState>> found = states.between(offset, offset);
+    return found.isEmpty() ? null : found.get(0).value();
+  }
+}

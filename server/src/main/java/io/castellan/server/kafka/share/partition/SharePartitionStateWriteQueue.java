@@ -1,0 +1,193 @@
+package io.castellan.server.kafka.share.partition;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends a share partition's state changes to the share coordinator. One write is in flight at a
+ * time, and changes made in the meantime are batched into the next. Acknowledgements take effect,
+ * and complete, only once they are written. Owned by its share partition.
+ */
+final class SharePartitionStateWriteQueue {
+  /** How long a write is retried. Clients time out after 30 seconds. */
+  private static final int WRITE_TIMEOUT_MS = 15_000;
+
+  private static final int INITIAL_BACKOFF_MS = 100;
+  private static final int MAX_BACKOFF_MS = 2_000;
+
+  private final SharePartitionKey key;
+  private final int stateEpoch;
+  private final int leaderEpoch;
+  private final SharePartitionInFlightRecords window;
+  private final SharePartitionStateWriter writer;
+  private PendingWrite queued = new PendingWrite();
+  private @Nullable PendingWrite sent;
+  private boolean awaitingResponse;
+  private int failures;
+  private long deadlineMs;
+  private long retryAtMs = Long.MAX_VALUE;
+
+  /** The changes that are sent in one write. */
+  private static final class PendingWrite {
+    /**
+     * Changes from acknowledgements. They are rolled back if the write fails, so the members keep
+     * the records.
+     */
+    final List<SharePartitionStateBatch> acknowledged = new ArrayList<>();
+
+    /**
+     * Changes from lock expiry, departed members or dead-lettering. They apply even if the write
+     * fails.
+     */
+    final List<SharePartitionStateBatch> unconditional = new ArrayList<>();
+
+    final List<Consumer<ErrorCode>> callbacks = new ArrayList<>();
+
+    /** Whether the start offset must be written even without other changes. */
+    boolean startOffsetChanged;
+
+    boolean isEmpty() {
+      return acknowledged.isEmpty() && unconditional.isEmpty() && !startOffsetChanged;
+    }
+  }
+
+  SharePartitionStateWriteQueue(
+      SharePartitionKey key,
+      int stateEpoch,
+      int leaderEpoch,
+      SharePartitionInFlightRecords window,
+      SharePartitionStateWriter writer) {
+    this.key = key;
+    this.stateEpoch = stateEpoch;
+    this.leaderEpoch = leaderEpoch;
+    this.window = window;
+    this.writer = writer;
+  }
+
+  /**
+   * Queues state changes from an acknowledgement.
+   *
+   * @param callback receives {@code NONE} once they are persisted, or the error
+   */
+  void enqueueAcknowledged(List<SharePartitionStateBatch> batches, Consumer<ErrorCode> callback) {
+    queued.acknowledged.addAll(batches);
+    queued.callbacks.add(callback);
+  }
+
+  /** Queues state changes that apply even if the write fails. */
+  void enqueueUnconditional(List<SharePartitionStateBatch> batches) {
+    queued.unconditional.addAll(batches);
+  }
+
+  /** Queues a write of the newly chosen start offset, so that the next leader uses the same one. */
+  void enqueueStartOffset() {
+    queued.startOffsetChanged = true;
+  }
+
+  /** Sends the queued changes unless a write is in progress. */
+  void send(long nowMs) {
+    if (sent == null && !queued.isEmpty()) {
+      sent = queued;
+      queued = new PendingWrite();
+      failures = 0;
+      deadlineMs = nowMs + WRITE_TIMEOUT_MS;
+      write(sent);
+    }
+  }
+
+  private void write(PendingWrite pending) {
+    awaitingResponse = true;
+    retryAtMs = Long.MAX_VALUE;
+    List<SharePartitionStateBatch> batches = new ArrayList<>(pending.acknowledged);
+    batches.addAll(pending.unconditional);
+    writer.write(
+        new SharePartitionStateUpdate(
+            key, stateEpoch, leaderEpoch, window.start(), window.completeCount(), batches));
+  }
+
+  /**
+   * Handles the result of the write.
+   *
+   * @return true if the write is complete, false if it will be retried
+   */
+  boolean onWritten(ErrorCode error, long nowMs) {
+    PendingWrite pending = sent;
+    if (pending == null || !awaitingResponse) {
+      return false;
+    }
+    awaitingResponse = false;
+    if (isRetriable(error) && nowMs < deadlineMs) {
+      retryAtMs = nowMs + Math.min(MAX_BACKOFF_MS, INITIAL_BACKOFF_MS << Math.min(failures++, 8));
+      return false;
+    }
+    sent = null;
+    for (SharePartitionStateBatch batch : pending.acknowledged) {
+      window.update(
+          batch.firstOffset(),
+          batch.lastOffset(),
+          error == ErrorCode.NONE ? InFlightState::committed : InFlightState::rolledBack);
+    }
+    for (SharePartitionStateBatch batch : pending.unconditional) {
+      window.update(batch.firstOffset(), batch.lastOffset(), InFlightState::committed);
+    }
+    window.advance();
+    pending.callbacks.forEach(callback -> callback.accept(toClientError(error)));
+    return true;
+  }
+
+  /** Returns whether the error is transient. */
+  private static boolean isRetriable(ErrorCode error) {
+    return switch (error) {
+      case NOT_COORDINATOR,
+          COORDINATOR_NOT_AVAILABLE,
+          COORDINATOR_LOAD_IN_PROGRESS,
+          REQUEST_TIMED_OUT,
+          NETWORK_EXCEPTION ->
+          true;
+      default -> false;
+    };
+  }
+
+  /** Maps a share coordinator error to the error for a share consumer. */
+  static ErrorCode toClientError(ErrorCode error) {
+    return switch (error) {
+      case NONE, UNKNOWN_TOPIC_OR_PARTITION, GROUP_ID_NOT_FOUND -> error;
+      case FENCED_LEADER_EPOCH, FENCED_STATE_EPOCH -> ErrorCode.NOT_LEADER_OR_FOLLOWER;
+      default ->
+          isRetriable(error) ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.UNKNOWN_SERVER_ERROR;
+    };
+  }
+
+  /** Returns the time at which {@link #onTime} must next be called. */
+  long wakeAtMs() {
+    return retryAtMs;
+  }
+
+  /** Retries the failed write if its backoff has elapsed. */
+  void onTime(long nowMs) {
+    PendingWrite pending = sent;
+    if (pending != null && retryAtMs <= nowMs) {
+      write(pending);
+    }
+  }
+
+  /** Returns whether no change is queued or being written. */
+  boolean isIdle() {
+    return sent == null && queued.isEmpty();
+  }
+
+  /** Drops all pending changes and fails their callbacks. */
+  void close(ErrorCode error) {
+    List<Consumer<ErrorCode>> callbacks = new ArrayList<>(queued.callbacks);
+    if (sent != null) {
+      callbacks.addAll(0, sent.callbacks);
+    }
+    sent = null;
+    queued = new PendingWrite();
+    retryAtMs = Long.MAX_VALUE;
+    callbacks.forEach(callback -> callback.accept(error));
+  }
+}

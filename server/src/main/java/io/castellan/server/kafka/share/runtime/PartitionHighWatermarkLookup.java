@@ -1,0 +1,143 @@
+package io.castellan.server.kafka.share.runtime;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.ListOffsets;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.interbroker.InterBrokerCallback;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Looks up the high watermarks of partitions, locally or from their leaders. Thread-safe; callbacks
+ * may run on any thread.
+ */
+public final class PartitionHighWatermarkLookup {
+  /** The ListOffsets version, supported by every broker that can be in a cluster with this one. */
+  private static final int VERSION = 5;
+
+  private static final long LATEST = -1;
+  private static final long UNKNOWN = -1;
+
+  private final HostedPartitionRegistry partitions;
+  private final Supplier<ClusterImage> cluster;
+  private final PerBrokerClientCache<InterBrokerClient> peers;
+
+  /**
+   * Creates a finder.
+   *
+   * @param partitions the partitions hosted on this broker
+   * @param cluster supplies the current partition leaders
+   * @param peers the connections to other brokers
+   */
+  public PartitionHighWatermarkLookup(
+      HostedPartitionRegistry partitions,
+      Supplier<ClusterImage> cluster,
+      PerBrokerClientCache<InterBrokerClient> peers) {
+    this.partitions = partitions;
+    this.cluster = cluster;
+    this.peers = peers;
+  }
+
+  /**
+   * Looks up the high watermark of a partition.
+   *
+   * @param callback receives it, or -1 if the leader is unavailable
+   */
+  public void find(TopicPartition partition, Consumer<Long> callback) {
+    find(
+        Set.of(partition),
+        highWatermarks -> callback.accept(highWatermarks.getOrDefault(partition, UNKNOWN)));
+  }
+
+  /**
+   * Looks up the high watermarks of partitions, with one request per leader.
+   *
+   * @param callback called once; partitions whose leader is unavailable are omitted
+   */
+  public void find(
+      Collection<TopicPartition> requested, Consumer<Map<TopicPartition, Long>> callback) {
+    Map<TopicPartition, Long> highWatermarks = new ConcurrentHashMap<>();
+    Map<InterBrokerClient, Map<String, List<ListOffsets.Request.Partition>>> remoteByLeader =
+        new HashMap<>();
+    ClusterImage image = cluster.get();
+    for (TopicPartition partition : requested) {
+      HostedPartitionHandle hosted = partitions.find(partition);
+      if (hosted != null && hosted.role().isLeader()) {
+        highWatermarks.put(partition, hosted.view().highWatermark());
+        continue;
+      }
+      PartitionImage known = image.partition(partition.topic(), partition.partition());
+      InterBrokerClient leader =
+          known == null ? null : peers.forBroker(image.broker(known.leader()));
+      if (leader != null) {
+        remoteByLeader
+            .computeIfAbsent(leader, link -> new HashMap<>())
+            .computeIfAbsent(partition.topic(), topic -> new ArrayList<>())
+            .add(new ListOffsets.Request.Partition(partition.partition(), -1, LATEST, 1));
+      }
+    }
+    if (remoteByLeader.isEmpty()) {
+      callback.accept(highWatermarks);
+      return;
+    }
+    AtomicInteger pendingRequests = new AtomicInteger(remoteByLeader.size());
+    Runnable onComplete =
+        () -> {
+          if (pendingRequests.decrementAndGet() == 0) {
+            callback.accept(highWatermarks);
+          }
+        };
+    remoteByLeader.forEach(
+        (leader, topics) -> sendListOffsets(leader, topics, highWatermarks, onComplete));
+  }
+
+  private static void sendListOffsets(
+      InterBrokerClient leader,
+      Map<String, List<ListOffsets.Request.Partition>> topics,
+      Map<TopicPartition, Long> highWatermarks,
+      Runnable onComplete) {
+    List<ListOffsets.Request.Topic> requestTopics = new ArrayList<>();
+    topics.forEach(
+        (topic, numbers) -> requestTopics.add(new ListOffsets.Request.Topic(topic, numbers)));
+    leader.send(
+        ApiKey.LIST_OFFSETS,
+        VERSION,
+        new ListOffsets.Request(-1, (byte) 0, requestTopics, 0),
+        ListOffsets.Response.class,
+        new InterBrokerCallback<ListOffsets.Response>() {
+          @Override
+          public void onResponse(ListOffsets.Response response) {
+            for (ListOffsets.Response.TopicResponse topic : response.topics()) {
+              for (ListOffsets.Response.PartitionResponse partitionResponse : topic.partitions()) {
+                if (partitionResponse.errorCode() == ErrorCode.NONE.code()) {
+                  highWatermarks.put(
+                      new TopicPartition(topic.name(), partitionResponse.partitionIndex()),
+                      partitionResponse.offset());
+                }
+              }
+            }
+            onComplete.run();
+          }
+
+          @Override
+          public void onFailure(String reason) {
+            onComplete.run();
+          }
+        });
+  }
+}

@@ -1,0 +1,104 @@
+package io.castellan.server.kafka.share.runtime;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
+import io.castellan.server.kafka.share.coordinator.ShareGroupStateTopic;
+import io.castellan.server.lane.Lane;
+import java.util.HashMap;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Prunes the {@code __share_group_state} logs: once a log has grown, it snapshots all share
+ * partitions and deletes the records before the snapshots. Owned by its lane.
+ */
+public final class ShareGroupStateTopicPruner {
+  private static final Logger log = LoggerFactory.getLogger(ShareGroupStateTopicPruner.class);
+
+  /** The minimum log size to prune. Smaller logs load too quickly to be worth the snapshots. */
+  private static final int MIN_RECORDS = 10_000;
+
+  private static final int TIMEOUT_MS = 30_000;
+
+  private final CoordinatorRuntime<ShareCoordinatorShard> runtime;
+  private final HostedPartitionRegistry partitions;
+  private final Lane lane;
+  private final int intervalMs;
+
+  /** The number of records that remained after the last pruning, by partition. */
+  private final Map<Integer, Long> retainedRecords = new HashMap<>();
+
+  /**
+   * Creates a pruner.
+   *
+   * @param lane the lane that schedules the pruning
+   * @param intervalMs {@code share.coordinator.state.topic.prune.interval.ms}
+   */
+  public ShareGroupStateTopicPruner(
+      CoordinatorRuntime<ShareCoordinatorShard> runtime,
+      HostedPartitionRegistry partitions,
+      Lane lane,
+      int intervalMs) {
+    this.runtime = runtime;
+    this.partitions = partitions;
+    this.lane = lane;
+    this.intervalMs = intervalMs;
+  }
+
+  /** Starts periodic pruning. Thread-safe. */
+  public void start() {
+    lane.execute(() -> lane.schedule(intervalMs, this::run));
+  }
+
+  private void run() {
+    for (HostedPartitionHandle partition : partitions.ofTopic(ShareGroupStateTopic.NAME)) {
+      LogView view = partition.view();
+      int partitionIndex = partition.topicPartition().partition();
+      long records = view.logEndOffset() - view.logStartOffset();
+      if (partition.role().isLeader()
+          && records >= MIN_RECORDS + 2 * retainedRecords.getOrDefault(partitionIndex, 0L)) {
+        prune(partition, partitionIndex, view.logEndOffset());
+      }
+    }
+    lane.schedule(intervalMs, this::run);
+  }
+
+  /**
+   * Writes snapshots, which supersede all records now in the log, and then deletes those records.
+   */
+  private void prune(HostedPartitionHandle partition, int partitionIndex, long until) {
+    runtime.submit(
+        partitionIndex,
+        (shard, nowMs, out) ->
+            shard.snapshotAll(
+                error -> {
+                  if (error == ErrorCode.NONE) {
+                    delete(partition, partitionIndex, until);
+                  }
+                },
+                nowMs,
+                out),
+        onError -> {});
+  }
+
+  private void delete(HostedPartitionHandle partition, int partitionIndex, long until) {
+    partition.deleteRecords(
+        until,
+        TIMEOUT_MS,
+        (error, logStartOffset) -> {
+          log.info(
+              "Deletion of obsolete records from __share_group_state finished partition={}"
+                  + " logStartOffset={} result={}",
+              partitionIndex,
+              logStartOffset,
+              error);
+          long retained = partition.view().logEndOffset() - until;
+          lane.execute(() -> retainedRecords.put(partitionIndex, retained));
+        });
+  }
+}

@@ -1,0 +1,91 @@
+package io.castellan.server.kafka.tool;
+
+import io.castellan.server.kafka.common.GroupLag;
+import io.castellan.server.logging.LogMessageEscaper;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Prints group lag as a table, largest first. From the second refresh on, it adds each group's
+ * consumption rate and the time needed to catch up at that rate.
+ */
+final class ConsumerLagTablePrinter {
+  private final boolean partitions;
+  private final boolean watchMode;
+  private final PrintStream out;
+  private Map<String, Row> previousRows = new HashMap<>();
+  private long previousNanos;
+
+  ConsumerLagTablePrinter(ConsumerLagToolOptions options, PrintStream out) {
+    this.partitions = options.partitions();
+    this.watchMode = options.isWatchMode();
+    this.out = out;
+  }
+
+  /** A group's lag on one topic or partition. */
+  private record Row(String group, String topicOrPartition, long committed, long records) {
+    String name() {
+      return group + " " + topicOrPartition;
+    }
+
+    Row plus(Row other) {
+      return new Row(group, topicOrPartition, committed + other.committed, records + other.records);
+    }
+  }
+
+  void print(List<GroupLag> lags, long nowNanos) {
+    List<Row> rows = toRows(lags);
+    int groupWidth = width(rows.stream().map(Row::group).toList(), "GROUP");
+    int topicWidth = width(rows.stream().map(Row::topicOrPartition).toList(), "TOPIC");
+    String format = "%-" + groupWidth + "s  %-" + topicWidth + "s  %12s";
+    out.printf(format, "GROUP", partitions ? "PARTITION" : "TOPIC", "LAG");
+    out.println(watchMode ? "  READ/S      LEFT" : "");
+    double seconds = (double) (nowNanos - previousNanos) / TimeUnit.SECONDS.toNanos(1);
+    Map<String, Row> currentRows = new HashMap<>();
+    for (Row row : rows) {
+      out.printf(format, row.group, row.topicOrPartition, row.records);
+      Row earlier = previousRows.get(row.name());
+      if (earlier != null) {
+        long perSecond = Math.max(0, Math.round((row.committed - earlier.committed) / seconds));
+        out.printf("  %6d  %8s", perSecond, timeLeft(row.records, perSecond));
+      }
+      out.println();
+      currentRows.put(row.name(), row);
+    }
+    previousRows = currentRows;
+    previousNanos = nowNanos;
+  }
+
+  private List<Row> toRows(List<GroupLag> lags) {
+    Map<String, Row> rows = new LinkedHashMap<>();
+    for (GroupLag lag : lags) {
+      String topicOrPartition = partitions ? lag.partition().toString() : lag.partition().topic();
+      Row row =
+          new Row(
+              LogMessageEscaper.escape(lag.group()),
+              topicOrPartition,
+              lag.committedOffset(),
+              lag.records());
+      rows.merge(row.name(), row, Row::plus);
+    }
+    List<Row> sorted = new ArrayList<>(rows.values());
+    sorted.sort((a, b) -> Long.compare(b.records, a.records));
+    return sorted;
+  }
+
+  private static String timeLeft(long records, long perSecond) {
+    if (records == 0) {
+      return "-";
+    }
+    return perSecond == 0 ? "never" : records / perSecond + " s";
+  }
+
+  private static int width(List<String> texts, String title) {
+    return Math.max(title.length() + 4, texts.stream().mapToInt(String::length).max().orElse(0));
+  }
+}

@@ -1,0 +1,104 @@
+package io.castellan.server.kafka.txn.core;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Holds requests that arrive while the previous transaction is completing. Apache Kafka returns
+ * {@code CONCURRENT_TRANSACTIONS}, and the client's retry backoff then dominates the latency of
+ * short transactions. Here the request waits for the completion, which normally takes milliseconds,
+ * and gets that error only on a timeout. Owned by its shard.
+ */
+final class DeferredTxnCoordinatorRequests {
+  private static final int MAX_WAIT_MS = 100;
+
+  /**
+   * The maximum number of deferred requests per transactional id. A normal client has only one;
+   * excess requests must retry.
+   */
+  private static final int MAX_PER_ID = 3;
+
+  /** A request that can be processed again. */
+  interface RetriableRequest {
+    /**
+     * Processes the request.
+     *
+     * @param deadlineMs the deadline for deferring it again
+     */
+    void run(long deadlineMs, long nowMs, CoordinatorEffects out);
+  }
+
+  /** A deferred request with its deadline and error callback. */
+  record DeferredRequest(long deadlineMs, RetriableRequest request, Consumer<ErrorCode> onError) {}
+
+  private final Set<TransactionalIdCoordinatorState> entriesWithWaiters = new LinkedHashSet<>();
+  private long wakeAtMs = Long.MAX_VALUE;
+
+  /** Returns the deadline for a request that arrives now. */
+  static long deadlineFrom(long nowMs) {
+    return nowMs + MAX_WAIT_MS;
+  }
+
+  /** Defers a request, or fails it if its deadline has passed or too many are waiting. */
+  void defer(
+      TransactionalIdCoordinatorState entry,
+      DeferredRequest waiting,
+      long nowMs,
+      CoordinatorEffects out) {
+    if (waiting.deadlineMs <= nowMs || entry.waiting.size() >= MAX_PER_ID) {
+      out.respond(waiting.onError, ErrorCode.CONCURRENT_TRANSACTIONS);
+      return;
+    }
+    entry.waiting.add(waiting);
+    entriesWithWaiters.add(entry);
+    wakeAtMs = Math.min(wakeAtMs, waiting.deadlineMs);
+  }
+
+  /** Retries the deferred requests of a transactional id whose state has changed. */
+  void onChange(TransactionalIdCoordinatorState entry, long nowMs, CoordinatorEffects out) {
+    if (entry.waiting.isEmpty()) {
+      return;
+    }
+    List<DeferredRequest> all = List.copyOf(entry.waiting);
+    entry.waiting.clear();
+    entriesWithWaiters.remove(entry);
+    all.forEach(waiting -> waiting.request.run(waiting.deadlineMs, nowMs, out));
+  }
+
+  long wakeAtMs() {
+    return wakeAtMs;
+  }
+
+  /** Fails the requests whose deadline has passed. */
+  void onTime(long nowMs, CoordinatorEffects out) {
+    if (nowMs < wakeAtMs) {
+      return;
+    }
+    wakeAtMs = Long.MAX_VALUE;
+    for (TransactionalIdCoordinatorState entry : List.copyOf(entriesWithWaiters)) {
+      ArrayDeque<DeferredRequest> waiting = entry.waiting;
+      while (!waiting.isEmpty() && waiting.element().deadlineMs <= nowMs) {
+        out.respond(waiting.remove().onError, ErrorCode.CONCURRENT_TRANSACTIONS);
+      }
+      if (waiting.isEmpty()) {
+        entriesWithWaiters.remove(entry);
+      } else {
+        wakeAtMs = Math.min(wakeAtMs, waiting.element().deadlineMs);
+      }
+    }
+  }
+
+  /** Fails all deferred requests because the coordinator has moved. */
+  void onUnloaded(CoordinatorEffects out) {
+    for (TransactionalIdCoordinatorState entry : entriesWithWaiters) {
+      entry.waiting.forEach(waiting -> out.respond(waiting.onError, ErrorCode.NOT_COORDINATOR));
+      entry.waiting.clear();
+    }
+    entriesWithWaiters.clear();
+  }
+}

@@ -1,0 +1,30 @@
+package io.castellan.server.kafka.txn.core;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.RecordBatch;
+
+/**
+ * The producer id and epoch returned by InitProducerId or EndTxn.
+ *
+ * @param producerId -1 on error
+ * @param epoch -1 on error
+ * @param needsProducerId true if nothing was changed and the caller must retry with a spare
+ *     producer id
+ */
+public record ProducerIdAndEpochResult(
+    ErrorCode error, long producerId, short epoch, boolean needsProducerId) {
+  static final ProducerIdAndEpochResult NEEDS_PRODUCER_ID =
+      new ProducerIdAndEpochResult(
+          ErrorCode.NONE, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH, true);
+
+  static ProducerIdAndEpochResult of(TransactionMetadata transaction) {
+    return new ProducerIdAndEpochResult(
+        ErrorCode.NONE, transaction.clientProducerId(), transaction.clientProducerEpoch(), false);
+  }
+
+  /** Returns an error result. */
+  public static ProducerIdAndEpochResult forError(ErrorCode error) {
+    return new ProducerIdAndEpochResult(
+        error, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH, false);
+  }
+}

@@ -1,0 +1,100 @@
+package io.castellan.server.kafka.txn.rpc;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Batches partition verification and add requests per producer. While one request is in flight,
+ * later ones wait and are sent together. A transaction that writes to many partitions thus starts
+ * with two coordinator log records instead of one per partition. Thread-safe.
+ */
+final class AddPartitionsToTxnBatcher {
+
+  /**
+   * Identifies the requests that can be batched together.
+   *
+   * @param addsPartitions true to add the partitions, false to only verify them
+   */
+  record BatchKey(TransactionalProducerIdentity producer, boolean addsPartitions) {}
+
+  /** Sends a batch to the transaction coordinator. */
+  interface Sender {
+    /**
+     * Sends one batch.
+     *
+     * @param callback called once, on any thread, with the error for each partition
+     */
+    void send(
+        BatchKey key,
+        List<TopicPartition> partitions,
+        Consumer<Function<TopicPartition, ErrorCode>> callback);
+  }
+
+  private record PendingRequest(TopicPartition partition, Consumer<ErrorCode> callback) {}
+
+  private final Sender sender;
+
+  /**
+   * The queued requests by key. An empty list means that a request is in flight and none is queued.
+   */
+  private final Map<BatchKey, List<PendingRequest>> waiting = new ConcurrentHashMap<>();
+
+  AddPartitionsToTxnBatcher(Sender sender) {
+    this.sender = sender;
+  }
+
+  /**
+   * Submits a request for one partition.
+   *
+   * @param callback called on any thread
+   */
+  void submit(BatchKey key, TopicPartition partition, Consumer<ErrorCode> callback) {
+    PendingRequest request = new PendingRequest(partition, callback);
+    AtomicBoolean isFirst = new AtomicBoolean();
+    waiting.compute(
+        key,
+        (same, others) -> {
+          if (others == null) {
+            isFirst.set(true);
+            return new ArrayList<>();
+          }
+          others.add(request);
+          return others;
+        });
+    if (isFirst.get()) {
+      submit(key, List.of(request));
+    }
+  }
+
+  private void submit(BatchKey key, List<PendingRequest> requests) {
+    sender.send(
+        key,
+        requests.stream().map(PendingRequest::partition).toList(),
+        results -> {
+          requests.forEach(each -> each.callback.accept(results.apply(each.partition)));
+          sendNext(key);
+        });
+  }
+
+  private void sendNext(BatchKey key) {
+    List<PendingRequest> next = new ArrayList<>();
+    waiting.computeIfPresent(
+        key,
+        (same, requests) -> {
+          next.addAll(requests);
+          requests.clear();
+          return next.isEmpty() ? null : requests;
+        });
+    if (!next.isEmpty()) {
+      submit(key, next);
+    }
+  }
+}

@@ -1,0 +1,32 @@
+package io.castellan.server.kafka.zk.data;
+
+import java.util.List;
+
+/** The persistent znodes that every broker creates at startup if they are missing. */
+public final class KafkaPersistentZkPaths {
+  /** The znode whose data version is used to generate broker IDs. */
+  public static final String BROKER_SEQUENCE_ID = "/brokers/seqid";
+
+  /** All paths in the order in which Apache Kafka creates them, parents before children. */
+  public static final List<String> ALL =
+      List.of(
+          "/consumers",
+          "/brokers",
+          BrokerZnode.PARENT,
+          TopicZnode.PARENT,
+          "/config",
+          ConfigChangeNotificationZnode.PARENT,
+          "/admin",
+          DeleteTopicZnode.PARENT,
+          BROKER_SEQUENCE_ID,
+          PartitionListZnodeFormat.ISR_CHANGE_PARENT,
+          ProducerIdBlockZnode.PATH,
+          LogDirEventZnode.PARENT,
+          EntityConfigZnode.TOPICS,
+          EntityConfigZnode.CLIENTS,
+          EntityConfigZnode.USERS,
+          EntityConfigZnode.BROKERS,
+          EntityConfigZnode.IPS);
+
+  private KafkaPersistentZkPaths() {}
+}

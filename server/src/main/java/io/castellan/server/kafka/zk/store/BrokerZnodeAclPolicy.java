@@ -1,0 +1,30 @@
+package io.castellan.server.kafka.zk.store;
+
+import io.castellan.zk.protocol.Permission;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.Id;
+import java.util.List;
+
+/**
+ * Chooses the ZooKeeper ACLs of the znodes that the broker creates.
+ *
+ * @param secured the value of {@code zookeeper.set.acl}; if true, only the brokers' identity may
+ *     write, and only it may read znodes with credentials
+ */
+public record BrokerZnodeAclPolicy(boolean secured) {
+  private static final List<String> SENSITIVE_PATHS =
+      List.of("/config/users", "/config/brokers", "/delegation_token/tokens");
+
+  /** Stays open because Kafka 0.8 consumers write their offsets here. */
+  private static final String CONSUMERS_PATH = "/consumers";
+
+  private static final List<Acl> WORLD_READABLE =
+      List.of(new Acl(Permission.ALL, Id.AUTH), new Acl(Permission.READ.bit(), Id.ANYONE));
+
+  List<Acl> aclFor(String path) {
+    if (!secured || path.equals(CONSUMERS_PATH)) {
+      return Acl.OPEN;
+    }
+    return SENSITIVE_PATHS.stream().anyMatch(path::startsWith) ? Acl.CREATOR_ALL : WORLD_READABLE;
+  }
+}

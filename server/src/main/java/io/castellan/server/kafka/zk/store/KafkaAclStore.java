@@ -1,0 +1,468 @@
+package io.castellan.server.kafka.zk.store;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.common.BrokerClusterJoinException;
+import io.castellan.server.kafka.security.KafkaAclEntry;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.KafkaAclSnapshot;
+import io.castellan.server.kafka.security.ResourcePattern;
+import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.kafka.zk.data.AclChangeNotificationZnode;
+import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
+import io.castellan.server.kafka.zk.data.ResourceAclZnode;
+import io.castellan.server.zkclient.ZkResult;
+import io.castellan.zk.protocol.CreateMode;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.message.GetData;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Loads the cluster's ACLs from ZooKeeper, tracks changes and writes updates. Owned by the
+ * controller lane; {@link #snapshot()} and {@link #update} are thread-safe.
+ *
+ * <p>As with configs, a writer updates the ACL znode and then creates a change notification.
+ * Notifications are watched, and the resource they name is read again. If a resource's ACLs cannot
+ * be read, its previous ACLs stay in force. If it had none, all access is denied, because skipping
+ * a DENY entry could grant access.
+ */
+public final class KafkaAclStore {
+  private static final Logger log = LoggerFactory.getLogger(KafkaAclStore.class);
+
+  /** How long a change notification is kept so that every broker sees it. */
+  private static final long NOTIFICATION_RETENTION_MS = TimeUnit.MINUTES.toMillis(15);
+
+  private static final List<String> NOTIFICATION_PARENTS =
+      List.of(
+          AclChangeNotificationZnode.LITERAL_PARENT, AclChangeNotificationZnode.EXTENDED_PARENT);
+
+  /** Substituted for ACLs that have never been read successfully. */
+  private static final Set<KafkaAclEntry> DENY_ALL =
+      Set.of(new KafkaAclEntry("User:*", "*", KafkaAclOperation.ALL, false));
+
+  private final RetryingZkClient znodes;
+  private final KafkaClusterZnodeReader reader;
+  private final Executor lane;
+  private final LongSupplier wallClockMs;
+  private final Map<String, Long> lastSequences = new HashMap<>();
+  private final CompletableFuture<Void> initialLoad = new CompletableFuture<>();
+  private boolean watching;
+
+  /** The current ACLs, from which the published snapshot is built. */
+  private Map<ResourcePattern, Set<KafkaAclEntry>> acls = new HashMap<>();
+
+  private boolean publishScheduled;
+  private volatile KafkaAclSnapshot snapshot = KafkaAclSnapshot.EMPTY;
+
+  /** The ACLs read so far by a full load, or null if no load is in progress. */
+  private @Nullable Map<ResourcePattern, Set<KafkaAclEntry>> loading;
+
+  /** Whether a change was missed during the current load, which must then be repeated. */
+  private boolean reloadPending;
+
+  public KafkaAclStore(RetryingZkClient znodes, Executor lane, LongSupplier wallClockMs) {
+    this.znodes = znodes;
+    this.reader = new KafkaClusterZnodeReader(znodes);
+    this.lane = lane;
+    this.wallClockMs = wallClockMs;
+  }
+
+  /** Returns the latest snapshot of all ACLs. */
+  public KafkaAclSnapshot snapshot() {
+    return snapshot;
+  }
+
+  /** Loads the ACLs and starts tracking changes. The future completes when all ACLs are loaded. */
+  public CompletableFuture<Void> loadAndWatch() {
+    lane.execute(
+        () -> {
+          watching = true;
+          start();
+        });
+    return initialLoad;
+  }
+
+  /** Reloads after a session expiry, which drops all watches. */
+  public void onExpired() {
+    if (watching) {
+      start();
+    }
+  }
+
+  /** Creates missing parent znodes, watches the notifications and loads all ACLs. */
+  private void start() {
+    znodes.createAll(ResourceAclZnode.parents(), () -> watch(0, this::loadAll));
+  }
+
+  /**
+   * Watches the notification parents. Existing notifications are skipped because a full load
+   * follows.
+   */
+  private void watch(int index, Runnable done) {
+    if (index == NOTIFICATION_PARENTS.size()) {
+      done.run();
+      return;
+    }
+    String parent = NOTIFICATION_PARENTS.get(index);
+    znodes.children(
+        parent,
+        true,
+        result -> {
+          if (!result.isOk()) {
+            onListFailure(parent, result.error());
+            return;
+          }
+          // Sequence numbers go back if ZooKeeper was restored or wiped.
+          lastSequences.remove(parent);
+          for (String name : result.get().children()) {
+            lastSequences.merge(parent, AclChangeNotificationZnode.sequence(name), Math::max);
+          }
+          watch(index + 1, done);
+        });
+  }
+
+  private void loadAll() {
+    Map<ResourcePattern, Set<KafkaAclEntry>> loaded = new HashMap<>();
+    loading = loaded;
+    reloadPending = false;
+    List<ResourcePattern> found = new ArrayList<>();
+    List<ResourcePattern> parents = new ArrayList<>();
+    for (ResourceType type : ResourceType.values()) {
+      parents.add(new ResourcePattern(type, "", false));
+      parents.add(new ResourcePattern(type, "", true));
+    }
+    znodes.forEach(
+        parents,
+        (parent, next) ->
+            znodes.children(
+                ResourceAclZnode.parent(parent.type(), parent.prefixed()),
+                false,
+                result -> {
+                  if (result.isOk()) {
+                    for (String name : result.get().children()) {
+                      found.add(new ResourcePattern(parent.type(), name, parent.prefixed()));
+                    }
+                  } else if (result.error() != KeeperError.NO_NODE) {
+                    onListFailure(
+                        ResourceAclZnode.parent(parent.type(), parent.prefixed()), result.error());
+                  }
+                  next.run();
+                }),
+        () ->
+            znodes.readAll(
+                found,
+                ResourceAclZnode::path,
+                (pattern, read) -> set(loaded, pattern, parseAcls(pattern, read)),
+                () -> onLoadComplete(loaded)));
+  }
+
+  private void onLoadComplete(Map<ResourcePattern, Set<KafkaAclEntry>> loaded) {
+    if (loading != loaded) {
+      return;
+    }
+    loading = null;
+    // Deleting the last ACL leaves a change notification behind; losing the data does not.
+    if (loaded.isEmpty() && !acls.isEmpty() && lastSequences.isEmpty()) {
+      log.error(
+          "All ACLs are missing from ZooKeeper, which may have lost its data. The cached ACLs stay"
+              + " in force until the broker restarts. Restore ZooKeeper's data or create the ACLs"
+              + " again resourceCount={}",
+          acls.size());
+    } else {
+      acls = loaded;
+    }
+    publish(() -> initialLoad.complete(null));
+    if (reloadPending) {
+      loadAll();
+    }
+  }
+
+  /**
+   * Reloads everything after an unusable change notification, because any resource may have
+   * changed.
+   */
+  private void reload(String notification, Object reason) {
+    log.warn(
+        "Cannot read an ACL change notification; reloading all ACLs path={} reason={}",
+        notification,
+        reason);
+    if (loading == null) {
+      loadAll();
+    } else {
+      reloadPending = true;
+    }
+  }
+
+  /**
+   * Publishes one new snapshot for all changes queued on the lane, because a copy per change is too
+   * slow with many ACLs.
+   *
+   * @param done runs once the snapshot is visible
+   */
+  private void publish(Runnable done) {
+    if (!publishScheduled) {
+      publishScheduled = true;
+      lane.execute(
+          () -> {
+            publishScheduled = false;
+            snapshot = KafkaAclSnapshot.of(acls);
+          });
+    }
+    lane.execute(done);
+  }
+
+  /**
+   * Abandons a load whose listing failed. A partial result could open up the missing resources, so
+   * the previous ACLs stay in force, and a broker without any does not start. After a session
+   * expiry, the next session reloads.
+   */
+  private void onListFailure(String path, KeeperError error) {
+    loading = null;
+    if (error == KeeperError.SESSION_EXPIRED) {
+      return;
+    }
+    String problem =
+        "Cannot load ACLs: listing "
+            + path
+            + " in ZooKeeper failed with "
+            + error
+            + ". Check that the broker's ZooKeeper identity may create and read this znode";
+    if (!initialLoad.completeExceptionally(new BrokerClusterJoinException(problem))) {
+      log.error(
+          "Failed to reload ACLs from ZooKeeper; the cached ACLs stay in force. Check that the"
+              + " broker's ZooKeeper identity may create and read this znode, then restart the"
+              + " broker path={} error={}",
+          path,
+          error);
+    }
+  }
+
+  /** Abandons the current load on session expiry. The next session starts another. */
+  private void onFailure(KeeperError error) {
+    if (error == KeeperError.SESSION_EXPIRED) {
+      loading = null;
+    }
+  }
+
+  private Set<KafkaAclEntry> parseAcls(ResourcePattern pattern, ZkResult<GetData.Response> read) {
+    if (read.error() == KeeperError.NO_NODE) {
+      return Set.of();
+    }
+    if (!read.isOk()) {
+      onFailure(read.error());
+      if (read.error() == KeeperError.NO_AUTH) {
+        log.error(
+            "ZooKeeper denied this broker read access to a Kafka ACL znode. The resource keeps its"
+                + " cached ACLs; if it has none, only super users can access it. Check the znode's"
+                + " permissions path={}",
+            ResourceAclZnode.path(pattern));
+      }
+      return acls.getOrDefault(pattern, DENY_ALL);
+    }
+    try {
+      return ResourceAclZnode.decode(ResourceAclZnode.path(pattern), read.get().data());
+    } catch (MalformedKafkaZnodeException e) {
+      Set<KafkaAclEntry> before = acls.get(pattern);
+      if (before != null) {
+        log.error(
+            "Cannot parse an ACL znode, so the resource's previous ACLs stay in force. Fix or"
+                + " delete the znode: {}",
+            e.getMessage());
+        return before;
+      }
+      log.error(
+          "Cannot parse an ACL znode ({}). Only super users can access {} until the znode is fixed"
+              + " or deleted",
+          e.getMessage(),
+          pattern);
+      return DENY_ALL;
+    }
+  }
+
+  /** Updates the ACLs of one resource, including in a full load that has already read it. */
+  private void put(ResourcePattern pattern, Set<KafkaAclEntry> entries, Runnable done) {
+    set(acls, pattern, entries);
+    if (loading != null) {
+      set(loading, pattern, entries);
+    }
+    publish(done);
+  }
+
+  private static void set(
+      Map<ResourcePattern, Set<KafkaAclEntry>> acls,
+      ResourcePattern pattern,
+      Set<KafkaAclEntry> entries) {
+    if (entries.isEmpty()) {
+      acls.remove(pattern);
+    } else {
+      acls.put(pattern, entries);
+    }
+  }
+
+  /** Handles a watch event and returns whether it was about ACLs. */
+  public boolean onEvent(String path) {
+    if (!NOTIFICATION_PARENTS.contains(path)) {
+      return false;
+    }
+    reader.childNames(
+        path,
+        names -> {
+          long last = lastSequences.getOrDefault(path, -1L);
+          List<String> loaded = new ArrayList<>(names);
+          loaded.removeIf(name -> AclChangeNotificationZnode.sequence(name) <= last);
+          loaded.sort(Comparator.comparingLong(AclChangeNotificationZnode::sequence));
+          for (String name : loaded) {
+            lastSequences.put(path, AclChangeNotificationZnode.sequence(name));
+            onNotification(path + "/" + name);
+          }
+          purgeOldNotifications(path, names);
+        });
+    return true;
+  }
+
+  private void onNotification(String path) {
+    znodes.read(
+        path,
+        false,
+        result -> {
+          if (!result.isOk()) {
+            if (result.error() != KeeperError.SESSION_EXPIRED) {
+              reload(path, result.error());
+            }
+            return;
+          }
+          ResourcePattern pattern = AclChangeNotificationZnode.decode(path, result.get().data());
+          if (pattern == null) {
+            reload(path, "unknown format");
+          } else {
+            znodes.read(
+                ResourceAclZnode.path(pattern),
+                false,
+                read -> {
+                  log.info("Processing ACL change notification resource={}", pattern);
+                  put(pattern, parseAcls(pattern, read), () -> {});
+                });
+          }
+        });
+  }
+
+  private void purgeOldNotifications(String parent, Set<String> names) {
+    long oldest = wallClockMs.getAsLong() - NOTIFICATION_RETENTION_MS;
+    for (String name : names) {
+      String path = parent + "/" + name;
+      znodes.exists(
+          path,
+          false,
+          result -> {
+            if (result.isOk() && result.get().stat().ctimeMs() < oldest) {
+              znodes.delete(path, ignored -> {});
+            }
+          });
+    }
+  }
+
+  /**
+   * Updates the ACLs of one resource and notifies all brokers.
+   *
+   * @param updater maps the current entries to the new ones; may run more than once
+   * @param done receives {@code NONE} or the error
+   */
+  public void update(
+      ResourcePattern pattern,
+      UnaryOperator<Set<KafkaAclEntry>> updater,
+      Consumer<ErrorCode> done) {
+    lane.execute(() -> updateOnLane(pattern, updater, null, done));
+  }
+
+  /**
+   * Reads, updates and conditionally writes the ACLs, retrying on conflicts.
+   *
+   * @param attempted the entries of the write that conflicted, which may have been applied if its
+   *     response was lost and it was retried
+   */
+  private void updateOnLane(
+      ResourcePattern pattern,
+      UnaryOperator<Set<KafkaAclEntry>> updater,
+      @Nullable Set<KafkaAclEntry> attempted,
+      Consumer<ErrorCode> done) {
+    String path = ResourceAclZnode.path(pattern);
+    znodes.read(
+        path,
+        false,
+        result -> {
+          if (!result.isOk() && result.error() != KeeperError.NO_NODE) {
+            done.accept(ZkToKafkaErrorMapper.toErrorCode(result.error()));
+            return;
+          }
+          Set<KafkaAclEntry> before;
+          try {
+            before = result.isOk() ? ResourceAclZnode.decode(path, result.get().data()) : Set.of();
+          } catch (MalformedKafkaZnodeException e) {
+            log.error(
+                "Cannot update ACLs because their znode cannot be parsed. Fix or delete it: {}",
+                e.getMessage());
+            done.accept(ErrorCode.UNKNOWN_SERVER_ERROR);
+            return;
+          }
+          if (before.equals(attempted)) {
+            notifyChange(pattern, before, done);
+            return;
+          }
+          Set<KafkaAclEntry> after = updater.apply(new LinkedHashSet<>(before));
+          if (after.equals(before)) {
+            done.accept(ErrorCode.NONE);
+            return;
+          }
+          Consumer<KeeperError> outcome =
+              error -> {
+                switch (error) {
+                  case OK -> notifyChange(pattern, after, done);
+                  // A concurrent update won, so retry on top of it.
+                  case BAD_VERSION, NODE_EXISTS, NO_NODE ->
+                      updateOnLane(pattern, updater, after, done);
+                  default -> done.accept(ZkToKafkaErrorMapper.toErrorCode(error));
+                }
+              };
+          if (!result.isOk()) {
+            znodes.create(
+                path,
+                ResourceAclZnode.encode(after),
+                CreateMode.PERSISTENT,
+                created -> outcome.accept(created.error()));
+          } else if (after.isEmpty()) {
+            znodes.delete(path, result.get().stat().version(), outcome);
+          } else {
+            znodes.write(
+                path,
+                ResourceAclZnode.encode(after),
+                result.get().stat().version(),
+                set -> outcome.accept(set.error()));
+          }
+        });
+  }
+
+  private void notifyChange(
+      ResourcePattern pattern, Set<KafkaAclEntry> after, Consumer<ErrorCode> done) {
+    znodes.create(
+        AclChangeNotificationZnode.pathPrefix(pattern),
+        AclChangeNotificationZnode.encode(pattern),
+        CreateMode.PERSISTENT_SEQUENTIAL,
+        created -> {
+          put(pattern, after, () -> done.accept(ZkToKafkaErrorMapper.toErrorCode(created.error())));
+        });
+  }
+}

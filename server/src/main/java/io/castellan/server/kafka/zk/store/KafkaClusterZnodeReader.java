@@ -1,0 +1,423 @@
+package io.castellan.server.kafka.zk.store;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.TopicZkSnapshot;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.zk.data.BrokerZnode;
+import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.EntityConfigZnode;
+import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.zk.data.TopicZnode;
+import io.castellan.server.zkclient.ZkResult;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.message.GetChildren;
+import io.castellan.zk.protocol.message.GetData;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the cluster state from ZooKeeper and sets the watches that report its changes. Owned by the
+ * controller lane.
+ *
+ * <p>A znode deleted during the read is skipped. An unparsable znode is logged and skipped, so that
+ * one bad znode cannot leave the cluster without a controller. On session expiry, the callbacks for
+ * listings, brokers and topics are not called, because unread data must not look deleted. The
+ * caller restarts in the next session.
+ */
+public final class KafkaClusterZnodeReader {
+  private static final Logger log = LoggerFactory.getLogger(KafkaClusterZnodeReader.class);
+
+  private final RetryingZkClient znodes;
+
+  public KafkaClusterZnodeReader(RetryingZkClient znodes) {
+    this.znodes = znodes;
+  }
+
+  /**
+   * Lists and watches a znode's children. A missing znode yields an empty set. On other errors the
+   * callback is not called.
+   */
+  public void childNames(String path, Consumer<Set<String>> done) {
+    znodes.children(
+        path,
+        true,
+        result -> {
+          if (result.isOk() || result.error() == KeeperError.NO_NODE) {
+            done.accept(namesOf(result));
+          } else if (result.error() != KeeperError.SESSION_EXPIRED) {
+            log.error("Failed to list ZooKeeper children path={} error={}", path, result.error());
+          }
+        });
+  }
+
+  /** Reads the live brokers and watches both the list and each registration. */
+  public void brokers(Consumer<Map<Integer, BrokerImage>> done) {
+    childNames(
+        BrokerZnode.PARENT,
+        names -> {
+          Map<Integer, BrokerImage> brokers = new TreeMap<>();
+          znodes.forEach(
+              names,
+              (name, next) ->
+                  znodes.read(
+                      BrokerZnode.PARENT + "/" + name,
+                      true,
+                      result -> {
+                        if (result.error() == KeeperError.SESSION_EXPIRED) {
+                          return;
+                        }
+                        BrokerImage broker = parseOrNull(result, node -> broker(name, node));
+                        if (broker != null) {
+                          brokers.put(broker.id(), broker);
+                        }
+                        next.run();
+                      }),
+              () -> done.accept(brokers));
+        });
+  }
+
+  /**
+   * Reads topics with their partition states and watches their assignments.
+   *
+   * @param known the topics in this broker's image, whose states are prefetched while large
+   *     assignments are still being read and parsed
+   */
+  public void topics(
+      Collection<String> names,
+      Map<String, TopicImage> known,
+      Consumer<List<TopicZkSnapshot>> done) {
+    Map<String, Map<Integer, TopicZkSnapshot.VersionedState>> prefetched = new HashMap<>();
+    List<StateRead> expectedStates = new ArrayList<>();
+    for (String name : names) {
+      TopicImage topic = known.get(name);
+      if (topic != null) {
+        Map<Integer, TopicZkSnapshot.VersionedState> states = new HashMap<>();
+        topic
+            .partitions()
+            .forEach(entry -> expectedStates.add(new StateRead(name, entry.partition(), states)));
+        prefetched.put(name, states);
+      }
+    }
+    List<TopicZkSnapshot> topics = new ArrayList<>();
+    RetryingZkClient.runConcurrently(
+        List.of(next -> assignments(names, topics, next), next -> states(expectedStates, next)),
+        () -> {
+          for (TopicZkSnapshot topic : topics) {
+            topic.states().putAll(prefetched.getOrDefault(topic.name(), Map.of()));
+          }
+          states(missingStates(topics), () -> done.accept(topics));
+        });
+  }
+
+  /** Reads the highest controller epoch in any partition state, or 0 if there is none. */
+  public void highestControllerEpoch(IntConsumer done) {
+    childNames(
+        TopicZnode.PARENT,
+        names ->
+            topics(
+                names,
+                Map.of(),
+                topics ->
+                    done.accept(
+                        topics.stream()
+                            .flatMap(topic -> topic.states().values().stream())
+                            .mapToInt(found -> found.state().controllerEpoch())
+                            .max()
+                            .orElse(0))));
+  }
+
+  private static List<StateRead> missingStates(Collection<TopicZkSnapshot> topics) {
+    List<StateRead> missing = new ArrayList<>();
+    for (TopicZkSnapshot topic : topics) {
+      for (int partition : topic.znode().partitions().keySet()) {
+        if (!topic.states().containsKey(partition)) {
+          missing.add(new StateRead(topic.name(), partition, topic.states()));
+        }
+      }
+    }
+    return missing;
+  }
+
+  /**
+   * Reads newly created topics, skipping the state reads for those that have no partitions znode
+   * yet.
+   */
+  public void newTopics(Collection<String> names, Consumer<List<TopicZkSnapshot>> done) {
+    Set<String> withPartitionsZnode = new HashSet<>();
+    List<TopicZkSnapshot> topics = new ArrayList<>();
+    RetryingZkClient.runConcurrently(
+        List.of(
+            next ->
+                znodes.forEach(
+                    names,
+                    (name, nextTopic) ->
+                        znodes.exists(
+                            PartitionStateZnode.partitionsPath(name),
+                            false,
+                            exists -> {
+                              if (exists.error() != KeeperError.NO_NODE) {
+                                withPartitionsZnode.add(name);
+                              }
+                              nextTopic.run();
+                            }),
+                    next),
+            next -> assignments(names, topics, next)),
+        () ->
+            states(
+                missingStates(
+                    topics.stream()
+                        .filter(topic -> withPartitionsZnode.contains(topic.name()))
+                        .toList()),
+                () -> done.accept(topics)));
+  }
+
+  private void assignments(Collection<String> names, List<TopicZkSnapshot> topics, Runnable done) {
+    znodes.forEach(
+        names,
+        (name, next) ->
+            znodes.read(
+                TopicZnode.path(name),
+                true,
+                result -> {
+                  if (result.error() == KeeperError.SESSION_EXPIRED) {
+                    return;
+                  }
+                  TopicZkSnapshot topic = parseOrNull(result, node -> assignment(name, node));
+                  if (topic != null) {
+                    topics.add(topic);
+                  }
+                  next.run();
+                }),
+        done);
+  }
+
+  /**
+   * Reads and watches a topic's assignment. The callback receives null if the topic does not exist.
+   */
+  public void topic(String name, Consumer<@Nullable TopicZkSnapshot> done) {
+    znodes.read(
+        TopicZnode.path(name),
+        true,
+        result -> done.accept(parseOrNull(result, node -> assignment(name, node))));
+  }
+
+  private static TopicZkSnapshot assignment(String topic, GetData.Response node) {
+    return new TopicZkSnapshot(
+        topic, TopicZnode.decode(topic, node.data()), node.stat().version(), new HashMap<>());
+  }
+
+  /** Reads a partition's state. The callback receives null if there is none. */
+  public void state(
+      String topic, int partition, Consumer<TopicZkSnapshot.@Nullable VersionedState> done) {
+    znodes.read(
+        PartitionStateZnode.path(topic, partition),
+        false,
+        result -> done.accept(parseOrNull(result, node -> parseState(topic, partition, node))));
+  }
+
+  /**
+   * Reads a partition's state and distinguishes a missing one from an unreadable one, which must
+   * not be overwritten.
+   *
+   * @param done receives null if there is no state
+   * @param unreadable runs instead if the state exists but cannot be read
+   */
+  public void stateIfReadable(
+      TopicPartition partition,
+      Consumer<TopicZkSnapshot.@Nullable VersionedState> done,
+      Runnable unreadable) {
+    String path = PartitionStateZnode.path(partition.topic(), partition.partition());
+    znodes.read(
+        path,
+        false,
+        result -> {
+          if (result.error() == KeeperError.NO_NODE) {
+            done.accept(null);
+            return;
+          }
+          TopicZkSnapshot.VersionedState state =
+              parseOrNull(
+                  result, node -> parseState(partition.topic(), partition.partition(), node));
+          if (state != null) {
+            done.accept(state);
+          } else if (result.error() != KeeperError.SESSION_EXPIRED) {
+            unreadable.run();
+          }
+        });
+  }
+
+  private static TopicZkSnapshot.VersionedState parseState(
+      String topic, int partition, GetData.Response node) {
+    return new TopicZkSnapshot.VersionedState(
+        PartitionStateZnode.decode(topic, partition, node.data()), node.stat().version());
+  }
+
+  /** Reads the configs of the named children of a parent, skipping unreadable ones. */
+  public void configs(
+      String parent,
+      Collection<String> names,
+      BiConsumer<String, Map<String, String>> action,
+      Runnable done) {
+    znodes.readAll(
+        names,
+        name -> parent + "/" + name,
+        (name, result) -> {
+          Map<String, String> config =
+              parseOrNull(
+                  result, node -> EntityConfigZnode.decode(parent + "/" + name, node.data()));
+          if (config != null) {
+            action.accept(name, config);
+          }
+        },
+        done);
+  }
+
+  /** Reads the configs of the given topics. */
+  public void topicConfigs(Collection<String> topics, Consumer<ClusterDelta> done) {
+    ClusterDelta found = new ClusterDelta();
+    configs(EntityConfigZnode.TOPICS, topics, found::putTopicConfig, () -> done.accept(found));
+  }
+
+  /** Reads the configs of all users. */
+  public void users(Consumer<ClusterDelta> done) {
+    ClusterDelta found = new ClusterDelta();
+    znodes.children(
+        EntityConfigZnode.USERS,
+        false,
+        result ->
+            configs(
+                EntityConfigZnode.USERS,
+                namesOf(result),
+                (name, config) ->
+                    found.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config),
+                () -> done.accept(found)));
+  }
+
+  /** Reads one entity's config, which is empty if it is missing or unreadable. */
+  void config(String path, Consumer<Map<String, String>> done) {
+    znodes.read(
+        path,
+        false,
+        result -> {
+          Map<String, String> config =
+              parseOrNull(result, node -> EntityConfigZnode.decode(path, node.data()));
+          done.accept(config == null ? Map.of() : config);
+        });
+  }
+
+  /**
+   * Reads one entity's config, which is empty if it is missing. The callback is not called if the
+   * config is unreadable, so the entity keeps its current config.
+   */
+  public void configIfReadable(String path, Consumer<Map<String, String>> done) {
+    znodes.read(
+        path,
+        false,
+        result -> {
+          Map<String, String> config =
+              result.error() == KeeperError.NO_NODE
+                  ? Map.of()
+                  : parseOrNull(result, node -> EntityConfigZnode.decode(path, node.data()));
+          if (config != null) {
+            done.accept(config);
+          }
+        });
+  }
+
+  /** A partition whose state is to be read, and the map that receives it. */
+  private record StateRead(
+      String topic, int partition, Map<Integer, TopicZkSnapshot.VersionedState> states) {
+    String path() {
+      return PartitionStateZnode.path(topic, partition);
+    }
+  }
+
+  private void states(List<StateRead> all, Runnable done) {
+    // Thousands of partitions share a few distinct states, so parse each only once.
+    Map<String, PartitionStateZnode> known = new HashMap<>();
+    Set<StateRead> expiredReads = new HashSet<>();
+    znodes.readAll(
+        all,
+        StateRead::path,
+        (entry, result) -> {
+          TopicZkSnapshot.VersionedState state =
+              parseOrNull(
+                  result,
+                  node ->
+                      new TopicZkSnapshot.VersionedState(
+                          known.computeIfAbsent(
+                              text(node.data()),
+                              text ->
+                                  PartitionStateZnode.decode(
+                                      entry.topic, entry.partition, node.data())),
+                          node.stat().version()));
+          if (state != null) {
+            entry.states.put(entry.partition, state);
+          } else if (result.error() == KeeperError.SESSION_EXPIRED) {
+            expiredReads.add(entry);
+          }
+        },
+        () -> {
+          if (expiredReads.isEmpty()) {
+            done.run();
+          }
+        });
+  }
+
+  private static String text(byte @Nullable [] data) {
+    return data == null ? "" : new String(data, StandardCharsets.ISO_8859_1);
+  }
+
+  private static BrokerImage broker(String name, GetData.Response node) {
+    int id = BrokerZnode.parseId(name);
+    BrokerZnode znode = BrokerZnode.decode(id, node.data());
+    return new BrokerImage(
+        id,
+        node.stat().czxid(),
+        znode.endpoints(),
+        znode.rack(),
+        znode.possibleDataLoss(),
+        znode.minIsr());
+  }
+
+  private static Set<String> namesOf(ZkResult<GetChildren.Response> result) {
+    return result.isOk() ? Set.copyOf(result.get().children()) : Set.of();
+  }
+
+  /** Returns the parsed znode data, or null if the znode is missing or cannot be read or parsed. */
+  public static <T> @Nullable T parseOrNull(
+      ZkResult<GetData.Response> result, Function<GetData.Response, T> read) {
+    if (!result.isOk()) {
+      if (result.error() != KeeperError.NO_NODE && result.error() != KeeperError.SESSION_EXPIRED) {
+        log.error(
+            "Failed to read a cluster metadata znode from ZooKeeper; treating it as missing. Check"
+                + " ZooKeeper and the znodes' ACLs error={}",
+            result.error());
+      }
+      return null;
+    }
+    try {
+      return read.apply(result.get());
+    } catch (MalformedKafkaZnodeException e) {
+      log.error("Skipping a znode that cannot be parsed: {}", e.getMessage());
+      return null;
+    }
+  }
+}

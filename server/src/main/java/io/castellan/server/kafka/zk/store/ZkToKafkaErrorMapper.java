@@ -1,0 +1,21 @@
+package io.castellan.server.kafka.zk.store;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.zk.protocol.KeeperError;
+
+/** Maps the result of a ZooKeeper write to a Kafka error code. */
+public final class ZkToKafkaErrorMapper {
+  private ZkToKafkaErrorMapper() {}
+
+  /** Returns the error code for the client, which is {@code NONE} for a successful write. */
+  public static ErrorCode toErrorCode(KeeperError result) {
+    return switch (result) {
+      case OK -> ErrorCode.NONE;
+      case NO_AUTH -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+      // The data exceeds the znode size limit. Clients do not retry this error.
+      case MARSHALLING_ERROR -> ErrorCode.POLICY_VIOLATION;
+      // Typically the session was lost. The outcome is unknown and a retry may succeed.
+      default -> ErrorCode.REQUEST_TIMED_OUT;
+    };
+  }
+}

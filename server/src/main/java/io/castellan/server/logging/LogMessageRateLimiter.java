@@ -1,0 +1,106 @@
+package io.castellan.server.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * A token bucket for each log statement: a burst of lines, then one line per second. Suppressed
+ * lines are counted, and the count is logged by the same logger. Thread-safe.
+ */
+final class LogMessageRateLimiter {
+  private static final long REFILL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Libraries pass formatted messages as the format, so distinct formats are unbounded. */
+  private static final int MAX_BUCKETS = 1024;
+
+  private static final String ANY_FORMAT = "*";
+
+  private final int burst;
+  private final LongSupplier nanoTime;
+  private final Executor reportScheduler;
+  private final Map<String, Bucket> buckets = new ConcurrentHashMap<>();
+
+  /**
+   * Creates a limiter.
+   *
+   * @param burst the number of lines that one statement may log before it is limited
+   * @param reportScheduler runs a task after the period over which suppressed lines are counted
+   */
+  LogMessageRateLimiter(int burst, LongSupplier nanoTime, Executor reportScheduler) {
+    this.burst = burst;
+    this.nanoTime = nanoTime;
+    this.reportScheduler = reportScheduler;
+  }
+
+  /** Returns whether a line may be logged, and counts it as suppressed otherwise. */
+  boolean tryAcquire(Logger logger, Level level, String format) {
+    Bucket bucket = buckets.get(logger.getName() + ' ' + format);
+    if (bucket == null) {
+      boolean shared =
+          buckets.size() >= MAX_BUCKETS
+              || format.length() > LogMessageSanitizingFilter.MAX_CLIENT_CHARS;
+      String kind = shared ? ANY_FORMAT : format;
+      Bucket created = new Bucket(logger, level, kind);
+      Bucket existing = buckets.putIfAbsent(logger.getName() + ' ' + kind, created);
+      bucket = existing == null ? created : existing;
+    }
+    long suppressed = bucket.acquire();
+    if (suppressed == 1) {
+      reportScheduler.execute(bucket);
+    }
+    return suppressed == 0;
+  }
+
+  private final class Bucket implements Runnable {
+    private final Logger logger;
+    private final Level level;
+    private final String format;
+    private long tokens = burst;
+    private long refilledNanos = nanoTime.getAsLong();
+    private long suppressed;
+
+    Bucket(Logger logger, Level level, String format) {
+      this.logger = logger;
+      this.level = level;
+      this.format = format;
+    }
+
+    /** Returns 0 if the line may be written, else the number suppressed since the last report. */
+    synchronized long acquire() {
+      long earned = (nanoTime.getAsLong() - refilledNanos) / REFILL_NANOS;
+      refilledNanos += earned * REFILL_NANOS;
+      tokens = Math.min(burst, tokens + earned);
+      if (tokens == 0) {
+        return ++suppressed;
+      }
+      tokens--;
+      return 0;
+    }
+
+    private synchronized long takeSuppressed() {
+      long count = suppressed;
+      suppressed = 0;
+      return count;
+    }
+
+    /** Reports the count, directly to the appenders so that the report is not limited itself. */
+    @Override
+    public void run() {
+      logger.callAppenders(
+          new LoggingEvent(
+              Logger.FQCN,
+              logger,
+              level,
+              "Suppressed {} similar log lines; set this logger to DEBUG to log all of them"
+                  + " logger={} format=\"{}\"",
+              null,
+              new Object[] {takeSuppressed(), logger.getName(), LogMessageEscaper.escape(format)}));
+    }
+  }
+}

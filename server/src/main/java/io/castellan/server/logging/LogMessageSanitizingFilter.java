@@ -1,0 +1,199 @@
+package io.castellan.server.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.IThrowableProxy;
+import ch.qos.logback.classic.spi.LoggerContextListener;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxy;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Marker;
+import org.slf4j.helpers.MessageFormatter;
+
+/**
+ * Keeps clients from forging log lines or filling the disk with them: escapes and bounds every
+ * argument and exception message, and rate-limits the loggers that clients can trigger at will.
+ *
+ * <p>This is a filter of the logger context rather than a layout, so it also applies to an
+ * operator's own appenders and patterns. A filter cannot modify an event; one that needs escaping
+ * is denied, and an escaped copy is passed to the appenders. Thread-safe.
+ */
+final class LogMessageSanitizingFilter extends TurboFilter implements LoggerContextListener {
+  /** The maximum length of an argument or exception message in a rate-limited logger. */
+  static final int MAX_CLIENT_CHARS = 1024;
+
+  /** The maximum length in other loggers, whose arguments may be long lists of partitions. */
+  static final int MAX_CHARS = 16 * 1024;
+
+  private static final String SERVER = "io.castellan.server.";
+
+  /** Prefixes of the server's loggers; those of an embedding application are left alone. */
+  private static final List<String> GUARDED =
+      List.of("io.castellan.", "io.netty.", "kafka.authorizer.", "org.apache.zookeeper.audit.");
+
+  /**
+   * Exceptions to {@link #UNLIMITED}. These loggers write once per failed partition of a client's
+   * request, or once per failed request to a broker.
+   */
+  static final List<String> LIMITED =
+      List.of(
+          SERVER + "kafka.zk.store.ZkConsumerOffsetStore", SERVER + "kafka.controller.channel.");
+
+  /**
+   * Prefixes of the loggers that are never rate-limited. They record what happened to stored data
+   * and to the cluster, where every line matters and thousands may be due at once.
+   */
+  static final List<String> UNLIMITED =
+      List.of(
+          "org.apache.zookeeper.audit.",
+          SERVER + "BrokerSupervisor",
+          SERVER + "Castellan",
+          SERVER + "Node",
+          SERVER + "config.",
+          SERVER + "derived.",
+          SERVER + "lifecycle.",
+          SERVER + "storage.",
+          SERVER + "kafka.broker.HangingTransactionDetector",
+          SERVER + "kafka.broker.LogConfigResolver",
+          SERVER + "kafka.controller.",
+          SERVER + "kafka.coordinator.",
+          SERVER + "kafka.group.GroupDeletionManager",
+          SERVER + "kafka.log.",
+          SERVER + "kafka.membership.",
+          SERVER + "kafka.partition.",
+          SERVER + "kafka.txn.core.TxnExpirationManager",
+          SERVER + "kafka.zk.store.",
+          SERVER + "zk.session.",
+          SERVER + "zk.store.");
+
+  private final @Nullable LogMessageRateLimiter limiter;
+
+  private LogMessageSanitizingFilter(@Nullable LogMessageRateLimiter limiter) {
+    this.limiter = limiter;
+  }
+
+  /**
+   * Installs the filter in a context, where it survives configuration reloads.
+   *
+   * @param limiter null for no rate limit
+   */
+  static void install(LoggerContext context, @Nullable LogMessageRateLimiter limiter) {
+    LogMessageSanitizingFilter guard = new LogMessageSanitizingFilter(limiter);
+    guard.setContext(context);
+    context.addListener(guard);
+    guard.onReset(context);
+  }
+
+  @Override
+  public FilterReply decide(
+      @Nullable Marker marker,
+      Logger logger,
+      Level level,
+      @Nullable String format,
+      @Nullable Object @Nullable [] arguments,
+      @Nullable Throwable thrown) {
+    Level threshold = logger.getEffectiveLevel();
+    // Calls such as isDebugEnabled() arrive without a format or an exception.
+    if ((format == null && thrown == null)
+        || !level.isGreaterOrEqual(threshold)
+        || !hasPrefix(logger, GUARDED)) {
+      return FilterReply.NEUTRAL;
+    }
+    String text = String.valueOf(format);
+    boolean limited = !hasPrefix(logger, UNLIMITED) || hasPrefix(logger, LIMITED);
+    if (limited
+        && limiter != null
+        && threshold.isGreaterOrEqual(Level.INFO)
+        && !limiter.tryAcquire(logger, level, text)) {
+      return FilterReply.DENY;
+    }
+    LoggingEvent escaped =
+        escaped(
+            logger,
+            level,
+            text,
+            arguments == null ? new Object[0] : arguments,
+            thrown,
+            limited ? MAX_CLIENT_CHARS : MAX_CHARS);
+    if (escaped == null) {
+      return FilterReply.NEUTRAL;
+    }
+    escaped.addMarker(marker);
+    logger.callAppenders(escaped);
+    return FilterReply.DENY;
+  }
+
+  private static boolean hasPrefix(Logger logger, List<String> prefixes) {
+    for (String prefix : prefixes) {
+      if (logger.getName().startsWith(prefix)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Returns a copy of the event with escaped and bounded text, or null if the original is already
+   * safe.
+   */
+  private static @Nullable LoggingEvent escaped(
+      Logger logger,
+      Level level,
+      String format,
+      @Nullable Object[] arguments,
+      @Nullable Throwable thrown,
+      int maxChars) {
+    int count = arguments.length;
+    if (thrown == null && count > 0 && arguments[count - 1] instanceof Throwable last) {
+      thrown = last;
+      count--;
+    }
+    String safeFormat =
+        format.length() > MAX_CHARS
+            ? LogMessageEscaper.escapeAndShorten(format, MAX_CHARS)
+            : LogMessageEscaper.escapeKeepingTabs(format);
+    boolean changed = !safeFormat.equals(format);
+    Object[] safeArguments = new Object[count];
+    for (int i = 0; i < count; i++) {
+      String text = MessageFormatter.basicArrayFormat("{}", new Object[] {arguments[i]});
+      safeArguments[i] = LogMessageEscaper.escapeAndShorten(text, maxChars);
+      changed |= !safeArguments[i].equals(text);
+    }
+    LogEscapedThrowable trace =
+        thrown == null ? null : new LogEscapedThrowable(new ThrowableProxy(thrown), maxChars);
+    if (!changed && (trace == null || !trace.isChanged())) {
+      return null;
+    }
+    return new LoggingEvent(Logger.FQCN, logger, level, safeFormat, null, safeArguments) {
+      @Override
+      public @Nullable IThrowableProxy getThrowableProxy() {
+        return trace;
+      }
+    };
+  }
+
+  @Override
+  public boolean isResetResistant() {
+    return true;
+  }
+
+  /** Reinstalls the filter, because a reset removes all filters. */
+  @Override
+  public void onReset(LoggerContext context) {
+    start();
+    context.addTurboFilter(this);
+  }
+
+  @Override
+  public void onStart(LoggerContext context) {}
+
+  @Override
+  public void onStop(LoggerContext context) {}
+
+  @Override
+  public void onLevelChange(Logger logger, Level level) {}
+}

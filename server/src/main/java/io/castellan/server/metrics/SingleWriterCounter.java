@@ -1,0 +1,37 @@
+package io.castellan.server.metrics;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/** A monotonic counter that is written by one owning thread and read by any thread. */
+public final class SingleWriterCounter {
+  private final AtomicLong count = new AtomicLong();
+  private final CounterMetric metric;
+
+  SingleWriterCounter(String name) {
+    metric = new CounterMetric(name, count::getOpaque);
+  }
+
+  /** Adds one. Only the owning thread may call this. */
+  public void increment() {
+    add(1);
+  }
+
+  /** Adds to the count. Only the owning thread may call this. */
+  public void add(long amount) {
+    count.setOpaque(count.getPlain() + amount);
+  }
+
+  /** Returns the count since the last reset. */
+  public long value() {
+    return metric.value();
+  }
+
+  /** Resets the reported count to zero. May be called on any thread. */
+  public void reset() {
+    metric.reset();
+  }
+
+  Metric metric() {
+    return metric;
+  }
+}

@@ -1,0 +1,117 @@
+package io.castellan.server.metrics;
+
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/**
+ * A histogram with count, minimum, maximum, mean and percentiles. Written by one owning thread and
+ * read by any thread.
+ *
+ * <p>One array holds the count, sum, minimum and maximum, followed by the buckets. A reader may see
+ * one of them updated slightly before the others.
+ */
+public final class SummaryMetric implements Metric {
+  /** Which statistics are exported. */
+  public enum Detail {
+    /** Count, sum, mean, minimum and maximum, plus the median in formats that have quantiles. */
+    BASIC,
+    /** The basic statistics plus percentiles. */
+    ADVANCED
+  }
+
+  private static final long NANOS_PER_MILLI = 1_000_000;
+  private static final int COUNT = 0;
+  private static final int SUM = 1;
+  private static final int MIN = 2;
+  private static final int MAX = 3;
+  private static final int FIRST_BUCKET = 4;
+
+  private final String name;
+  private final Detail detail;
+  private volatile AtomicLongArray cells =
+      new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.EXACT);
+  private volatile boolean resetting;
+
+  SummaryMetric(String name, Detail detail) {
+    this.name = name;
+    this.detail = detail;
+  }
+
+  /** Records a value. Only the owning thread may call this. */
+  public void add(long value) {
+    add(value, 1);
+  }
+
+  /** Records a duration in whole milliseconds. Only the owning thread may call this. */
+  public void addMillis(long nanos) {
+    addMillis(nanos, 1);
+  }
+
+  /** Records a duration several times. Only the owning thread may call this. */
+  public void addMillis(long nanos, long times) {
+    add(Math.max(0, nanos) / NANOS_PER_MILLI, times);
+  }
+
+  /** Records a value several times. Only the owning thread may call this. */
+  public void add(long value, long times) {
+    if (resetting) {
+      cells = new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.EXACT);
+      resetting = false;
+    }
+    AtomicLongArray now = cells;
+    int bucket = FIRST_BUCKET + HistogramBuckets.indexOf(value);
+    if (bucket >= now.length()) {
+      now = grow(now);
+    }
+    long count = now.getPlain(COUNT);
+    if (count == 0 || value < now.getPlain(MIN)) {
+      now.setOpaque(MIN, value);
+    }
+    if (count == 0 || value > now.getPlain(MAX)) {
+      now.setOpaque(MAX, value);
+    }
+    now.setOpaque(SUM, now.getPlain(SUM) + value * times);
+    now.setOpaque(bucket, now.getPlain(bucket) + times);
+    now.setOpaque(COUNT, count + times);
+  }
+
+  /**
+   * Expands to the full set of buckets. Most summaries see only small values and never need this.
+   */
+  private AtomicLongArray grow(AtomicLongArray small) {
+    AtomicLongArray large = new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.COUNT);
+    for (int i = 0; i < small.length(); i++) {
+      large.setPlain(i, small.getPlain(i));
+    }
+    cells = large;
+    return large;
+  }
+
+  /** Returns the statistics since the last reset. */
+  public SummaryMetricSnapshot read() {
+    AtomicLongArray now = cells;
+    if (resetting || now.getOpaque(COUNT) == 0) {
+      return SummaryMetricSnapshot.NONE;
+    }
+    long[] buckets = new long[now.length() - FIRST_BUCKET];
+    for (int i = 0; i < buckets.length; i++) {
+      buckets[i] = now.getOpaque(FIRST_BUCKET + i);
+    }
+    return new SummaryMetricSnapshot(
+        now.getOpaque(COUNT), now.getOpaque(SUM), now.getOpaque(MIN), now.getOpaque(MAX), buckets);
+  }
+
+  @Override
+  public MetricsSnapshot.Value reading() {
+    return new MetricsSnapshot.SummaryValue(name, detail, read());
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public void reset() {
+    resetting = true;
+  }
+}

@@ -1,0 +1,41 @@
+package io.castellan.server.metrics;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.util.List;
+
+/**
+ * Measures the idle time of a set of threads as elapsed time minus CPU time. Immutable and
+ * thread-safe.
+ */
+public final class ThreadIdleTimeMeter {
+  private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+
+  private final List<Long> threadIds;
+  private final long startNanos = System.nanoTime();
+  private final long initialCpuNanos;
+
+  /**
+   * Starts measuring.
+   *
+   * @param threadIds the threads, which must stay alive while this object is in use
+   */
+  public ThreadIdleTimeMeter(List<Long> threadIds) {
+    this.threadIds = List.copyOf(threadIds);
+    this.initialCpuNanos = cpuNanos();
+  }
+
+  /** Returns the average idle time per thread, which grows no faster than elapsed time. */
+  public long nanos() {
+    long elapsed = System.nanoTime() - startNanos;
+    return Math.max(0, elapsed - (cpuNanos() - initialCpuNanos) / Math.max(1, threadIds.size()));
+  }
+
+  private long cpuNanos() {
+    long total = 0;
+    for (long id : threadIds) {
+      total += Math.max(0, THREADS.getThreadCpuTime(id)); // -1 for a terminated thread
+    }
+    return total;
+  }
+}

@@ -1,0 +1,63 @@
+package io.castellan.server.net;
+
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Thread pools for work that would stall all connections of an event loop. Each kind of slow work
+ * has its own pool, so an unresponsive service delays only its own users. Threads start on demand
+ * and exit when idle, and tasks are not ordered. The queues are bounded by the number of
+ * connections, each of which has one task at a time.
+ */
+public final class BlockingTaskThreadPools {
+  private static final int IDLE_SECONDS = 10;
+  private static final Executor CPU_POOL =
+      pool("slow-task", Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
+  private static final Executor DNS_POOL = pool("dns-lookup", 8);
+  private static final Executor LOGIN_POOL = pool("sasl-login", 4);
+  private static final Executor BULK_POOL = pool("kafka-bulk", 2);
+
+  private BlockingTaskThreadPools() {}
+
+  /**
+   * Returns the pool for CPU work that takes milliseconds, such as TLS handshake signatures and
+   * SCRAM hashing.
+   */
+  public static Executor cpu() {
+    return CPU_POOL;
+  }
+
+  /** Returns the pool for DNS lookups. */
+  public static Executor dns() {
+    return DNS_POOL;
+  }
+
+  /** Returns the pool for this server's outgoing SASL logins, which may block on Kerberos. */
+  public static Executor logins() {
+    return LOGIN_POOL;
+  }
+
+  /**
+   * Returns the pool for long-running Kafka requests, so that they do not delay handshakes and
+   * logins.
+   */
+  public static Executor bulk() {
+    return BULK_POOL;
+  }
+
+  private static Executor pool(String name, int threads) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            new DefaultThreadFactory(name, true));
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+}

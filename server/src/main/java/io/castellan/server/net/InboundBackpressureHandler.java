@@ -1,0 +1,375 @@
+package io.castellan.server.net;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
+import io.netty.handler.ssl.SslHandler;
+import java.util.ArrayDeque;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Controls when a client connection's input reaches its decoder, for every protocol. It sits
+ * between TLS and the decoder and owns the channel's auto-read flag. Owned by the event loop.
+ *
+ * <p><b>Backpressure.</b> Turning auto-read off is not enough: one read can bring thousands of
+ * small requests, and after a FIN epoll reads the whole socket buffer regardless. Input is
+ * therefore dispatched in chunks (see {@link RequestBoundaryFinder}), and the rest is held
+ * undecoded while the gate is paused. The socket is read only while nothing is held.
+ *
+ * <p><b>Fairness.</b> A connection's turn ends after {@link #MAX_TURN_CHUNKS} chunks or {@link
+ * #MAX_TURN_NANOS}. Its next turn comes after the event loop has polled its other sockets. Every
+ * turn ends with {@code channelReadComplete}, so handlers batch per turn. {@link LargeRequestPacer}
+ * spaces out slow requests.
+ *
+ * <p><b>Half-close.</b> The end of input does not close the connection; see {@link
+ * InputShutdownEvent}.
+ */
+public final class InboundBackpressureHandler extends ChannelDuplexHandler {
+  static final int MAX_TURN_CHUNKS = 256;
+  private static final long MAX_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  /** Held input up to this size is an ordinary read, and does not count as backlog. */
+  private static final int ORDINARY_HELD_BYTES = 128 * 1024;
+
+  /** A flush of this size may still be in the socket's buffer when the connection closes. */
+  private static final int LARGE_FLUSH_BYTES = 16 * 1024;
+
+  /** Unlike epoll, the JDK's selector only sees a FIN by reading all input before it. */
+  private static final int NIO_READ_AHEAD_BYTES = ORDINARY_HELD_BYTES;
+
+  private static final long LINGER_MS = 2_000;
+
+  private final Channel channel;
+  private final RequestBoundaryFinder framing;
+  private final int readAheadBytes;
+  private final ConnectionBufferBudget.Account account;
+  private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(2);
+  private LongSupplier queuedResponseBytes = () -> 0;
+  private @Nullable ChannelHandlerContext context;
+  private @Nullable StalledConnectionTimer stallTimer;
+  private long heldBytes;
+  private boolean countsIncompleteRequest;
+  private boolean paused;
+
+  private int turnChunks;
+  private boolean turnTimed;
+  private long turnStartNanos;
+  private boolean dispatching;
+  private boolean turnOver;
+  private boolean turnScheduled;
+  private long turnDelayNanos;
+
+  private boolean inputClosed;
+  private boolean drained;
+  private boolean closing;
+  private boolean lingering;
+  private boolean hadLargeFlush;
+
+  /** Creates the gate for one connection; see {@link #install}. */
+  public InboundBackpressureHandler(Channel channel, RequestBoundaryFinder framing) {
+    this(channel, framing, ConnectionBufferBudget.PROCESS);
+  }
+
+  InboundBackpressureHandler(
+      Channel channel, RequestBoundaryFinder framing, ConnectionBufferBudget budget) {
+    this.channel = channel;
+    this.framing = framing;
+    this.readAheadBytes = channel instanceof NioSocketChannel ? NIO_READ_AHEAD_BYTES : 0;
+    this.account = budget.open(channel, this::backlogBytes);
+  }
+
+  /**
+   * Adds the gate to the end of the pipeline, and allows half-close. The decoder must follow, and
+   * the last handler must act on {@link InputShutdownEvent#DRAINED}.
+   *
+   * @param mayUseTls whether the pipeline has a TLS handler, or may get one
+   */
+  public void install(boolean mayUseTls) {
+    if (channel instanceof SocketChannel socket) {
+      socket.config().setAllowHalfClosure(true);
+    }
+    if (mayUseTls) {
+      channel.pipeline().addFirst(new TlsHalfCloseHandler());
+    }
+    channel.pipeline().addLast(this);
+  }
+
+  /** Counts a partly received request as backlog, for a decoder that has no budget of its own. */
+  public void countIncompleteRequest() {
+    countsIncompleteRequest = true;
+  }
+
+  Channel channel() {
+    return channel;
+  }
+
+  /** Stops or resumes reading and dispatching. Held input is dispatched later, not in this call. */
+  public void setPaused(boolean pause) {
+    if (paused != pause) {
+      paused = pause;
+      updateReadState();
+    }
+  }
+
+  /** Discards all further input, and closes the connection once what was written is sent. */
+  public void closeAfterWrites() {
+    if (closing) {
+      return;
+    }
+    closing = true;
+    releaseHeld();
+    updateReadState();
+    Future<?> sent =
+        channel
+            .writeAndFlush(Unpooled.EMPTY_BUFFER)
+            .addListener(
+                done -> {
+                  if (done.isSuccess()
+                      && hadLargeFlush
+                      && !inputClosed
+                      && channel instanceof SocketChannel socket) {
+                    linger(socket);
+                  } else {
+                    channel.close();
+                  }
+                });
+    if (!sent.isDone()) {
+      closeIfStalled();
+    }
+  }
+
+  /**
+   * Input that arrives at a closed socket (a trailing newline, close_notify) makes the kernel reset
+   * the connection and drop what it has not sent. So wait briefly for the peer to close first.
+   */
+  private void linger(SocketChannel socket) {
+    lingering = true;
+    updateReadState();
+    SslHandler tls = socket.pipeline().get(SslHandler.class);
+    if (tls == null) {
+      socket.shutdownOutput();
+    } else {
+      tls.closeOutbound().addListener(done -> socket.shutdownOutput());
+    }
+    Future<?> timeout =
+        socket.eventLoop().schedule(() -> abort(socket), LINGER_MS, TimeUnit.MILLISECONDS);
+    socket.closeFuture().addListener(closed -> timeout.cancel(false));
+  }
+
+  /** Starts a timer that closes the connection if it stalls while sending its last responses. */
+  void closeIfStalled() {
+    if (stallTimer == null && channel.isOpen()) {
+      stallTimer = StalledConnectionTimer.start(channel);
+    }
+  }
+
+  /** Counts responses that wait outside the channel's buffer as backlog too. */
+  void countQueuedResponses(LongSupplier bytes) {
+    queuedResponseBytes = bytes;
+  }
+
+  /** Updates the buffer budget after the size of the queued responses has changed. */
+  void onBacklogChanged() {
+    account.update();
+  }
+
+  /** Closes the channel immediately, without waiting to send a TLS close_notify. */
+  static void abort(Channel channel) {
+    channel.unsafe().close(channel.voidPromise());
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext ctx) {
+    context = ctx;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    ByteBuf input = (ByteBuf) message;
+    if (closing || !input.isReadable()) {
+      input.release();
+    } else if (!held.isEmpty() || !dispatch(ctx, input)) {
+      held.addLast(input);
+      heldBytes += input.capacity();
+      if (closing) {
+        releaseHeld();
+      }
+      account.update();
+    } else if (countsIncompleteRequest) {
+      account.update();
+      turnOver |= account.shouldYield();
+    }
+    updateReadState();
+  }
+
+  /** Returns whether all of the input was passed on; if not, the caller still owns it. */
+  private boolean dispatch(ChannelHandlerContext ctx, ByteBuf input) {
+    while (!paused && !turnOver && !closing) {
+      LargeRequestPacer pacer =
+          framing.completesLargeRequest(input) ? LargeRequestPacer.of(ctx.executor()) : null;
+      turnDelayNanos = pacer == null ? 0 : pacer.waitNanos();
+      if (turnDelayNanos > 0) {
+        return false;
+      }
+      long largeStartNanos = pacer == null ? 0 : ctx.executor().ticker().nanoTime();
+      int bytes = framing.nextChunkBytes(input);
+      boolean last = bytes == input.readableBytes();
+      // Avoid reading the clock for a request that arrives alone, which is the common case.
+      boolean timed = turnChunks > 0 || !last;
+      if (timed && !turnTimed) {
+        turnTimed = true;
+        turnStartNanos = ctx.executor().ticker().nanoTime();
+      }
+      dispatching = true;
+      ctx.fireChannelRead(last ? input : input.readRetainedSlice(bytes));
+      dispatching = false;
+      if (pacer != null) {
+        pacer.onHandled(largeStartNanos);
+      }
+      turnOver =
+          ++turnChunks >= MAX_TURN_CHUNKS
+              || (timed && ctx.executor().ticker().nanoTime() - turnStartNanos >= MAX_TURN_NANOS);
+      if (last) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    turnChunks = 0;
+    turnTimed = false;
+    turnOver = false;
+    ctx.fireChannelReadComplete();
+  }
+
+  /** Updates auto-read and schedules a turn if there is held input to dispatch. */
+  private void updateReadState() {
+    if (dispatching) {
+      // the local transport would deliver new input immediately, ahead of the remainder
+      return;
+    }
+    boolean wantsInput = (!paused && held.isEmpty()) || heldBytes < readAheadBytes;
+    boolean read = lingering || (wantsInput && !closing);
+    if (channel.config().isAutoRead() != read) {
+      channel.config().setAutoRead(read);
+    }
+    boolean hasWork = held.isEmpty() ? inputClosed && !drained : !paused;
+    ChannelHandlerContext ctx = context;
+    if (hasWork && !closing && !turnScheduled && ctx != null) {
+      turnScheduled = true;
+      // Unlike execute(), this lets the loop poll its sockets before the task runs.
+      Future<?> unused =
+          ctx.executor().schedule(() -> runTurn(ctx), turnDelayNanos, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void runTurn(ChannelHandlerContext ctx) {
+    ByteBuf input;
+    while (channel.isActive() && (input = held.pollFirst()) != null) {
+      int capacity = input.capacity();
+      if (!dispatch(ctx, input)) {
+        held.addFirst(input);
+        break;
+      }
+      heldBytes -= capacity;
+    }
+    if (closing || !channel.isActive()) {
+      closing = true;
+      releaseHeld();
+    }
+    channelReadComplete(ctx);
+    if (inputClosed && !drained && !closing && held.isEmpty()) {
+      drained = true;
+      ctx.fireUserEventTriggered(InputShutdownEvent.DRAINED);
+    }
+    turnScheduled = false;
+    updateReadState();
+    account.update();
+  }
+
+  /**
+   * Suppresses the reads that decoders request after an incomplete message while auto-read is off.
+   */
+  @Override
+  public void read(ChannelHandlerContext ctx) {
+    if (channel.config().isAutoRead()) {
+      ctx.read();
+    }
+  }
+
+  @Override
+  public void flush(ChannelHandlerContext ctx) {
+    hadLargeFlush = hadLargeFlush || unsentBytes() >= LARGE_FLUSH_BYTES;
+    ctx.flush();
+    if (stallTimer != null) {
+      stallTimer.onFlush();
+    }
+    account.update();
+  }
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+    if (channel.isWritable()) {
+      account.update();
+    }
+    ctx.fireChannelWritabilityChanged();
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    boolean endsInput =
+        event == InputShutdownEvent.CLOSED
+            || event instanceof ChannelInputShutdownEvent
+            || (event instanceof SslCloseCompletionEvent closeNotify && closeNotify.isSuccess());
+    if (!endsInput) {
+      ctx.fireUserEventTriggered(event);
+    } else if (lingering) {
+      channel.close();
+    } else if (!inputClosed && channel.isActive()) {
+      inputClosed = true;
+      closeIfStalled();
+      ctx.fireUserEventTriggered(InputShutdownEvent.CLOSED);
+      updateReadState();
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext ctx) {
+    closing = true;
+    releaseHeld();
+    account.update();
+    ctx.fireChannelInactive();
+  }
+
+  private void releaseHeld() {
+    held.forEach(ByteBuf::release);
+    held.clear();
+    heldBytes = 0;
+  }
+
+  private long unsentBytes() {
+    ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
+    return unsent == null ? 0 : unsent.totalPendingWriteBytes();
+  }
+
+  private long backlogBytes() {
+    // The decoder's buffer grows by doubling.
+    long decoderBytes = countsIncompleteRequest ? 2 * framing.incompleteBytes() : 0;
+    return unsentBytes()
+        + queuedResponseBytes.getAsLong()
+        + decoderBytes
+        + Math.max(0, heldBytes - ORDINARY_HELD_BYTES);
+  }
+}

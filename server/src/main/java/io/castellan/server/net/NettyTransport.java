@@ -1,0 +1,112 @@
+package io.castellan.server.net;
+
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoEventLoop;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.SingleThreadIoEventLoop;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.RejectedExecutionHandlers;
+import io.netty.util.concurrent.SingleThreadEventExecutor;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The event loops for TCP and their matching channel classes: epoll if its native library loads,
+ * otherwise NIO. {@code -Dcastellan.transport=nio} forces NIO.
+ *
+ * @param name {@code epoll} or {@code nio}
+ * @param eventLoops the event loops, shared by listeners and their connections
+ * @param serverChannel the channel class for listeners
+ * @param clientChannel the channel class for outgoing connections
+ * @param security installs the first handlers of every accepted connection; code that opens
+ *     connections calls it too
+ */
+public record NettyTransport(
+    String name,
+    EventLoopGroup eventLoops,
+    Class<? extends ServerChannel> serverChannel,
+    Class<? extends Channel> clientChannel,
+    ChannelSecurityInitializer security)
+    implements AutoCloseable {
+
+  /**
+   * Creates event loops on the best available transport.
+   *
+   * @param threadName the thread name prefix
+   * @param threads the number of event loops
+   */
+  public static NettyTransport open(String threadName, int threads) {
+    boolean epoll = !"nio".equals(System.getProperty("castellan.transport")) && Epoll.isAvailable();
+    IoHandlerFactory io = epoll ? HalfCloseEpollHandler.newFactory() : NioIoHandler.newFactory();
+    EventLoopGroup loops =
+        new TimeSlicedEventLoopGroup(threads, new DefaultThreadFactory(threadName), io);
+    return epoll
+        ? new NettyTransport(
+            "epoll",
+            loops,
+            EpollServerSocketChannel.class,
+            EpollSocketChannel.class,
+            ChannelSecurityInitializer.NONE)
+        : new NettyTransport(
+            "nio",
+            loops,
+            NioServerSocketChannel.class,
+            NioSocketChannel.class,
+            ChannelSecurityInitializer.NONE);
+  }
+
+  /** Returns a transport with the same event loops and the given connection security. */
+  public NettyTransport withSecurity(ChannelSecurityInitializer newSecurity) {
+    return new NettyTransport(name, eventLoops, serverChannel, clientChannel, newSecurity);
+  }
+
+  /** Event loops that poll their sockets every few milliseconds, however many tasks are queued. */
+  private static final class TimeSlicedEventLoopGroup extends MultiThreadIoEventLoopGroup {
+    private static final long MAX_TASK_TIME_MS = 5;
+
+    TimeSlicedEventLoopGroup(int threads, ThreadFactory factory, IoHandlerFactory io) {
+      super(threads, factory, io);
+    }
+
+    @Override
+    protected IoEventLoop newChild(Executor executor, IoHandlerFactory io, Object... args) {
+      return new SingleThreadIoEventLoop(
+          this,
+          executor,
+          io,
+          Integer.MAX_VALUE,
+          RejectedExecutionHandlers.reject(),
+          MAX_TASK_TIME_MS);
+    }
+  }
+
+  /** Returns the JVM thread ids of the event loops. */
+  public List<Long> threadIds() {
+    List<Long> ids = new ArrayList<>();
+    for (EventExecutor loop : eventLoops) {
+      if (loop instanceof SingleThreadEventExecutor single) {
+        ids.add(single.threadProperties().id());
+      }
+    }
+    return ids;
+  }
+
+  /** Shuts down the event loops and waits for at most two seconds. */
+  @Override
+  public void close() {
+    eventLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+  }
+}

@@ -1,0 +1,35 @@
+package io.castellan.server.net;
+
+import io.netty.buffer.ByteBuf;
+
+/**
+ * Finds the request boundaries at which a {@link InboundBackpressureHandler} may pause a
+ * connection's input. It validates nothing, which is left to the decoder behind the gate.
+ */
+@FunctionalInterface
+public interface RequestBoundaryFinder {
+  /**
+   * Returns how many of the readable bytes to dispatch in one step, at least 1. The caller
+   * dispatches exactly that many before it calls again.
+   */
+  int nextChunkBytes(ByteBuf input);
+
+  /** Returns whether the next chunk completes a request that is large enough to be slow. */
+  default boolean completesLargeRequest(ByteBuf input) {
+    return false;
+  }
+
+  /** Returns the bytes dispatched so far of an incomplete request, or 0 if unknown. */
+  default long incompleteBytes() {
+    return 0;
+  }
+
+  /**
+   * Returns a framing for one connection whose requests have a four-byte big-endian length prefix.
+   *
+   * @param requestsPerChunk the maximum number of requests that one chunk completes
+   */
+  static RequestBoundaryFinder lengthPrefixed(int requestsPerChunk) {
+    return new LengthPrefixedBoundaryFinder(requestsPerChunk);
+  }
+}

@@ -1,0 +1,181 @@
+package io.castellan.server.net;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.ServerChannelRecvByteBufAllocator;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.UnresolvedAddressException;
+import java.util.concurrent.TimeUnit;
+
+/** A listening port and the connections that it has accepted. */
+public final class ServerSocketListener implements AutoCloseable {
+  /** Socket options. A backlog or buffer size of -1 keeps the OS default. */
+  public record SocketOptions(
+      int backlog, int sendBufferBytes, int receiveBufferBytes, boolean keepAlive) {
+    /** The OS defaults, with TCP keepalive enabled. */
+    public static final SocketOptions DEFAULT = new SocketOptions(-1, -1, -1, true);
+  }
+
+  private static final WriteBufferWaterMark WATER_MARK =
+      new WriteBufferWaterMark(256 * 1024, 1024 * 1024);
+
+  /**
+   * Adapts the read buffer to recent reads. The minimum fits a typical request, which would
+   * otherwise need two reads and a copy after a run of short ones.
+   */
+  private static final RecvByteBufAllocator RECEIVE_BUFFERS =
+      new AdaptiveRecvByteBufAllocator(2048, 2048, 64 * 1024).maxMessagesPerRead(16);
+
+  /**
+   * Accepts many connections per event loop iteration. Netty's epoll default is one, so on a busy
+   * loop a new client would wait a full iteration for each connection ahead of it.
+   */
+  private static final RecvByteBufAllocator ACCEPT_ALLOCATOR =
+      new ServerChannelRecvByteBufAllocator().respectMaybeMoreData(false).maxMessagesPerRead(64);
+
+  private final Channel channel;
+  private final ChannelGroup connections;
+
+  private ServerSocketListener(Channel channel, ChannelGroup connections) {
+    this.channel = channel;
+    this.connections = connections;
+  }
+
+  /**
+   * Binds a port and starts accepting connections.
+   *
+   * @param transport supplies the event loops for the port and its connections
+   * @param address the address to bind; port 0 picks a free port
+   * @param initializer builds each connection's pipeline
+   * @throws IOException naming the address, if the port cannot be bound
+   */
+  public static ServerSocketListener bind(
+      NettyTransport transport,
+      InetSocketAddress address,
+      SocketOptions settings,
+      ChannelHandler initializer)
+      throws IOException {
+    ServerSocketListener listener = bindPaused(transport, address, settings, initializer);
+    listener.accept();
+    return listener;
+  }
+
+  /**
+   * Binds a port but leaves connections in the backlog until {@link #accept} is called, so that a
+   * server can report a bind failure early and start serving later.
+   *
+   * @throws IOException naming the address, if the port cannot be bound
+   */
+  public static ServerSocketListener bindPaused(
+      NettyTransport transport,
+      InetSocketAddress address,
+      SocketOptions settings,
+      ChannelHandler initializer)
+      throws IOException {
+    return bindPaused(transport, address, settings, ConnectionAcceptThrottle.OPEN, initializer);
+  }
+
+  /**
+   * Binds a port without accepting yet, with a gate that controls when further connections are
+   * accepted.
+   *
+   * @throws IOException naming the address, if the port cannot be bound
+   */
+  public static ServerSocketListener bindPaused(
+      NettyTransport transport,
+      InetSocketAddress address,
+      SocketOptions settings,
+      ConnectionAcceptThrottle gate,
+      ChannelHandler initializer)
+      throws IOException {
+    ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+    ServerBootstrap bootstrap =
+        new ServerBootstrap()
+            .group(transport.eventLoops())
+            .channel(transport.serverChannel())
+            .option(ChannelOption.SO_REUSEADDR, true)
+            .option(ChannelOption.AUTO_READ, false)
+            .option(ChannelOption.RECVBUF_ALLOCATOR, ACCEPT_ALLOCATOR)
+            .childOption(ChannelOption.TCP_NODELAY, true)
+            .childOption(ChannelOption.SO_KEEPALIVE, settings.keepAlive())
+            .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
+            .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
+            .childOption(ChannelOption.RECVBUF_ALLOCATOR, RECEIVE_BUFFERS)
+            .handler(new ConnectionAdmissionHandler(gate, FileDescriptorBudget::ofProcess))
+            .childHandler(
+                new AcceptedChannelInitializer(connections, transport.security(), initializer));
+    if (settings.backlog() > 0) {
+      bootstrap.option(ChannelOption.SO_BACKLOG, settings.backlog());
+    }
+    if (settings.sendBufferBytes() > 0) {
+      bootstrap.childOption(ChannelOption.SO_SNDBUF, settings.sendBufferBytes());
+    }
+    if (settings.receiveBufferBytes() > 0) {
+      bootstrap.option(ChannelOption.SO_RCVBUF, settings.receiveBufferBytes());
+    }
+    var bound = bootstrap.bind(address).awaitUninterruptibly();
+    if (!bound.isSuccess()) {
+      throw new IOException(
+          "Cannot listen on "
+              + text(address)
+              + " ("
+              + reason(bound.cause())
+              + "). Check that the address belongs to this host and that no other process uses the"
+              + " port",
+          bound.cause());
+    }
+    return new ServerSocketListener(bound.channel(), connections);
+  }
+
+  /** Starts or resumes accepting connections. */
+  public void accept() {
+    channel.config().setAutoRead(true);
+  }
+
+  /** Returns the bound address, including the actual port. */
+  public InetSocketAddress address() {
+    return (InetSocketAddress) channel.localAddress();
+  }
+
+  /** Returns the open connections. */
+  public ChannelGroup connections() {
+    return connections;
+  }
+
+  /** Stops listening and keeps the existing connections open. */
+  public void stopListening() {
+    channel.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
+  }
+
+  /** Stops listening and closes all connections, waiting at most a second for each step. */
+  @Override
+  public void close() {
+    stopListening();
+    connections.close().awaitUninterruptibly(1, TimeUnit.SECONDS);
+  }
+
+  private static String text(InetSocketAddress address) {
+    return (address.isUnresolved()
+            ? address.getHostString()
+            : address.getAddress().getHostAddress())
+        + ":"
+        + address.getPort();
+  }
+
+  private static String reason(Throwable cause) {
+    if (cause instanceof UnresolvedAddressException) {
+      return "unknown host";
+    }
+    return cause.getMessage() == null ? cause.toString() : cause.getMessage();
+  }
+}

@@ -1,0 +1,252 @@
+package io.castellan.server.storage;
+
+import com.github.luben.zstd.util.Native;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.xerial.snappy.Snappy;
+import org.xerial.snappy.SnappyError;
+
+/**
+ * Loads the native libraries that are packed in jars, even if {@code java.io.tmpdir} is read-only,
+ * full or mounted {@code noexec}. Thread-safe.
+ *
+ * <p>A library is extracted into a new directory that only this user can access, and the directory
+ * is deleted as soon as the library is loaded. A class whose initializer has failed stays unusable,
+ * so each candidate directory is tested before it is used.
+ */
+public final class BundledNativeLibraryLoader {
+  private static final Logger log = LoggerFactory.getLogger(BundledNativeLibraryLoader.class);
+
+  /** Enough disk space for any of the libraries. */
+  private static final long LIBRARY_BYTES = 2 << 20;
+
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final String SNAPPY_DIRECTORY = "org.xerial.snappy.tempdir";
+  private static final String NETTY_DIRECTORY = "io.netty.native.workdir";
+
+  private static final Library SNAPPY = new Library("snappy");
+  private static final Library ZSTD = new Library("zstd");
+
+  private static volatile List<Path> fallbacks = List.of();
+
+  private BundledNativeLibraryLoader() {}
+
+  /** Sets the directories to try after {@code java.io.tmpdir}, in order. They need not exist. */
+  public static void setFallbackDirectories(List<Path> directories) {
+    fallbacks = List.copyOf(directories);
+  }
+
+  /**
+   * Loads snappy-java's library if it is not loaded yet.
+   *
+   * @throws NativeLibraryException if it cannot be loaded
+   * @throws StorageException if the process is currently out of file descriptors
+   */
+  public static void requireSnappy() {
+    if (!SNAPPY.loaded) {
+      SNAPPY.load(
+          candidates(SNAPPY_DIRECTORY),
+          isSet(
+              "org.xerial.snappy.lib.path",
+              "org.xerial.snappy.use.systemlib",
+              "org.xerial.snappy.disable.bundled.libs"),
+          directory ->
+              withProperty(SNAPPY_DIRECTORY, directory, () -> Snappy.maxCompressedLength(0)));
+    }
+  }
+
+  /** Loads zstd-jni's library if it is not loaded yet. Throws as {@link #requireSnappy} does. */
+  public static void requireZstd() {
+    if (!ZSTD.loaded) {
+      ZSTD.load(
+          candidates("ZstdTempFolder"),
+          isSet("ZstdNativePath"),
+          directory -> Native.load(directory.toFile()));
+    }
+  }
+
+  /**
+   * Runs code that loads one of Netty's libraries. Netty reads its work directory only once, and
+   * falls back to pure Java if no directory is usable.
+   */
+  public static void loadNetty(Runnable loader) {
+    Library netty = new Library("epoll");
+    List<String> problems = new ArrayList<>();
+    if (!isSet(NETTY_DIRECTORY)
+        && !netty.tryAll(
+            candidates("io.netty.tmpdir"),
+            directory -> withProperty(NETTY_DIRECTORY, directory, loader),
+            problems)) {
+      log.warn(
+          "Cannot extract the native epoll library, falling back to NIO. Set -Djava.io.tmpdir to a"
+              + " writable directory that is not mounted noexec tried={}",
+          problems);
+    }
+  }
+
+  private static List<Path> candidates(String property) {
+    Set<Path> all = new LinkedHashSet<>();
+    all.add(Path.of(System.getProperty(property, System.getProperty("java.io.tmpdir"))));
+    all.addAll(fallbacks);
+    return List.copyOf(all);
+  }
+
+  private static boolean isSet(String... properties) {
+    for (String property : properties) {
+      if (!System.getProperty(property, "false").equals("false")) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static void withProperty(String property, Path directory, Runnable work) {
+    String before = System.setProperty(property, directory.toString());
+    try {
+      work.run();
+    } finally {
+      if (before == null) {
+        System.clearProperty(property);
+      } else {
+        System.setProperty(property, before);
+      }
+    }
+  }
+
+  /** One library and the outcome of the last attempt to load it. */
+  static final class Library {
+    private final String name;
+    private volatile boolean loaded;
+    private @Nullable String failure;
+    private long failedAtNanos;
+
+    Library(String name) {
+      this.name = name;
+    }
+
+    /**
+     * Loads the library. A failure is logged, and is rethrown to later callers for a while without
+     * a retry.
+     *
+     * @param installed whether the operator has configured a copy that needs no extraction
+     * @param loader extracts the library into a directory and loads it
+     */
+    synchronized void load(List<Path> candidates, boolean installed, Consumer<Path> loader) {
+      if (loaded) {
+        return;
+      }
+      if (failure != null && System.nanoTime() - failedAtNanos < RETRY_NANOS) {
+        throw new NativeLibraryException(failure);
+      }
+      List<String> problems = new ArrayList<>();
+      loaded =
+          installed
+              ? tryLoad(candidates.get(0), loader, problems)
+              : tryAll(candidates, loader, problems);
+      if (!loaded) {
+        failure = "the server cannot load the native " + name + " library; see its log";
+        failedAtNanos = System.nanoTime();
+        log.error(
+            "Cannot load the native {} library, so requests that need it fail. Set -Djava.io.tmpdir"
+                + " to a writable directory that is not mounted noexec tried={}",
+            name,
+            problems);
+        throw new NativeLibraryException(failure);
+      }
+    }
+
+    private boolean tryAll(List<Path> candidates, Consumer<Path> loader, List<String> problems) {
+      for (Path parent : candidates) {
+        Path directory = parent.toAbsolutePath().resolve(privateName());
+        try {
+          createUsable(directory);
+          if (tryLoad(directory, loader, problems)) {
+            if (!problems.isEmpty()) {
+              log.info(
+                  "Loaded the native {} library from a fallback directory directory={} tried={}",
+                  name,
+                  parent,
+                  problems);
+            }
+            return true;
+          }
+        } catch (IOException e) {
+          StorageException failed = StorageException.failed("extract to", parent, e);
+          if (failed.isOutOfDescriptors()) {
+            throw failed;
+          }
+          problems.add(failed.getMessage());
+        } finally {
+          delete(directory);
+        }
+      }
+      return false;
+    }
+
+    private static boolean tryLoad(Path directory, Consumer<Path> loader, List<String> problems) {
+      try {
+        loader.accept(directory);
+        return true;
+      } catch (LinkageError | SnappyError e) {
+        problems.add(String.valueOf(e.getCause() == null ? e : e.getCause()));
+        return false;
+      }
+    }
+  }
+
+  /**
+   * Returns a name that looks like a partition directory marked for deletion. If a crash leaves it
+   * in one of {@code log.dirs}, both Castellan and Apache Kafka still start and remove it.
+   */
+  private static String privateName() {
+    ThreadLocalRandom random = ThreadLocalRandom.current();
+    String unique = new UUID(random.nextLong(), random.nextLong()).toString().replace("-", "");
+    return "castellan_native-0." + unique + "-delete";
+  }
+
+  private static void createUsable(Path directory) throws IOException {
+    var ownerOnly =
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+    Files.createDirectory(directory, ownerOnly);
+    // access(2) denies execution of any file on a noexec mount.
+    if (!Files.isExecutable(Files.createFile(directory.resolve("probe"), ownerOnly))) {
+      throw new IOException("mounted noexec");
+    }
+    if (directory.toFile().getUsableSpace() < LIBRARY_BYTES) {
+      throw new IOException("less than " + LIBRARY_BYTES + " bytes free");
+    }
+  }
+
+  private static void delete(Path directory) {
+    if (!Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
+      return;
+    }
+    try {
+      String[] files = directory.toFile().list();
+      for (String file : files == null ? new String[0] : files) {
+        Files.deleteIfExists(directory.resolve(file));
+      }
+      Files.delete(directory);
+    } catch (IOException e) {
+      log.warn(
+          "Failed to delete the temporary copy of a native library; it is safe to delete manually"
+              + " directory={} reason={}",
+          directory,
+          e.toString());
+    }
+  }
+}

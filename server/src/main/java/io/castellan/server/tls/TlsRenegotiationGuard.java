@@ -1,0 +1,51 @@
+package io.castellan.server.tls;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.SslHandler;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLHandshakeException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rejects client-initiated renegotiation, as Apache Kafka and Apache ZooKeeper do. It would let a
+ * client force costly handshakes past the connection limits, and change its certificate after its
+ * principal was derived. Owned by the connection's event loop.
+ *
+ * <p>An engine without enabled cipher suites keeps its session, but fails any further handshake
+ * with an alert before doing key exchange. Unlike {@code
+ * jdk.tls.rejectClientInitiatedRenegotiation}, this does not affect the rest of the JVM.
+ */
+final class TlsRenegotiationGuard extends ChannelInboundHandlerAdapter {
+  private static final Logger log = LoggerFactory.getLogger(TlsRenegotiationGuard.class);
+
+  private TlsRenegotiationGuard() {}
+
+  /** Installs the guard on the server side of a connection whose handshake has just succeeded. */
+  static void install(ChannelHandlerContext context) {
+    SslHandler tls = context.pipeline().get(SslHandler.class);
+    if (tls == null) {
+      return;
+    }
+    SSLEngine engine = tls.engine();
+    // TLS 1.3 has no renegotiation, only key updates.
+    if (!engine.getUseClientMode() && !engine.getSession().getProtocol().equals("TLSv1.3")) {
+      engine.setEnabledCipherSuites(new String[0]);
+      context.pipeline().addAfter(context.name(), null, new TlsRenegotiationGuard());
+    }
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    if (cause.getCause() instanceof SSLHandshakeException) {
+      log.warn(
+          "Closed a connection whose client requested TLS renegotiation, which is not supported"
+              + " peer={}",
+          context.channel().remoteAddress());
+      context.close();
+    } else {
+      context.fireExceptionCaught(cause);
+    }
+  }
+}

@@ -1,0 +1,73 @@
+package io.castellan.server.zk;
+
+import io.castellan.server.net.ResponseQueue;
+import io.castellan.server.zk.request.ZkOutstandingRequestCounter;
+import io.netty.channel.EventLoop;
+import org.jctools.queues.MpscUnboundedArrayQueue;
+
+/**
+ * Applies backpressure when the number or total size of outstanding requests exceeds the
+ * server-wide limit. A paused connection resumes reading once its own requests have completed or
+ * the server has caught up, so clients with no outstanding requests can still ping and keep their
+ * sessions.
+ */
+final class ZkOutstandingRequestLimiter {
+  /** Limit on the memory held by outstanding requests. A single request may exceed it. */
+  private static final long MAX_BYTES = 64L * 1024 * 1024;
+
+  private static final int QUEUE_CHUNK_SIZE = 64;
+
+  private final ZkOutstandingRequestCounter outstanding;
+  private final int maxCount;
+  private final MpscUnboundedArrayQueue<PausedConnection> paused =
+      new MpscUnboundedArrayQueue<>(QUEUE_CHUNK_SIZE);
+
+  private record PausedConnection(ResponseQueue queue, EventLoop loop) {}
+
+  /**
+   * Creates the limiter.
+   *
+   * @param maxCount the value of {@code zookeeper.globalOutstandingLimit}
+   */
+  ZkOutstandingRequestLimiter(ZkOutstandingRequestCounter outstanding, int maxCount) {
+    this.outstanding = outstanding;
+    this.maxCount = maxCount;
+  }
+
+  /**
+   * Counts requests that a connection is submitting to the ensemble lane, and pauses the connection
+   * if a limit is exceeded. Called on the connection's event loop.
+   */
+  void onAdmitted(ResponseQueue queue, EventLoop loop, int count, long bytes) {
+    outstanding.onAdmitted(count, bytes);
+    if (isOverLimit() && !queue.isThrottled()) {
+      queue.setThrottled(true);
+      paused.add(new PausedConnection(queue, loop));
+    }
+  }
+
+  /**
+   * Admits a request unless it would exceed the memory limit for large requests. Called on the
+   * connection's event loop.
+   */
+  boolean tryAdmit(int bytes) {
+    return outstanding.tryAdmit(bytes);
+  }
+
+  /**
+   * Resumes paused connections while the server is within its limits. Called when the ensemble lane
+   * has drained its queue.
+   */
+  void onDrained() {
+    while (!paused.isEmpty() && !isOverLimit()) {
+      PausedConnection next = paused.poll();
+      if (next != null && !next.loop.isShuttingDown()) {
+        next.loop.execute(() -> next.queue.setThrottled(false));
+      }
+    }
+  }
+
+  private boolean isOverLimit() {
+    return outstanding.count() > maxCount || outstanding.bytes() > MAX_BYTES;
+  }
+}

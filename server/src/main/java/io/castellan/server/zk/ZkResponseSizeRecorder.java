@@ -1,0 +1,49 @@
+package io.castellan.server.zk;
+
+import io.castellan.server.zk.metrics.ZkConnectionMetrics;
+
+/**
+ * Accumulates the sizes of the frames that one connection sends, and updates the server's metrics
+ * once per buffer. Owned by the connection's event loop.
+ */
+final class ZkResponseSizeRecorder {
+  private static final int LENGTH_BYTES = 4;
+
+  private final ZkConnectionMetrics metrics;
+  private long responseBytes;
+  private long eventBytes;
+  private int lastResponseBytes;
+  private int minResponseBytes = Integer.MAX_VALUE;
+  private int maxResponseBytes;
+
+  ZkResponseSizeRecorder(ZkConnectionMetrics metrics) {
+    this.metrics = metrics;
+  }
+
+  /** Records a frame that was written to the buffer. The size includes the length prefix. */
+  void add(boolean event, int bytes) {
+    if (event) {
+      eventBytes += bytes;
+      return;
+    }
+    responseBytes += bytes;
+    lastResponseBytes = bytes - LENGTH_BYTES;
+    minResponseBytes = Math.min(minResponseBytes, lastResponseBytes);
+    maxResponseBytes = Math.max(maxResponseBytes, lastResponseBytes);
+  }
+
+  /**
+   * Adds the accumulated sizes to the server's metrics and resets them. Called when the buffer is
+   * sent.
+   */
+  void publish() {
+    metrics.onSent(responseBytes, eventBytes);
+    if (responseBytes > 0) {
+      metrics.responseSizes().add(lastResponseBytes, minResponseBytes, maxResponseBytes);
+    }
+    responseBytes = 0;
+    eventBytes = 0;
+    minResponseBytes = Integer.MAX_VALUE;
+    maxResponseBytes = 0;
+  }
+}

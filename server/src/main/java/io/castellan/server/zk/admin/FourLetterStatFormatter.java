@@ -1,0 +1,152 @@
+package io.castellan.server.zk.admin;
+
+import io.castellan.server.config.TextRelease;
+import io.castellan.server.zk.metrics.ProposalSizeStats;
+import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.request.ZkConnectionStats;
+import io.castellan.server.zk.request.ZkRequestLatencyStats;
+import io.castellan.server.zk.request.ZkServerConnectionRegistry;
+import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.session.TrackedZkSession;
+import io.castellan.server.zk.zab.ZabLeaderRole;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+
+/** Formats the output of the {@code srvr}, {@code stat} and {@code cons} four-letter words. */
+final class FourLetterStatFormatter {
+  private static final int AVERAGE_DIGITS = 4;
+
+  private FourLetterStatFormatter() {}
+
+  static String server(
+      TextRelease release, ZkServerConnectionRegistry clients, ZkWritePipeline ensemble) {
+    return version(release, ensemble) + summary(release, clients, ensemble);
+  }
+
+  static String serverAndClients(
+      TextRelease release, ZkServerConnectionRegistry clients, ZkWritePipeline ensemble) {
+    StringBuilder text = new StringBuilder(version(release, ensemble)).append("Clients:\n");
+    for (ZkServerConnectionState client : clients.all()) {
+      text.append(connectionPrefix(client)).append(")\n");
+    }
+    return text.append('\n').append(summary(release, clients, ensemble)).toString();
+  }
+
+  static String connections(ZkServerConnectionRegistry clients) {
+    StringBuilder text = new StringBuilder();
+    for (ZkServerConnectionState client : clients.all()) {
+      text.append(connectionPrefix(client)).append(sessionPart(client)).append(")\n");
+    }
+    return text.append('\n').toString();
+  }
+
+  private static String version(TextRelease release, ZkWritePipeline ensemble) {
+    return "Zookeeper version: "
+        + ZkServerVersion.forRelease(release)
+        + "\n"
+        + (ensemble.isReadOnly() ? "READ-ONLY mode; serving only read-only clients\n" : "");
+  }
+
+  private static String summary(
+      TextRelease release, ZkServerConnectionRegistry clients, ZkWritePipeline ensemble) {
+    ZkRequestLatencyStats latency = clients.stats().latency();
+    return String.join(
+        "\n",
+        "Latency min/avg/max: "
+            + latency.minMs()
+            + "/"
+            + average(release, latency)
+            + "/"
+            + latency.maxMs(),
+        "Received: " + clients.stats().received(),
+        "Sent: " + clients.stats().sent(),
+        "Connections: " + clients.all().size(),
+        "Outstanding: " + clients.outstanding().count(),
+        "Zxid: 0x" + Long.toHexString(ensemble.tree().lastZxid()),
+        "Mode: " + ensemble.mode(),
+        "Node count: " + nodeCount(ensemble),
+        proposalSizesLine(ensemble));
+  }
+
+  /** Returns the proposal sizes line on a leader, and an empty string otherwise. */
+  private static String proposalSizesLine(ZkWritePipeline ensemble) {
+    QuorumPeerMonitoringView peers = ensemble.peerView();
+    if (peers == null || !(ensemble.role() instanceof ZabLeaderRole)) {
+      return "";
+    }
+    ProposalSizeStats sizes = peers.metrics().proposalSizes();
+    return "Proposal sizes last/min/max: "
+        + sizes.last()
+        + "/"
+        + sizes.min()
+        + "/"
+        + sizes.max()
+        + "\n";
+  }
+
+  /** Returns the znode count. Apache ZooKeeper stores the root under two names and counts both. */
+  static int nodeCount(ZkWritePipeline ensemble) {
+    return ensemble.tree().image().count() + 1;
+  }
+
+  /** Returns the average latency, which is in whole milliseconds before ZooKeeper 3.6. */
+  static Number average(TextRelease release, ZkRequestLatencyStats latency) {
+    return release.isFrom(TextRelease.R3_9)
+        ? (Number) averageMs(latency)
+        : (Number) (long) latency.averageMs();
+  }
+
+  static double averageMs(ZkRequestLatencyStats latency) {
+    return BigDecimal.valueOf(latency.averageMs())
+        .setScale(AVERAGE_DIGITS, RoundingMode.HALF_UP)
+        .doubleValue();
+  }
+
+  /**
+   * Returns a connection's line without its closing parenthesis. The interest ops are 1 while
+   * requests are being read and 0 after a four-letter word.
+   */
+  private static String connectionPrefix(ZkServerConnectionState client) {
+    ZkConnectionStats stats = client.stats();
+    return " "
+        + client.remoteAddress()
+        + (client.sentFourLetterWord() ? "[0]" : "[1]")
+        + "(queued="
+        + client.outstanding()
+        + ",recved="
+        + stats.received()
+        + ",sent="
+        + stats.sent();
+  }
+
+  private static String sessionPart(ZkServerConnectionState client) {
+    TrackedZkSession session = client.session();
+    if (session == null) {
+      return "";
+    }
+    ZkConnectionStats stats = client.stats();
+    ZkRequestLatencyStats latency = stats.latency();
+    return ",sid=0x"
+        + Long.toHexString(session.id())
+        + ",lop="
+        + stats.lastOperation()
+        + ",est="
+        + stats.establishedMs()
+        + ",to="
+        + session.timeoutMs()
+        + (stats.lastXid() >= 0 ? ",lcxid=0x" + Long.toHexString(stats.lastXid()) : "")
+        + ",lzxid=0x"
+        + Long.toHexString(stats.lastZxid())
+        + ",lresp="
+        + stats.lastResponseMs()
+        + ",llat="
+        + stats.lastLatencyMs()
+        + ",minlat="
+        + latency.minMs()
+        + ",avglat="
+        + (long) latency.averageMs()
+        + ",maxlat="
+        + latency.maxMs();
+  }
+}

@@ -1,0 +1,61 @@
+package io.castellan.server.zk.auth;
+
+import io.castellan.zk.protocol.Permission;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.Id;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Caches permission checks against long ACLs, so that a request that names the same znode many
+ * times scans its ACL once. The cache keeps the ACLs alive, so its owner clears it after each batch
+ * of work. Owned by one thread.
+ */
+public final class ZnodeAclDecisionCache {
+  /** Up to this many (ACL entry, id) pairs, a scan is cheaper than a cache lookup. */
+  private static final int MAX_UNCACHED_PAIRS = 16;
+
+  private final ZkAclChecker rules;
+  private Map<Key, Boolean> decisions = new HashMap<>();
+
+  /**
+   * A cache key. Both lists are immutable and compared by reference, because comparing their
+   * contents would cost as much as the scan.
+   */
+  private record Key(List<Acl> acl, Permission permission, List<Id> identities) {
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Key key
+          && key.acl == acl
+          && key.permission == permission
+          && key.identities == identities;
+    }
+
+    @Override
+    public int hashCode() {
+      return System.identityHashCode(acl) ^ System.identityHashCode(identities) ^ permission.bit();
+    }
+  }
+
+  /** Creates an empty cache in front of the given rules. */
+  public ZnodeAclDecisionCache(ZkAclChecker rules) {
+    this.rules = rules;
+  }
+
+  /** Returns the result of {@link ZkAclChecker#allows}, cached for long ACLs. */
+  public boolean allows(List<Acl> acl, Permission permission, List<Id> identities) {
+    if ((long) acl.size() * Math.max(1, identities.size()) <= MAX_UNCACHED_PAIRS) {
+      return rules.allows(acl, permission, identities);
+    }
+    return decisions.computeIfAbsent(
+        new Key(acl, permission, identities), key -> rules.allows(acl, permission, identities));
+  }
+
+  /** Removes all cached decisions. */
+  public void clear() {
+    if (!decisions.isEmpty()) {
+      decisions = new HashMap<>();
+    }
+  }
+}

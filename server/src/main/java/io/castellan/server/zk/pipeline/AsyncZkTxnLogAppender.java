@@ -1,0 +1,159 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes transactions from the ensemble lane to the txnlog lane, and fsync completions back.
+ *
+ * <p>Transactions accumulate while the ensemble lane drains its queue and are handed off in one
+ * task. One fsync then covers everything appended since the previous one. If the disk is faster
+ * than the hand-off, the calling thread may borrow the txnlog lane; see {@link
+ * FsyncLatencyTracker}.
+ */
+final class AsyncZkTxnLogAppender {
+  /** The number of writes that can be applied in the time it takes to wake another thread. */
+  private static final int MAX_INLINE_APPLY = 16;
+
+  private final Lane ensemble;
+  private final Lane txnlog;
+  private final TxnLogAppender appender;
+  private final LongConsumer onFsynced;
+  private final Runnable onSnapshotDue;
+  // Owned by the ensemble lane.
+  private List<LoggedTxn> collected = new ArrayList<>();
+
+  /**
+   * Creates the proxy.
+   *
+   * @param onFsynced receives the last fsynced zxid on the ensemble lane
+   * @param onSnapshotDue runs on the ensemble lane when the log has grown enough for a snapshot
+   */
+  AsyncZkTxnLogAppender(
+      Lane ensemble, TxnLogAppender appender, LongConsumer onFsynced, Runnable onSnapshotDue) {
+    this.ensemble = ensemble;
+    this.txnlog = appender.lane();
+    this.appender = appender;
+    this.onFsynced = onFsynced;
+    this.onSnapshotDue = onSnapshotDue;
+    txnlog.onDrained(this::fsync);
+  }
+
+  /** Queues a transaction for the next hand-off. Called on the ensemble lane. */
+  void append(LoggedTxn txn) {
+    collected.add(txn);
+  }
+
+  /**
+   * Runs a task on the txnlog lane after everything appended so far is fsynced. Called on the
+   * ensemble lane.
+   *
+   * @param diskTask the task, which returns a follow-up to run on the ensemble lane
+   * @param next runs after the follow-up
+   */
+  void runAfterFsync(Supplier<Runnable> diskTask, Runnable next) {
+    handOff();
+    txnlog.execute(
+        () -> {
+          fsync();
+          Runnable followUp = diskTask.get();
+          ensemble.execute(
+              () -> {
+                followUp.run();
+                next.run();
+              });
+        });
+  }
+
+  /**
+   * Returns how many milliseconds event loops were blocked by slow fsyncs since the last call.
+   * Called on the ensemble lane.
+   */
+  long takeBlockedMs() {
+    return TimeUnit.NANOSECONDS.toMillis(appender.blockedTime().take(ensemble.clock().nanoTime()));
+  }
+
+  /** Starts a new log file with the next transaction. Called on the ensemble lane. */
+  void roll() {
+    txnlog.execute(appender::roll);
+  }
+
+  /** Hands the queued transactions to the txnlog lane. Called on the ensemble lane. */
+  void handOff() {
+    handOff(null);
+  }
+
+  /**
+   * Hands off the queued transactions, letting the calling thread fsync them if the disk is fast.
+   * Called on the ensemble lane.
+   */
+  void handOffOrRunInline() {
+    handOff(appender.fsyncLatency().isFast() ? ensemble.inlineCallerExecutor() : null);
+  }
+
+  private void handOff(@Nullable Executor inlineExecutor) {
+    if (!collected.isEmpty()) {
+      List<LoggedTxn> batch = collected;
+      collected = new ArrayList<>();
+      long handOffNanos = ensemble.clock().nanoTime();
+      Runnable task = () -> onAppend(batch, handOffNanos);
+      if (inlineExecutor == null) {
+        txnlog.execute(task);
+      } else {
+        fsyncInline(task, inlineExecutor);
+      }
+    }
+  }
+
+  /**
+   * Has the calling event loop run the txnlog lane after it finishes reading, so that one fsync
+   * covers all its writes and no thread is woken.
+   */
+  private void fsyncInline(Runnable task, Executor inlineExecutor) {
+    txnlog.enqueue(task);
+    try {
+      inlineExecutor.execute(txnlog::runInline);
+    } catch (RejectedExecutionException shutDown) {
+      txnlog.wake();
+    }
+  }
+
+  private void onAppend(List<LoggedTxn> batch, long handOffNanos) {
+    appender.append(batch, handOffNanos);
+    if (appender.isBatchFull()) {
+      fsync();
+    }
+  }
+
+  /** Fsyncs what has been appended and reports it to the ensemble lane. Runs on the txnlog lane. */
+  private void fsync() {
+    int count = appender.unsyncedCount();
+    if (count == 0) {
+      return;
+    }
+    long zxid = appender.fsync();
+    boolean due = appender.takeSnapshotDue();
+    Runnable task =
+        () -> {
+          onFsynced.accept(zxid);
+          if (due) {
+            onSnapshotDue.run();
+          }
+        };
+    boolean applyInline =
+        count <= MAX_INLINE_APPLY && txnlog.depth() < GroupCommitPolicy.FULL_BATCH;
+    if (applyInline) {
+      ensemble.executeInline(task); // cheaper than waking another thread
+    } else {
+      ensemble.execute(task);
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package io.castellan.server.zk.pipeline;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Measures how long event loops were blocked while running a borrowed lane. The lane's holder
+ * records each interval, and one other thread collects the sum. Intervals below 100 ms are ignored,
+ * however many there are.
+ */
+final class EventLoopBlockedTimeTracker {
+  private static final long MIN_BLOCKED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long NOT_BLOCKED = Long.MIN_VALUE;
+
+  private volatile long sinceNanos = NOT_BLOCKED;
+  private volatile long totalNanos;
+  private long takenNanos;
+
+  /** Marks the start of a blocking operation. Called by the lane's holder. */
+  void begin(long nowNanos) {
+    sinceNanos = nowNanos;
+  }
+
+  /** Marks the end of a blocking operation. Called by the lane's holder. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // only the lane's current holder writes it
+  void end(long nowNanos) {
+    long tookNanos = nowNanos - sinceNanos;
+    if (tookNanos >= MIN_BLOCKED_NANOS) {
+      totalNanos += tookNanos;
+    }
+    sinceNanos = NOT_BLOCKED;
+  }
+
+  /**
+   * Returns the blocked nanoseconds since the last call, including an interval that is still open.
+   */
+  long take(long nowNanos) {
+    // read first, so an interval that ends between the two reads is counted by the next call
+    long total = totalNanos;
+    long since = sinceNanos;
+    if (since != NOT_BLOCKED && nowNanos - since >= MIN_BLOCKED_NANOS) {
+      total += nowNanos - since;
+    }
+    long takenBefore = takenNanos;
+    takenNanos = Math.max(total, takenBefore);
+    return takenNanos - takenBefore;
+  }
+}

@@ -1,0 +1,48 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.server.zk.txn.PreparedZkTxn;
+import io.castellan.server.zk.txn.ZkWriteRequest;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * The callbacks of writes that have not been applied yet. Locally planned writes are matched by
+ * zxid, and writes forwarded to the leader by session and cxid. Owned by the ensemble lane.
+ */
+final class PendingZkWriteCallbacks {
+  private final Deque<PlannedWrite> planned = new ArrayDeque<>();
+  private final RequestsForwardedToZkLeader forwarded = new RequestsForwardedToZkLeader();
+
+  private record PlannedWrite(long zxid, ZkWriteCallback completion) {}
+
+  void onPlanned(long zxid, ZkWriteCallback completion) {
+    planned.add(new PlannedWrite(zxid, completion));
+  }
+
+  void onForwarded(ZkWriteRequest request, ZkWriteCallback completion) {
+    forwarded.add(request, completion);
+  }
+
+  RequestsForwardedToZkLeader forwarded() {
+    return forwarded;
+  }
+
+  void onApplied(PreparedZkTxn txn) {
+    PlannedWrite first = planned.peek();
+    if (first != null && first.zxid == txn.zxid()) {
+      planned.remove();
+      first.completion.onApplied(txn);
+    } else {
+      forwarded.onApplied(txn);
+    }
+  }
+
+  /** Fails all pending requests when the role ends. */
+  void clear() {
+    List<PlannedWrite> lost = List.copyOf(planned);
+    planned.clear();
+    lost.forEach(next -> next.completion.onLost());
+    forwarded.clear();
+  }
+}

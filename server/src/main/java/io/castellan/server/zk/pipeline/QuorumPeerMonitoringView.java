@@ -1,0 +1,39 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.server.config.Membership;
+import io.castellan.server.zk.metrics.QuorumMetrics;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The monitoring and administration view of this server's place in the ensemble. Must be used on
+ * the ensemble lane.
+ */
+public interface QuorumPeerMonitoringView {
+  long serverId();
+
+  /** Returns the leader's server ID, or -1 during an election. */
+  long leader();
+
+  /** Returns the active ensemble config. */
+  Membership membership();
+
+  /** Returns a learner's remote address as {@code /address:port}. */
+  String addressOf(long connection);
+
+  /** Returns the statistics of a learner's connection, or null if it is closed. */
+  @Nullable LearnerConnectionStats learnerStats(long connection);
+
+  /** Closes a learner's connection. The learner will reconnect. */
+  void disconnect(long connection);
+
+  /** Returns the address of the leader connection, or an empty string if there is none. */
+  String leaderAddress();
+
+  /**
+   * Returns the ID of the server that this learner is connected to: the leader or an observer
+   * master.
+   */
+  long learnerMasterId();
+
+  QuorumMetrics metrics();
+}

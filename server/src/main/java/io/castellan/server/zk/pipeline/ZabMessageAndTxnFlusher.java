@@ -1,0 +1,85 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Flushes the ensemble lane's output once the lane has drained its queue: messages to other servers
+ * and transactions to the log. Owned by the ensemble lane.
+ */
+final class ZabMessageAndTxnFlusher {
+  private final Lane lane;
+  private final AsyncZkTxnLogAppender log;
+  private final ProposalBatchPolicy batchPolicy = new ProposalBatchPolicy();
+  private @Nullable QuorumZabActionExecutor stepExecutor;
+  private boolean timerScheduled;
+
+  ZabMessageAndTxnFlusher(Lane lane, AsyncZkTxnLogAppender log) {
+    this.lane = lane;
+    this.log = log;
+    lane.onDrained(this::flush);
+  }
+
+  /** Switches to quorum mode. */
+  void join(QuorumZabActionExecutor executor) {
+    stepExecutor = executor;
+  }
+
+  /** Clears the batching state for a new role. */
+  void reset() {
+    batchPolicy.reset();
+  }
+
+  /** Queues a locally planned transaction for the log. Its proposals are queued afterwards. */
+  void log(LoggedTxn txn) {
+    log.append(txn);
+    if (stepExecutor != null) {
+      batchPolicy.onPlanned(txn.zxid(), txn.header().sessionId());
+    }
+  }
+
+  /**
+   * Returns whether a locally planned transaction and its proposals are being held for batching.
+   */
+  boolean isHeldForBatching(long zxid) {
+    return batchPolicy.isHeld(zxid);
+  }
+
+  /** Records that all transactions up to {@code zxid} are committed. */
+  void onCommitted(long zxid) {
+    batchPolicy.onCommitted(zxid);
+  }
+
+  private void flush() {
+    QuorumZabActionExecutor executor = stepExecutor;
+    if (executor == null) {
+      log.handOffOrRunInline();
+      return;
+    }
+    long waitNanos = batchPolicy.waitNanos(lane.clock().nanoTime());
+    if (waitNanos <= 0) {
+      release();
+      return;
+    }
+    executor.flush(false);
+    if (!timerScheduled) {
+      timerScheduled = true;
+      executor.schedule(waitNanos, () -> lane.executeInline(this::onTimer));
+    }
+  }
+
+  /** Only wakes the lane; the held batch is re-evaluated when the lane drains. */
+  private void onTimer() {
+    timerScheduled = false;
+  }
+
+  /** Flushes everything. Peers come first, so that their fsyncs overlap with the local one. */
+  void release() {
+    if (stepExecutor != null) {
+      batchPolicy.onSent(lane.clock().nanoTime());
+      stepExecutor.flush(true);
+    }
+    log.handOff();
+  }
+}

@@ -1,0 +1,78 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.server.zk.session.SessionTracker;
+import io.castellan.server.zk.session.TrackedZkSession;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Expires sessions whose timeout has passed without a heartbeat. Owned by the ensemble lane. */
+final class ZkSessionExpirer {
+  private static final Logger log = LoggerFactory.getLogger(ZkSessionExpirer.class);
+
+  private final ZkWritePipeline ensemble;
+  private final Lane lane;
+  private final SessionTracker sessions;
+  private final LongSupplier blockedMs;
+
+  /**
+   * Creates the expirer.
+   *
+   * @param blockedMs how long client event loops were blocked on the disk since the last call
+   */
+  ZkSessionExpirer(ZkWritePipeline ensemble, LongSupplier blockedMs) {
+    this.ensemble = ensemble;
+    this.lane = ensemble.lane();
+    this.sessions = ensemble.sessions();
+    this.blockedMs = blockedMs;
+  }
+
+  /** Starts the check that runs once per tick. */
+  void start() {
+    schedule(lane.clock().monotonicMs());
+  }
+
+  private void schedule(long nowMs) {
+    // Session deadlines are multiples of the tick on the same clock, so this wakes exactly at a
+    // deadline.
+    long tickMs = sessions.tickMs();
+    long delayMs = tickMs - Math.floorMod(nowMs, tickMs);
+    lane.schedule(delayMs, () -> expire(nowMs + delayMs));
+  }
+
+  private void expire(long dueMs) {
+    long nowMs = lane.clock().monotonicMs();
+    // The process or host was paused, or an fsync blocked an event loop. Heartbeats from that
+    // period are still unread in the sockets, so extend all sessions instead of expiring them.
+    long pausedMs = Math.max(nowMs - dueMs, blockedMs.getAsLong());
+    if (pausedMs > sessions.tickMs() / 2) {
+      log.warn(
+          "Extending all session timeouts by {} ms because a JVM, host or disk pause kept this"
+              + " server from reading heartbeats",
+          pausedMs);
+      sessions.extendAll(pausedMs);
+    }
+    if (ensemble.isServing() && ensemble.role().expiresSessions()) {
+      closeAll(
+          sessions.expired(nowMs),
+          session -> ensemble.closeSession(session, 0, ZkWriteCallback.NO_OP));
+    }
+    closeAll(sessions.expiredLocal(nowMs), ensemble::endLocalSession);
+    schedule(nowMs);
+  }
+
+  private void closeAll(List<TrackedZkSession> expired, Consumer<TrackedZkSession> closer) {
+    ensemble.metrics().onSessionsExpired(expired.size());
+    for (TrackedZkSession session : expired) {
+      log.info(
+          "Expired a ZooKeeper client session that sent no heartbeat within its timeout"
+              + " session=0x{} timeoutMs={}",
+          Long.toHexString(session.id()),
+          session.timeoutMs());
+      closer.accept(session);
+    }
+  }
+}

@@ -1,0 +1,25 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.zk.protocol.txn.LoggedTxn;
+
+/**
+ * The transaction log as the txnlog lane uses it. Any method may throw a {@link
+ * io.castellan.server.storage.StorageException}, after which the log must not be used.
+ */
+public interface ZkTxnLogWriter extends AutoCloseable {
+  /**
+   * Appends a transaction, which is not yet durable on return.
+   *
+   * @return the size of the log entry in bytes
+   */
+  int append(LoggedTxn txn);
+
+  /** Makes everything appended so far durable. */
+  void fsync();
+
+  /** Starts a new file with the next transaction. */
+  void roll();
+
+  @Override
+  void close();
+}

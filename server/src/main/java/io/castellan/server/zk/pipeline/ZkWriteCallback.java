@@ -1,0 +1,18 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.server.zk.txn.PreparedZkTxn;
+
+/** Receives the outcome of a write. */
+@FunctionalInterface
+public interface ZkWriteCallback {
+  /** A callback that ignores the outcome. */
+  ZkWriteCallback NO_OP = planned -> {};
+
+  /**
+   * Called on the ensemble lane when the write has been applied, possibly as an error transaction.
+   */
+  void onApplied(PreparedZkTxn planned);
+
+  /** Called on the ensemble lane when the outcome is unknown because the leader was lost. */
+  default void onLost() {}
+}

@@ -1,0 +1,457 @@
+package io.castellan.server.zk.pipeline;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.server.zk.metrics.ZkRequestProcessingMetrics;
+import io.castellan.server.zk.metrics.ZkThrottleMetrics;
+import io.castellan.server.zk.metrics.ZooKeeperMetrics;
+import io.castellan.server.zk.session.SessionTracker;
+import io.castellan.server.zk.session.TrackedZkSession;
+import io.castellan.server.zk.tree.WatchManager;
+import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZnodeChange;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.txn.PreparedZkTxn;
+import io.castellan.server.zk.txn.ZkWriteRequest;
+import io.castellan.server.zk.zab.ZabAction;
+import io.castellan.server.zk.zab.ZabLookingRole;
+import io.castellan.server.zk.zab.ZabRole;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.message.CreateSession;
+import io.castellan.zk.protocol.txn.CloseSessionTxn;
+import io.castellan.zk.protocol.txn.CreateSessionTxn;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import io.castellan.zk.protocol.txn.TxnDigest;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Drives the current Zab role: accepts writes, has them logged, applies commits, triggers watches
+ * and completes the writes. This object and everything that it exposes are owned by the ensemble
+ * lane.
+ */
+public final class ZkWritePipeline {
+  private final Lane lane;
+  private final ZnodeTree tree;
+  private final SessionTracker sessions;
+  private ZabRole role;
+  private final WatchManager watches = new WatchManager();
+  private final AsyncZkTxnLogAppender logProxy;
+  private final ZabMessageAndTxnFlusher outbound;
+  private final ZkSnapshotScheduler snapshots;
+  private final ZkRequestProcessingMetrics metrics;
+  private final ZkThrottleMetrics throttleMetrics;
+  private final PendingZkWriteCallbacks pendingWrites = new PendingZkWriteCallbacks();
+
+  /** Steps waiting to be executed, possibly behind a disk operation. */
+  private final Deque<ZabAction> steps = new ArrayDeque<>();
+
+  private @Nullable ConnectedClients clients;
+  private @Nullable QuorumZabActionExecutor stepExecutor;
+  private @Nullable QuorumPeerMonitoringView peerView;
+  private boolean steppingOrWaiting;
+  private boolean serving = true;
+  private boolean acceptingClients = true;
+  private boolean readOnly;
+
+  /**
+   * Creates the driver.
+   *
+   * @param lane the ensemble lane, not yet started
+   */
+  public ZkWritePipeline(
+      Lane lane,
+      ZnodeTree tree,
+      SessionTracker sessions,
+      ZabRole role,
+      TxnLogAppender appender,
+      ZkSnapshotScheduler snapshots,
+      ZooKeeperMetrics metrics) {
+    this.lane = lane;
+    this.tree = tree;
+    this.sessions = sessions;
+    this.role = role;
+    this.snapshots = snapshots;
+    this.logProxy = new AsyncZkTxnLogAppender(lane, appender, this::onFsynced, this::takeSnapshot);
+    this.metrics = metrics.lane();
+    this.throttleMetrics = metrics.throttles();
+    watches.setTriggerListener(this.metrics::onWatchesTriggered);
+    this.outbound = new ZabMessageAndTxnFlusher(lane, logProxy);
+  }
+
+  /**
+   * Sets the clients, which are created after the driver. Must be called before the lane starts.
+   */
+  public void setClients(ConnectedClients clients) {
+    this.clients = clients;
+  }
+
+  /** Starts session expiry and gives every session its full timeout. Runs on the ensemble lane. */
+  public void start() {
+    long nowMs = lane.clock().monotonicMs();
+    tree.sessions().forEach((id, timeoutMs) -> sessions.add(id, timeoutMs, nowMs));
+    new ZkSessionExpirer(this, logProxy::takeBlockedMs).start();
+  }
+
+  public ZkRequestProcessingMetrics metrics() {
+    return metrics;
+  }
+
+  public ZkThrottleMetrics throttleMetrics() {
+    return throttleMetrics;
+  }
+
+  public Lane lane() {
+    return lane;
+  }
+
+  /** Returns the data tree, which reflects all applied transactions. */
+  public ZnodeTree tree() {
+    return tree;
+  }
+
+  public WatchManager watches() {
+    return watches;
+  }
+
+  public SessionTracker sessions() {
+    return sessions;
+  }
+
+  public ZabRole role() {
+    return role;
+  }
+
+  /** Submits a write. The callback runs once the write is applied to the tree. */
+  public void propose(ZkWriteRequest request, ZkWriteCallback completion) {
+    if (!serving) {
+      completion.onLost(); // the server is about to close the client's connection
+      return;
+    }
+    List<ZabAction> newSteps = role.onRequest(request, lane.clock().wallClockMs());
+    if (!newSteps.isEmpty() && newSteps.get(0) instanceof ZabAction.LogPlanned planned) {
+      pendingWrites.onPlanned(planned.txn().zxid(), completion);
+      metrics.onPlanned(planned.txn().result().changes().size());
+    } else {
+      pendingWrites.onForwarded(request, completion);
+    }
+    execute(newSteps);
+  }
+
+  /**
+   * Proposes a closeSession, whether the client requested it or the session expired.
+   *
+   * @param session a session that is not already closing
+   */
+  public void closeSession(TrackedZkSession session, int cxid, ZkWriteCallback completion) {
+    if (!serving) {
+      // nothing would be proposed, and a session marked as closing never expires
+      completion.onLost();
+      return;
+    }
+    long startNanos = lane.clock().nanoTime();
+    propose(ZkWriteRequest.closeSession(session.id(), cxid), completion);
+    metrics.onCloseSessionPlanned(lane.clock().nanoTime() - startNanos);
+    sessions.setClosing(session);
+  }
+
+  /**
+   * Replaces the tree with a restored one that is already on disk as a snapshot, and rolls the log.
+   * No write may be in flight and no client connected. Every restored session gets its full
+   * timeout.
+   */
+  public void restore(ZnodeTree other, long zxid) {
+    replaceTree(other, zxid);
+    logProxy.roll();
+  }
+
+  /**
+   * Replaces the tree and the sessions with a state that is already on disk and from which the log
+   * continues.
+   */
+  public void replaceTree(ZnodeTree other, long zxid) {
+    for (Long id : List.copyOf(tree.sessions().keySet())) {
+      sessions.remove(id);
+    }
+    tree.replaceWith(other, zxid);
+    role.onTreeReplaced();
+    long nowMs = lane.clock().monotonicMs();
+    tree.sessions().forEach((id, timeoutMs) -> sessions.add(id, timeoutMs, nowMs));
+  }
+
+  /**
+   * Submits a client's sync request.
+   *
+   * @param onSynced called once this server has applied everything committed so far
+   * @param onLost called instead if the leader is lost first
+   */
+  public void sync(long sessionId, int cxid, Runnable onSynced, Runnable onLost) {
+    pendingWrites.forwarded().addSync(onSynced, onLost);
+    execute(role.onSync(sessionId, cxid));
+  }
+
+  /**
+   * Asks the leader whether the session of a reconnecting client is alive.
+   *
+   * @param response receives the result
+   */
+  public void revalidate(
+      long sessionId, int timeoutMs, RequestsForwardedToZkLeader.RevalidationCallback response) {
+    pendingWrites.forwarded().addRevalidation(sessionId, response);
+    execute(role.onRevalidate(sessionId, timeoutMs));
+  }
+
+  /** Returns the number of session revalidations that are waiting for the leader. */
+  public int pendingRevalidations() {
+    return pendingWrites.forwarded().pendingRevalidations();
+  }
+
+  /** Returns whether there is an established leader, so that writes can proceed. */
+  public boolean isServing() {
+    return serving;
+  }
+
+  public boolean isAcceptingClients() {
+    return acceptingClients;
+  }
+
+  /** Returns whether the server accepts only read-only clients. */
+  public boolean isReadOnly() {
+    return readOnly;
+  }
+
+  /** Returns the server's mode as the four-letter words report it. */
+  public String mode() {
+    return readOnly ? "read-only" : role.mode();
+  }
+
+  /** Upgrades a local session to a global one. */
+  public void upgradeSession(TrackedZkSession session) {
+    sessions.setGlobal(session);
+    propose(
+        new ZkWriteRequest(
+            session.id(),
+            0,
+            OpCode.CREATE_SESSION,
+            new CreateSession.Request(session.timeoutMs()),
+            List.of()),
+        ZkWriteCallback.NO_OP);
+  }
+
+  /** Closes a local session, which needs no transaction. */
+  public void endLocalSession(TrackedZkSession session) {
+    removeSession(session.id(), List.of());
+  }
+
+  private void removeSession(long sessionId, List<ZnodeChange> changes) {
+    sessions.remove(sessionId);
+    if (clients != null) {
+      clients.onSessionClosed(sessionId, changes);
+    }
+  }
+
+  /** Returns the monitoring view of the ensemble, or null in standalone mode. */
+  public @Nullable QuorumPeerMonitoringView peerView() {
+    return peerView;
+  }
+
+  public boolean isStandalone() {
+    return stepExecutor == null;
+  }
+
+  /**
+   * Switches to quorum mode, in which no client is served until a role is established. Must be
+   * called before the lane starts.
+   */
+  public void joinEnsemble(QuorumZabActionExecutor steps, QuorumPeerMonitoringView newPeers) {
+    stepExecutor = steps;
+    peerView = newPeers;
+    outbound.join(steps);
+    stopServing();
+    role = new ZabLookingRole();
+  }
+
+  /** Switches to a new role. Clients are not accepted until {@link #serve} is called. */
+  public void setRole(ZabRole next) {
+    role = next;
+    stopServing();
+    pendingWrites.clear();
+    outbound.reset();
+  }
+
+  /**
+   * Runs a task on the txnlog lane after everything logged so far is fsynced. Called on the
+   * ensemble lane.
+   *
+   * @param diskTask the task, which returns a follow-up to run on the ensemble lane
+   * @param next runs after the follow-up
+   */
+  public void onLogLane(Supplier<Runnable> diskTask, Runnable next) {
+    // also needed before a reconfig, because the next leader must have every proposal
+    outbound.release();
+    logProxy.runAfterFsync(diskTask, next);
+  }
+
+  /** Returns whether a locally planned transaction and its proposal are being held for batching. */
+  public boolean isHeldForBatching(long zxid) {
+    return outbound.isHeldForBatching(zxid);
+  }
+
+  /** Starts a new log file with the next transaction. */
+  public void rollLog() {
+    logProxy.roll();
+  }
+
+  /** Runs the task once all pending steps have executed. */
+  public void afterSteps(Runnable task) {
+    if (steppingOrWaiting) {
+      lane.schedule(1, () -> afterSteps(task));
+    } else {
+      task.run();
+    }
+  }
+
+  /** Stops accepting clients and processing the requests of connected ones. */
+  public void stopServing() {
+    serving = false;
+    acceptingClients = false;
+    readOnly = false;
+  }
+
+  /** Closes every client connection and drops all requests that have not started. */
+  public void dropClients() {
+    if (clients != null) {
+      clients.abortAll();
+    }
+  }
+
+  /**
+   * Starts serving and gives every session its full timeout.
+   *
+   * @param acceptClients whether to accept client connections
+   */
+  public void serve(boolean acceptClients) {
+    serving = true;
+    acceptingClients = acceptClients;
+    sessions.restart(tree.sessions(), lane.clock().monotonicMs());
+  }
+
+  /** Accepts read-only clients while there is no leader. */
+  public void serveReadOnly() {
+    acceptingClients = true;
+    readOnly = true;
+  }
+
+  /** Returns an immutable image of the tree and the sessions. */
+  public ZkSnapshotState snapshotImage() {
+    return new ZkSnapshotState(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image());
+  }
+
+  /** Queues a role's steps behind any earlier ones and executes them. */
+  public void execute(List<ZabAction> newSteps) {
+    for (int i = 0; i < newSteps.size(); i++) {
+      steps.add(newSteps.get(i));
+    }
+    if (!steppingOrWaiting) {
+      executePendingSteps();
+    }
+  }
+
+  /**
+   * Executes queued steps in order. Steps that are added meanwhile, for example by a client's next
+   * request, go to the end of the queue.
+   */
+  private void executePendingSteps() {
+    steppingOrWaiting = true;
+    for (ZabAction next = steps.poll(); next != null; next = steps.poll()) {
+      if (next instanceof ZabAction.LogPlanned planned) {
+        outbound.log(planned.txn().txn());
+      } else if (next instanceof ZabAction.Commit commit) {
+        commit(commit.txns());
+      } else if (next instanceof ZabAction.Log received) {
+        logProxy.append(received.txn());
+      } else if (next instanceof ZabAction.Apply apply) {
+        apply(PreparedZkTxn.of(apply.txn(), tree), lane.clock().wallClockMs());
+        checkDigest(apply.txn());
+      } else if (next instanceof ZabAction.SyncDone) {
+        pendingWrites.forwarded().onSynced();
+      } else if (next instanceof ZabAction.SessionRevalidated checked) {
+        pendingWrites.forwarded().onSessionRevalidated(checked.sessionId(), checked.valid());
+      } else if (stepExecutor != null && !stepExecutor.begin(next, this::executePendingSteps)) {
+        return; // later steps wait for this one
+      }
+    }
+    steppingOrWaiting = false;
+  }
+
+  private void commit(List<PreparedZkTxn> committed) {
+    long nowMs = committed.isEmpty() ? 0 : lane.clock().wallClockMs();
+    for (int i = 0; i < committed.size(); i++) {
+      apply(committed.get(i), nowMs);
+    }
+    outbound.onCommitted(tree.lastZxid());
+  }
+
+  /** Compares the tree's digest with the one that leaders since 3.6 send with each transaction. */
+  private void checkDigest(LoggedTxn txn) {
+    TxnDigest leaderDigest = txn.digest();
+    if (leaderDigest != null && !tree.verifyDigest(leaderDigest) && stepExecutor != null) {
+      stepExecutor.onDigestMismatch(txn.zxid());
+    }
+  }
+
+  private void onFsynced(long zxid) {
+    execute(role.onFsynced(zxid));
+  }
+
+  private void apply(PreparedZkTxn planned, long nowMs) {
+    LoggedTxn txn = planned.txn();
+    List<ZnodeChange> changes = tree.commit(txn.header(), txn.txn(), planned.result());
+    metrics.onApplied(changes.size(), nowMs - txn.header().timeMs());
+    for (int i = 0; i < changes.size(); i++) {
+      ZnodeChange change = changes.get(i);
+      recordMetrics(change);
+      watches.trigger(change, txn.zxid());
+    }
+    long sessionId = txn.header().sessionId();
+    if (txn.txn() instanceof CreateSessionTxn created) {
+      sessions.add(sessionId, created.timeoutMs(), lane.clock().monotonicMs());
+    }
+    pendingWrites.onApplied(planned);
+    if (txn.txn() instanceof CloseSessionTxn) {
+      removeSession(sessionId, changes);
+    }
+  }
+
+  private void recordMetrics(ZnodeChange change) {
+    switch (change.kind()) {
+      case CREATED, DATA_SET -> metrics.onNodeWritten(change.path(), change.node().dataBytes());
+      case DELETED -> metrics.onNodeWritten(change.path(), 0);
+      case ACL_SET -> {}
+    }
+  }
+
+  /** Starts a snapshot unless one is being written or the state is about to be replaced. */
+  public void takeSnapshotIfIdle() {
+    if (!snapshots.isBusy()) {
+      takeSnapshot();
+    }
+  }
+
+  private void takeSnapshot() {
+    if (steppingOrWaiting) {
+      return; // the tree may be about to be replaced, so leave it to the next snapshot
+    }
+    snapshots.take(snapshotImage());
+  }
+
+  /** Returns OK if the session may write, and SESSION_EXPIRED if it is unknown or closing. */
+  public static KeeperError check(SessionTracker sessions, long sessionId) {
+    TrackedZkSession session = sessions.find(sessionId);
+    return session == null || session.isClosing() ? KeeperError.SESSION_EXPIRED : KeeperError.OK;
+  }
+}

@@ -1,0 +1,202 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.config.Membership;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.quorum.election.ElectionConnectionManager;
+import io.castellan.server.zk.zab.ZabAction;
+import io.castellan.server.zk.zab.election.FastLeaderElection;
+import io.castellan.server.zk.zab.election.FastLeaderElectionOutput;
+import io.castellan.server.zk.zab.election.FastLeaderElectionTimeouts;
+import io.castellan.server.zk.zab.election.ZabElectionResult;
+import io.castellan.server.zk.zab.election.ZkElectionCandidateState;
+import io.castellan.zk.protocol.quorum.ElectionMessage;
+import io.castellan.zk.protocol.quorum.PeerState;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/**
+ * Connects the election state machine to the election port and timers. It also responds to other
+ * servers' elections while this server has a leader. Owned by the ensemble lane.
+ *
+ * <p>A LOOKING server adopts any newer config that it sees in a notification and restarts its
+ * election, because the ensemble may have been reconfigured while it was away.
+ */
+final class FastLeaderElectionDriver implements ElectionConnectionManager.Listener {
+  private final Lane lane;
+  private final ZkWritePipeline ensemble;
+  private final QuorumPeerConfig config;
+  private final QuorumConfigManager quorumConfig;
+  private final QuorumPeerDiskStateManager storage;
+  private final Listener listener;
+  private final ElectionConnectionManager port;
+  private final FastLeaderElection election;
+  private final DeadlineTimer timer;
+  private boolean started;
+  private boolean adopting;
+  private boolean stopped;
+
+  /** Receives the outcome of an election on the ensemble lane. */
+  interface Listener {
+    void onElected(ZabElectionResult result);
+
+    /** Called if this server was elected but lost its votes before it was established. */
+    void onElectionAbandoned();
+
+    /** Called once a newer config has been adopted, after which the election must restart. */
+    void onConfigAdopted();
+  }
+
+  FastLeaderElectionDriver(
+      ZkWritePipeline ensemble,
+      QuorumPeerConfig config,
+      QuorumConfigManager quorumConfig,
+      QuorumPeerDiskStateManager storage,
+      NettyTransport transport,
+      Listener listener) {
+    this.lane = ensemble.lane();
+    this.ensemble = ensemble;
+    this.config = config;
+    this.quorumConfig = quorumConfig;
+    this.storage = storage;
+    this.listener = listener;
+    this.port = new ElectionConnectionManager(lane, transport, config.electionAddresses(), this);
+    FastLeaderElectionTimeouts timeouts =
+        new FastLeaderElectionTimeouts(
+            FastLeaderElectionTimeouts.DEFAULT.finalizeWaitMs(),
+            config.roles().firstResendMs(),
+            config.roles().lastResendMs());
+    this.election = new FastLeaderElection(config.serverId(), candidateState(), timeouts);
+    this.timer = new DeadlineTimer(lane, election::deadlineMs, this::onDeadline);
+  }
+
+  private ZkElectionCandidateState candidateState() {
+    return new ZkElectionCandidateState(
+        config.quorumConfig().quorumVerifier(),
+        ensemble.tree().lastZxid(),
+        storage.currentEpoch(),
+        quorumConfig.isObserver(),
+        quorumConfig.configText());
+  }
+
+  ElectionConnectionManager port() {
+    return port;
+  }
+
+  boolean isLooking() {
+    return election.state() == PeerState.LOOKING;
+  }
+
+  /** Returns the elected leader, or this server's current vote during an election. */
+  long leader() {
+    return election.vote().leader();
+  }
+
+  /** Returns the currentEpoch that a server reported in an election, or -1 if it is unknown. */
+  long historyEpoch(long serverId) {
+    return election.historyEpoch(serverId);
+  }
+
+  /**
+   * Returns whether a server was LOOKING at or after {@code sinceMs}, as a voter is before it
+   * connects to a leader.
+   */
+  boolean wasLookingSince(long serverId, long sinceMs) {
+    return election.wasLookingSince(serverId, sinceMs);
+  }
+
+  /** Starts an election. */
+  void lookForLeader() {
+    started = true;
+    execute(election.lookForLeader(candidateState(), nowMs()));
+  }
+
+  /** Accepts the leader that a reconfig designated, without an election. */
+  void designateLeader(long leader) {
+    execute(election.designateLeader(candidateState(), leader));
+  }
+
+  /** Records the established leader's epoch for later notifications. */
+  void onEpochEstablished(long epoch) {
+    election.onEpochEstablished(epoch);
+  }
+
+  /** Updates the election after a config change. */
+  void onReconfigured() {
+    election.onReconfigured(config.quorumConfig().quorumVerifier(), quorumConfig.configText());
+  }
+
+  @Override
+  public void onMessage(long from, ElectionMessage message) {
+    if (!started) {
+      return; // the port opens just before the first election, and LOOKING servers resend
+    }
+    if (isLooking() && !adopting) {
+      Membership newer = quorumConfig.parseIfNewer(message.config());
+      if (newer != null) {
+        adopt(newer);
+        return;
+      }
+    }
+    execute(election.onMessage(from, message, nowMs()));
+    if (election.isAbandoned()) {
+      listener.onElectionAbandoned();
+    }
+  }
+
+  @Override
+  public void onUnreachable(long serverId) {
+    execute(election.onUnreachable(serverId, nowMs()));
+  }
+
+  private void adopt(Membership newer) {
+    config.quorumConfig().activate(newer);
+    adopting = true;
+    ensemble.execute(List.of(new ZabAction.ActivateConfig(newer)));
+    ensemble.afterSteps(
+        () -> {
+          adopting = false;
+          listener.onConfigAdopted();
+        });
+  }
+
+  private void execute(FastLeaderElectionOutput step) {
+    execute(step, port::send);
+  }
+
+  private void execute(FastLeaderElectionOutput step, BiConsumer<Long, ElectionMessage> sender) {
+    if (stopped || adopting) {
+      return; // the other servers resend their votes once the election restarts
+    }
+    step.notifications()
+        .forEach(notification -> sender.accept(notification.to(), notification.message()));
+    ZabElectionResult result = step.result();
+    if (result != null) {
+      listener.onElected(result);
+    } else if (isLooking()) {
+      timer.reschedule();
+    }
+  }
+
+  private void onDeadline() {
+    if (isLooking()) {
+      execute(election.onTimer(nowMs()), port::resend);
+    }
+  }
+
+  private long nowMs() {
+    return lane.clock().monotonicMs();
+  }
+
+  /** Stops voting and opening connections. Called on the ensemble lane. */
+  void stop() {
+    stopped = true;
+    port.stop();
+  }
+
+  /** Closes the election port. May be called from any thread. */
+  void close() {
+    port.close();
+  }
+}

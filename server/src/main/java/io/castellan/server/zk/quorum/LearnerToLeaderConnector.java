@@ -1,0 +1,117 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.lane.Lane;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects a learner to its leader, trying each address in turn and retrying until a time limit.
+ * Owned by the ensemble lane.
+ */
+final class LearnerToLeaderConnector {
+  /** A leader that is still unreachable after this many rounds is assumed to be gone. */
+  private static final int MAX_ROUNDS = 10;
+
+  private static final int CONNECT_TIMEOUT_MS = 5000;
+
+  private final int addressTimeoutMs;
+  private final Lane lane;
+  private final Dialer dialer;
+  private final int retryDelayMs;
+  private final long totalTimeoutMs;
+  private long generation;
+  private @Nullable InetSocketAddress connectedAddress;
+
+  /** Makes a single connection attempt; see {@link QuorumPortTransport#connect}. */
+  @FunctionalInterface
+  interface Dialer {
+    /** Connects and passes the connection, or null on failure, to the callback. */
+    void connect(
+        InetSocketAddress leader, int timeoutMs, Consumer<@Nullable ZabConnection> connected);
+  }
+
+  private record Attempt(
+      long generation,
+      List<InetSocketAddress> addresses,
+      int count,
+      long deadlineMs,
+      Consumer<ZabConnection> connected,
+      Runnable failed) {
+    InetSocketAddress address() {
+      return addresses.get(count % addresses.size());
+    }
+
+    Attempt next() {
+      return new Attempt(generation, addresses, count + 1, deadlineMs, connected, failed);
+    }
+
+    /** Returns whether every address has been tried equally often. */
+    boolean beginsRound() {
+      return count % addresses.size() == 0;
+    }
+  }
+
+  /**
+   * Creates the connector.
+   *
+   * @param retryDelayMs the delay after all addresses have failed ({@code
+   *     leaderConnectDelayDuringRetryMs})
+   * @param addressTimeoutMs the connect timeout for each of several addresses
+   * @param totalTimeoutMs the total time limit ({@code connectToLearnerMasterLimit})
+   */
+  LearnerToLeaderConnector(
+      Lane lane, Dialer dialer, int retryDelayMs, int addressTimeoutMs, long totalTimeoutMs) {
+    this.addressTimeoutMs = addressTimeoutMs;
+    this.lane = lane;
+    this.dialer = dialer;
+    this.retryDelayMs = retryDelayMs;
+    this.totalTimeoutMs = totalTimeoutMs;
+  }
+
+  /** Starts connecting and abandons any earlier attempt. */
+  void connect(
+      List<InetSocketAddress> addresses, Consumer<ZabConnection> connected, Runnable failed) {
+    long deadlineMs = lane.clock().monotonicMs() + totalTimeoutMs;
+    connect(new Attempt(++generation, addresses, 0, deadlineMs, connected, failed));
+  }
+
+  /** Returns the address of the last successful attempt, or null if there was none. */
+  @Nullable InetSocketAddress connectedAddress() {
+    return connectedAddress;
+  }
+
+  /** Abandons the current attempt. */
+  void cancel() {
+    generation++;
+  }
+
+  private void connect(Attempt attempt) {
+    if (attempt.generation != generation) {
+      return; // cancelled or superseded
+    }
+    long remainingMs = attempt.deadlineMs - lane.clock().monotonicMs();
+    if (remainingMs <= 0 || attempt.count >= MAX_ROUNDS * attempt.addresses.size()) {
+      attempt.failed.run();
+      return;
+    }
+    int timeoutMs = attempt.addresses.size() > 1 ? addressTimeoutMs : CONNECT_TIMEOUT_MS;
+    dialer.connect(
+        attempt.address(),
+        (int) Math.min(timeoutMs, remainingMs),
+        connection -> lane.execute(() -> onConnectCompleted(attempt, connection)));
+  }
+
+  private void onConnectCompleted(Attempt attempt, @Nullable ZabConnection connection) {
+    if (connection == null) {
+      Attempt next = attempt.next();
+      lane.schedule(next.beginsRound() ? retryDelayMs : 0, () -> connect(next));
+    } else if (attempt.generation != generation) {
+      connection.close();
+    } else {
+      connectedAddress = attempt.address();
+      attempt.connected.accept(connection);
+    }
+  }
+}

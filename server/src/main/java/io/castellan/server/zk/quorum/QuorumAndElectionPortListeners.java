@@ -1,0 +1,112 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.config.ServerLine.Address;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.zk.quorum.election.ElectionConnectionManager;
+import io.castellan.server.zk.quorum.election.QuorumListenAddresses;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.Set;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This server's election, quorum and observer master ports. When a reconfig changes its {@code
+ * server.N} line the ports are rebound, and existing connections stay open. Opened by the startup
+ * thread, then owned by a lane that may block on DNS lookups and binds.
+ */
+final class QuorumAndElectionPortListeners {
+  private static final Logger log = LoggerFactory.getLogger(QuorumAndElectionPortListeners.class);
+  private static final int BIND_RETRY_MS = 1000;
+
+  private final ElectionConnectionManager election;
+  private final QuorumPortTransport quorum;
+  private final int observerPort;
+  private final boolean onAllInterfaces;
+  private @Nullable ServerLine latest;
+
+  /** Binds one listener to exactly the given addresses. */
+  @FunctionalInterface
+  private interface Binder {
+    void listenAt(Set<InetSocketAddress> addresses) throws IOException;
+  }
+
+  /**
+   * Creates the listeners.
+   *
+   * @param observerPort {@code observerMasterPort}, or 0 if only the leader accepts observers
+   * @param onAllInterfaces whether to bind the wildcard address
+   */
+  QuorumAndElectionPortListeners(
+      ElectionConnectionManager election,
+      QuorumPortTransport quorum,
+      int observerPort,
+      boolean onAllInterfaces) {
+    this.election = election;
+    this.quorum = quorum;
+    this.observerPort = observerPort;
+    this.onAllInterfaces = onAllInterfaces;
+  }
+
+  /**
+   * Binds all ports.
+   *
+   * @param retries see {@link ElectionConnectionManager#open}
+   * @throws IOException if a port cannot be bound
+   */
+  void open(ServerLine own, int retries) throws IOException {
+    // first, because it retries until the host name resolves
+    election.open(listenAddresses(own, Address::electionPort), retries);
+    quorum.listenAt(listenAddresses(own, Address::quorumPort));
+    quorum.listenForObserversAt(observerMasterAddresses(own));
+  }
+
+  private Set<InetSocketAddress> listenAddresses(ServerLine own, ToIntFunction<Address> port) {
+    return QuorumListenAddresses.toListen(own, port, onAllInterfaces);
+  }
+
+  /** Returns no addresses for an observer, which cannot be an observer master. */
+  private Set<InetSocketAddress> observerMasterAddresses(ServerLine own) {
+    return observerPort > 0 && !own.observer()
+        ? listenAddresses(own, address -> observerPort)
+        : Set.of();
+  }
+
+  /**
+   * Rebinds the ports to a new server line.
+   *
+   * @param lane the calling lane, which retries failed binds until they succeed or the line changes
+   *     again
+   */
+  void moveTo(ServerLine own, Lane lane) {
+    latest = own;
+    rebind(own, lane);
+  }
+
+  private void rebind(ServerLine own, Lane lane) {
+    if (!own.equals(latest)) {
+      return;
+    }
+    boolean allBound = tryBind(election::moveTo, listenAddresses(own, Address::electionPort));
+    allBound &= tryBind(quorum::listenAt, listenAddresses(own, Address::quorumPort));
+    allBound &= tryBind(quorum::listenForObserversAt, observerMasterAddresses(own));
+    if (!allBound) {
+      lane.schedule(BIND_RETRY_MS, () -> rebind(own, lane));
+    }
+  }
+
+  private static boolean tryBind(Binder port, Set<InetSocketAddress> addresses) {
+    try {
+      port.listenAt(addresses);
+      return true;
+    } catch (IOException e) {
+      log.warn(
+          "Cannot bind this server's new address from the ensemble config, retrying: {}",
+          e.getMessage());
+      return false;
+    }
+  }
+}

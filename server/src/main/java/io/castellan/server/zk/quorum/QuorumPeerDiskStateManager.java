@@ -1,0 +1,154 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.store.QuorumPeerStore;
+import io.castellan.server.zk.store.TxnLogDiffSyncSource;
+import io.castellan.server.zk.store.ZabEpochFiles;
+import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.zab.PeerEpochAndZxidState;
+import io.castellan.server.zk.zab.ZabAction;
+import io.castellan.server.zk.zab.Zxid;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes a quorum peer's disk steps and caches its persisted epochs. Later steps wait until the
+ * disk operation completes. Owned by the ensemble lane.
+ */
+public final class QuorumPeerDiskStateManager {
+  private static final Logger log = LoggerFactory.getLogger(QuorumPeerDiskStateManager.class);
+
+  private final ZkWritePipeline ensemble;
+  private final Lane snapshotLane;
+  private final QuorumPeerStore store;
+  private long acceptedEpoch;
+  private long currentEpoch;
+  private boolean needsFullSync;
+
+  /**
+   * Creates the manager and reads the epoch files.
+   *
+   * @param snapshotLane writes snapshots
+   * @param store the data directories, not yet in use by any other thread
+   */
+  public QuorumPeerDiskStateManager(
+      ZkWritePipeline ensemble, Lane snapshotLane, QuorumPeerStore store) {
+    this.ensemble = ensemble;
+    this.snapshotLane = snapshotLane;
+    this.store = store;
+    ZabEpochFiles.Epochs epochs = store.epochs().recover(ensemble.tree().lastZxid());
+    this.acceptedEpoch = epochs.accepted();
+    this.currentEpoch = epochs.current();
+  }
+
+  /** Returns a source for syncing learners from the transaction log. */
+  TxnLogDiffSyncSource syncSource(double logSizeFactor) {
+    return store.syncSource(logSizeFactor);
+  }
+
+  long currentEpoch() {
+    return currentEpoch;
+  }
+
+  /**
+   * Returns the error for data that belongs to another ensemble.
+   *
+   * @param epoch the leader's epoch
+   */
+  StorageException foreignDataError(long epoch) {
+    return store.epochs().foreignDataError(epoch);
+  }
+
+  /** Returns the state with which this server assumes a role. */
+  PeerEpochAndZxidState diskState(long serverId) {
+    return new PeerEpochAndZxidState(
+        serverId,
+        acceptedEpoch,
+        currentEpoch,
+        ensemble.tree().lastZxid(),
+        store.oldestZxid(),
+        needsFullSync);
+  }
+
+  /**
+   * Starts a disk step.
+   *
+   * @param next runs on the ensemble lane when the step completes
+   * @return whether the step has already completed
+   */
+  boolean begin(ZabAction step, Runnable next) {
+    if (step instanceof ZabAction.RequireFullSync) {
+      needsFullSync = true;
+      return true;
+    }
+    if (step instanceof ZabAction.Fsync) {
+      ensemble.onLogLane(() -> QuorumPeerDiskStateManager::noOp, next);
+    } else if (step instanceof ZabAction.WriteAcceptedEpoch write) {
+      ensemble.onLogLane(
+          () -> {
+            store.epochs().writeAcceptedEpoch(write.epoch());
+            return () -> acceptedEpoch = write.epoch();
+          },
+          next);
+    } else if (step instanceof ZabAction.WriteCurrentEpoch write) {
+      ensemble.onLogLane(
+          () -> {
+            store.epochs().writeCurrentEpoch(write.epoch());
+            return () -> currentEpoch = write.epoch();
+          },
+          next);
+    } else if (step instanceof ZabAction.TruncateTo truncate) {
+      afterSnapshots(() -> truncate(truncate.zxid()), next);
+    } else if (step instanceof ZabAction.InstallSnapshot install) {
+      afterSnapshots(() -> install(install.image()), next);
+    } else {
+      throw new IllegalStateException("Unexpected step " + step + ", which is not a disk step");
+    }
+    return false;
+  }
+
+  /** Runs the task after everything logged so far is fsynced. */
+  void afterFsync(Runnable next) {
+    ensemble.onLogLane(() -> QuorumPeerDiskStateManager::noOp, next);
+  }
+
+  /** The follow-up for a step that only needs the fsync. */
+  private static void noOp() {}
+
+  /**
+   * Runs a task that replaces files after any snapshot in progress has finished. Otherwise that
+   * snapshot could appear after its state was discarded.
+   */
+  private void afterSnapshots(Supplier<Runnable> diskTask, Runnable next) {
+    Lane lane = ensemble.lane();
+    ensemble.rollLog();
+    snapshotLane.execute(() -> lane.execute(() -> ensemble.onLogLane(diskTask, next)));
+  }
+
+  /** Runs on the txnlog lane. */
+  private Runnable truncate(long zxid) {
+    log.info("Truncating the transaction log on TRUNC from the leader zxid={}", Zxid.hex(zxid));
+    ZnodeTree remaining = new ZnodeTree(ensemble.tree().image().rules());
+    store.truncate(zxid, remaining);
+    return () -> ensemble.replaceTree(remaining, zxid);
+  }
+
+  /** Runs on the txnlog lane. */
+  private Runnable install(ZkSnapshotState image) {
+    log.info(
+        "Replacing the local ZooKeeper data with a snapshot from the leader zxid={} nodes={}",
+        Zxid.hex(image.zxid()),
+        image.tree().count());
+    store.install(image);
+    ZnodeTree loaded = new ZnodeTree(image.tree().rules());
+    loaded.load(image);
+    return () -> {
+      needsFullSync = false;
+      ensemble.replaceTree(loaded, image.zxid());
+    };
+  }
+}

@@ -1,0 +1,146 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.net.OffloadingDnsResolver;
+import io.castellan.server.net.RebindableQuorumListener;
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.handler.stream.ChunkedWriteHandler;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Accepts connections from learners and opens connections to leaders. Thread-safe. */
+final class QuorumPortTransport implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(QuorumPortTransport.class);
+
+  /**
+   * Limits the unsent data in the kernel's socket buffer (TCP_NOTSENT_LOWAT). Otherwise it would
+   * hold megabytes, and a learner on a slow network would appear to hang at the end of its sync.
+   */
+  private static final long MAX_UNSENT_BYTES = 256 * 1024;
+
+  private final NettyTransport transport;
+  private final DataTreeOptions rules;
+  private final int maxBytes;
+  private final int maxLearnerBytes;
+  private final ZabConnection.Listener connectionListener;
+  private final AtomicLong connectionIds = new AtomicLong();
+  private final RebindableQuorumListener port;
+  private final RebindableQuorumListener observerPort;
+
+  /**
+   * Creates the port.
+   *
+   * @param maxBytes the size limit for packets from a leader
+   * @param maxLearnerBytes the size limit for packets from a learner
+   */
+  QuorumPortTransport(
+      NettyTransport transport,
+      DataTreeOptions rules,
+      int maxBytes,
+      int maxLearnerBytes,
+      ZabConnection.Listener connectionListener) {
+    this.transport = transport;
+    this.rules = rules;
+    this.maxBytes = maxBytes;
+    this.maxLearnerBytes = maxLearnerBytes;
+    this.connectionListener = connectionListener;
+    this.port = listener(ZabConnection.Kind.FROM_LEARNER);
+    this.observerPort = listener(ZabConnection.Kind.FROM_OBSERVER);
+  }
+
+  private RebindableQuorumListener listener(ZabConnection.Kind kind) {
+    return new RebindableQuorumListener(
+        transport,
+        new ChannelInitializer<Channel>() {
+          @Override
+          protected void initChannel(Channel channel) {
+            add(channel, kind);
+          }
+        });
+  }
+
+  /**
+   * Binds the quorum port to exactly these addresses. Called by a single thread that may block.
+   *
+   * @throws IOException if an address cannot be bound
+   */
+  void listenAt(Set<InetSocketAddress> addresses) throws IOException {
+    port.rebind(addresses);
+  }
+
+  /** Binds the observer master port to exactly these addresses. */
+  void listenForObserversAt(Set<InetSocketAddress> addresses) throws IOException {
+    observerPort.rebind(addresses);
+  }
+
+  private void add(Channel channel, ZabConnection.Kind kind) {
+    int maxPacketBytes = kind == ZabConnection.Kind.TO_LEADER ? maxBytes : maxLearnerBytes;
+    ZabConnection connection =
+        new ZabConnection(
+            connectionIds.incrementAndGet(),
+            channel,
+            kind,
+            rules,
+            maxPacketBytes,
+            connectionListener);
+    if (kind != ZabConnection.Kind.TO_LEADER) {
+      // This option has no effect on platforms other than Linux.
+      channel.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES);
+    }
+    channel.pipeline().addLast(new ChunkedWriteHandler(), connection);
+  }
+
+  /**
+   * Connects to a leader.
+   *
+   * @param connected receives the connection, or null on failure, on the event loop
+   */
+  void connect(
+      InetSocketAddress leader, int timeoutMs, Consumer<@Nullable ZabConnection> connected) {
+    new Bootstrap()
+        .group(transport.eventLoops())
+        .channel(transport.clientChannel())
+        .resolver(OffloadingDnsResolver.INSTANCE)
+        .option(ChannelOption.TCP_NODELAY, true)
+        .option(ChannelOption.SO_KEEPALIVE, true)
+        .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeoutMs)
+        .handler(
+            new ChannelInitializer<Channel>() {
+              @Override
+              protected void initChannel(Channel channel) {
+                transport.security().onConnecting(channel, leader);
+                add(channel, ZabConnection.Kind.TO_LEADER);
+              }
+            })
+        .connect(InetSocketAddress.createUnresolved(leader.getHostString(), leader.getPort()))
+        .addListener(
+            (ChannelFuture future) -> {
+              if (!future.isSuccess()) {
+                log.info(
+                    "Cannot connect to the ZooKeeper leader's quorum port yet leader={} reason={}",
+                    leader,
+                    future.cause().getMessage());
+              }
+              connected.accept(
+                  future.isSuccess() ? future.channel().pipeline().get(ZabConnection.class) : null);
+            });
+  }
+
+  @Override
+  public void close() {
+    port.close();
+    observerPort.close();
+  }
+}

@@ -1,0 +1,48 @@
+package io.castellan.server.zk.quorum.election;
+
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects a server with a higher ID that accepts this server's election connections but never
+ * connects back. It is connecting elsewhere, because its {@code server.N} line for this server is
+ * wrong or another server has the same ID. Without a report, this server would stay LOOKING with no
+ * explanation. Owned by the ensemble lane.
+ */
+final class OneWayElectionConnectionDetector {
+  /** How long a server may take to connect back. */
+  static final int TIMEOUT_MS = 10_000;
+
+  /** The minimum interval between reports about the same server. */
+  static final int REPORT_INTERVAL_MS = 60_000;
+
+  private final long serverId;
+
+  /** When the next report about each server is due. */
+  private final Map<Long, Long> dueMs = new HashMap<>();
+
+  OneWayElectionConnectionDetector(long serverId) {
+    this.serverId = serverId;
+  }
+
+  /**
+   * Records that a server accepted a connection and should connect back.
+   *
+   * @return an error message to log, or null
+   */
+  @Nullable String onConnectBackRequested(long to, long nowMs) {
+    Long due = dueMs.putIfAbsent(to, nowMs + TIMEOUT_MS);
+    if (due == null || nowMs < due) {
+      return null;
+    }
+    dueMs.put(to, nowMs + REPORT_INTERVAL_MS);
+    return "Server %d accepts election connections but does not connect back. Check that server.%d in its config resolves to this host, and that no other server has myid %d"
+        .formatted(to, serverId, serverId);
+  }
+
+  /** Stops tracking a server that has connected or is unreachable. */
+  void clear(long server) {
+    dueMs.remove(server);
+  }
+}

@@ -1,0 +1,113 @@
+package io.castellan.server.zk.request;
+
+import io.castellan.server.zk.audit.ZkAuditLogger;
+import io.castellan.server.zk.auth.EnsembleAuthScheme;
+import io.castellan.server.zk.auth.IpAuthScheme;
+import io.castellan.server.zk.auth.X509AuthScheme;
+import io.castellan.server.zk.auth.ZkAuthScheme;
+import io.castellan.zk.protocol.data.Id;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The authenticated ids of one connection: initially its IP address, plus every id that it
+ * authenticates later. Owned by the ensemble lane.
+ */
+final class ZkClientAuthIds {
+  /** The result of an auth request. */
+  enum Result {
+    AUTHENTICATED,
+    FAILED,
+    /** The client named another ensemble. */
+    WRONG_ENSEMBLE,
+    /** The connection would have too many identities, or too long ones. */
+    LIMIT_EXCEEDED
+  }
+
+  private final ZkSessionAuthThrottleConfig settings;
+  private final String ip;
+  private List<Id> all;
+
+  ZkClientAuthIds(ZkSessionAuthThrottleConfig settings, String ip) {
+    this.settings = settings;
+    this.ip = ip;
+    this.all = List.of(new Id(IpAuthScheme.NAME, ip));
+  }
+
+  /** Returns the current ids as an immutable list. */
+  List<Id> all() {
+    return all;
+  }
+
+  /** Returns the client's details for the audit log. */
+  ZkAuditLogger.Requester auditRequester(long sessionId, List<Id> authIds) {
+    return new ZkAuditLogger.Requester(sessionId, ip, authIds);
+  }
+
+  /** Authenticates the credentials of an auth request and adds the resulting ids. */
+  Result authenticate(String schemeName, byte @Nullable [] credentials) {
+    ZkAuthScheme scheme = settings.acls().schemes().find(schemeName);
+    if (scheme instanceof X509AuthScheme) {
+      // The TLS handshake has verified the certificate and added its subject.
+      boolean hasCertificate = all.stream().anyMatch(id -> id.scheme().equals(X509AuthScheme.NAME));
+      return hasCertificate ? Result.AUTHENTICATED : Result.FAILED;
+    }
+    List<Id> newIds = scheme == null ? null : scheme.authenticate(credentials, ip);
+    if (newIds == null) {
+      return scheme instanceof EnsembleAuthScheme ? Result.WRONG_ENSEMBLE : Result.FAILED;
+    }
+    List<Id> combined = with(newIds);
+    if (combined.size() > all.size() && exceedsLimits(combined)) {
+      return Result.LIMIT_EXCEEDED;
+    }
+    all = combined;
+    return Result.AUTHENTICATED;
+  }
+
+  private boolean exceedsLimits(List<Id> identities) {
+    long bytes = 0;
+    for (Id id : identities) {
+      bytes +=
+          Id.MIN_BYTES + id.scheme().length() + id.id().getBytes(StandardCharsets.UTF_8).length;
+    }
+    return identities.size() > settings.limits().maxIdentities()
+        || bytes > settings.limits().maxIdentityBytes();
+  }
+
+  /** Adds ids from TLS or SASL, ignoring duplicates. */
+  void add(List<Id> newIds) {
+    all = with(newIds);
+  }
+
+  private List<Id> with(List<Id> newIds) {
+    if (all.containsAll(newIds)) {
+      return all;
+    }
+    List<Id> combined = new ArrayList<>(all);
+    for (Id id : newIds) {
+      if (!combined.contains(id)) {
+        combined.add(id);
+      }
+    }
+    return List.copyOf(combined);
+  }
+
+  /**
+   * Returns whether the client has authenticated with one of the required schemes, if there are
+   * any.
+   */
+  boolean satisfyRequiredSchemes() {
+    List<String> required = settings.requiredSchemes();
+    if (required.isEmpty()) {
+      return true;
+    }
+    for (Id id : all) {
+      if (required.contains(id.scheme())) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,46 @@
+package io.castellan.server.zk.request;
+
+import io.castellan.server.zk.txn.ZkWriteRequest.NoBody;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.jute.JuteReader;
+
+/**
+ * Responds with an error to a request that cannot be executed. The response is ordered like any
+ * other, so it carries the correct zxid.
+ */
+public enum ZkRejectedRequestHandler implements ZkReadRequestHandler<NoBody> {
+  /** The request body could not be decoded. */
+  UNDECODABLE(KeeperError.MARSHALLING_ERROR, false),
+  /** The request waited too long in the request throttle. */
+  THROTTLED(KeeperError.THROTTLED_OP, false),
+  /** The opcode is unknown or not available to clients. */
+  UNKNOWN_OPCODE(KeeperError.UNIMPLEMENTED, true);
+
+  private final KeeperError error;
+  private final boolean closesConnection;
+
+  ZkRejectedRequestHandler(KeeperError error, boolean closesConnection) {
+    this.error = error;
+    this.closesConnection = closesConnection;
+  }
+
+  /** Returns whether the connection is closed after the response. */
+  public boolean closesConnection() {
+    return closesConnection;
+  }
+
+  @Override
+  public NoBody decode(JuteReader reader) {
+    return NoBody.INSTANCE;
+  }
+
+  @Override
+  public String shortName() {
+    return "NA";
+  }
+
+  @Override
+  public ZkResponseBody handle(NoBody request, ZkServerConnectionState client) {
+    return ZkResponseBody.error(error);
+  }
+}

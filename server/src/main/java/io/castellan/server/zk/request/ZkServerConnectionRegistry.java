@@ -1,0 +1,227 @@
+package io.castellan.server.zk.request;
+
+import io.castellan.server.config.LocalSessions;
+import io.castellan.server.zk.audit.ZkAuditLogger;
+import io.castellan.server.zk.auth.ZnodeAclDecisionCache;
+import io.castellan.server.zk.metrics.ZkRequestProcessingMetrics;
+import io.castellan.server.zk.metrics.ZkThrottleMetrics;
+import io.castellan.server.zk.pipeline.ConnectedClients;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.session.SessionIdGenerator;
+import io.castellan.server.zk.session.TrackedZkSession;
+import io.castellan.server.zk.session.ZkConnectionThrottle;
+import io.castellan.server.zk.tree.ZnodeChange;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks all client connections of the server and holds the state that they share. Owned by the
+ * ensemble lane.
+ */
+public final class ZkServerConnectionRegistry implements ConnectedClients {
+  private final ZkWritePipeline ensemble;
+  private final ZkSessionAuthThrottleConfig settings;
+  private final SessionIdGenerator sessionIds;
+  private final ZkRequestProcessingMetrics metrics;
+  private final ZkOutstandingRequestCounter outstanding;
+  private final ServerStats stats = new ServerStats();
+  private final ZkConnectionThrottle connectionThrottle;
+  private final RequestThrottler requestThrottle;
+  private final Set<ZkServerConnectionState> all = new LinkedHashSet<>();
+  private final Map<Long, ZkServerConnectionState> bySession = new HashMap<>();
+  private final ZkWriteForwardingPolicy localRequestRules;
+  private final ZnodeAclDecisionCache aclCache;
+  private ZkSessionAttachListener attachListener = ZkSessionAttachListener.NONE;
+  private @Nullable ZkAuditLogger audit;
+  private long nowNanos;
+  private boolean clockIsStale = true;
+
+  /**
+   * Creates an empty registry.
+   *
+   * @param sessionIds generates the ids of new sessions
+   */
+  public ZkServerConnectionRegistry(
+      ZkWritePipeline ensemble,
+      ZkSessionAuthThrottleConfig settings,
+      SessionIdGenerator sessionIds) {
+    this.ensemble = ensemble;
+    this.settings = settings;
+    this.aclCache = new ZnodeAclDecisionCache(settings.acls());
+    this.sessionIds = sessionIds;
+    this.connectionThrottle =
+        new ZkConnectionThrottle(
+            settings.throttle().connections(),
+            () -> ThreadLocalRandom.current().nextDouble(),
+            ensemble.lane().clock().monotonicMs());
+    this.requestThrottle =
+        new RequestThrottler(settings.throttle().requests(), ensemble.throttleMetrics());
+    this.outstanding = new ZkOutstandingRequestCounter(settings.throttle().large());
+    this.metrics = ensemble.metrics();
+    this.localRequestRules = new ZkWriteForwardingPolicy(ensemble, settings.localSessions());
+    ensemble.lane().onDrained(this::onDrained);
+  }
+
+  private void onDrained() {
+    outstanding.publish();
+    aclCache.clear();
+    if (!clockIsStale) {
+      metrics.onDrained(ensemble.lane().clock().nanoTime() - nowNanos, ensemble.lane().depth());
+    }
+    clockIsStale = true;
+  }
+
+  /** Returns the monotonic time, which is read once per drain of the lane's queue. */
+  long nowNanos() {
+    if (clockIsStale) {
+      nowNanos = ensemble.lane().clock().nanoTime();
+      clockIsStale = false;
+    }
+    return nowNanos;
+  }
+
+  long nowMs() {
+    return nowNanos() / 1_000_000;
+  }
+
+  /**
+   * Audits a closed session and closes its connection, unless it is already closing after a final
+   * response.
+   */
+  @Override
+  public void onSessionClosed(long sessionId, List<ZnodeChange> changes) {
+    if (audit != null) {
+      audit.onSessionClosed(sessionId, changes);
+    }
+    ZkServerConnectionState client = bySession.remove(sessionId);
+    if (client != null) {
+      client.onSessionClosed();
+    }
+  }
+
+  /** Enables audit logging of writes. Must be called before the first client connects. */
+  public void audit(ZkAuditLogger log) {
+    audit = log;
+  }
+
+  /** Returns the audit log, or null if auditing is disabled. */
+  @Nullable ZkAuditLogger audit() {
+    return audit;
+  }
+
+  ZkRequestProcessingMetrics metrics() {
+    return metrics;
+  }
+
+  ZkThrottleMetrics throttleMetrics() {
+    return ensemble.throttleMetrics();
+  }
+
+  /** Returns the throttle for connect requests. */
+  public ZkConnectionThrottle connectionThrottle() {
+    return connectionThrottle;
+  }
+
+  RequestThrottler requestThrottle() {
+    return requestThrottle;
+  }
+
+  ZkWritePipeline ensemble() {
+    return ensemble;
+  }
+
+  ZkSessionAuthThrottleConfig settings() {
+    return settings;
+  }
+
+  /**
+   * Returns an unused session id. A recovered session may already have the next id if the wall
+   * clock was set back before a restart.
+   */
+  long nextSessionId() {
+    long id = sessionIds.next();
+    while (ensemble.sessions().find(id) != null) {
+      id = sessionIds.next();
+    }
+    return id;
+  }
+
+  /** Returns whether new sessions are local to this server. */
+  boolean createsLocalSessions() {
+    return ensemble.isReadOnly() || settings.localSessions() != LocalSessions.OFF;
+  }
+
+  ZnodeAclDecisionCache aclCache() {
+    return aclCache;
+  }
+
+  ZkWriteForwardingPolicy localRequestRules() {
+    return localRequestRules;
+  }
+
+  /** Returns the count and size of the requests awaiting a response. */
+  public ZkOutstandingRequestCounter outstanding() {
+    return outstanding;
+  }
+
+  /** Returns the server-wide request statistics. */
+  public ServerStats stats() {
+    return stats;
+  }
+
+  /** Returns all connected clients. */
+  public Collection<ZkServerConnectionState> all() {
+    return Collections.unmodifiableSet(all);
+  }
+
+  void add(ZkServerConnectionState client) {
+    all.add(client);
+  }
+
+  void attach(ZkServerConnectionState client, TrackedZkSession session) {
+    bySession.put(session.id(), client);
+    attachListener.onAttached(client, session);
+  }
+
+  /**
+   * Sets the listener and immediately notifies it of every connection that already has a session.
+   */
+  public void setAttachListener(ZkSessionAttachListener listener) {
+    attachListener = listener;
+    bySession.values().forEach(client -> notifyAttached(client, listener));
+  }
+
+  private static void notifyAttached(
+      ZkServerConnectionState client, ZkSessionAttachListener listener) {
+    TrackedZkSession session = client.session();
+    if (session != null) {
+      listener.onAttached(client, session);
+    }
+  }
+
+  void remove(ZkServerConnectionState client) {
+    all.remove(client);
+    TrackedZkSession session = client.session();
+    if (session != null) {
+      bySession.remove(session.id(), client);
+      attachListener.onDetached(client, session);
+    }
+  }
+
+  @Override
+  public void abortAll() {
+    List.copyOf(all).forEach(ZkServerConnectionState::abort);
+  }
+
+  /** Returns the client that holds the session, or null. */
+  public @Nullable ZkServerConnectionState findBySession(long sessionId) {
+    return bySession.get(sessionId);
+  }
+}

@@ -1,0 +1,64 @@
+package io.castellan.server.zk.request;
+
+import io.castellan.server.config.LocalSessions;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.session.TrackedZkSession;
+import io.castellan.zk.protocol.CreateMode;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.message.Create;
+import io.castellan.zk.protocol.message.Multi;
+
+/**
+ * Decides which writes this server responds to without forwarding them to the leader: any write in
+ * read-only mode, closing a local session, and creating an ephemeral znode in a local session that
+ * cannot be upgraded. Owned by the ensemble lane.
+ */
+final class ZkWriteForwardingPolicy {
+  private final ZkWritePipeline ensemble;
+  private final LocalSessions localSessions;
+
+  ZkWriteForwardingPolicy(ZkWritePipeline ensemble, LocalSessions localSessions) {
+    this.ensemble = ensemble;
+    this.localSessions = localSessions;
+  }
+
+  /** Returns whether this server responds to the write or sync without involving the leader. */
+  boolean handlesLocally(ZkClientRequest request, TrackedZkSession session) {
+    if (ensemble.isReadOnly()) {
+      return request.op() == OpCode.SYNC || request.handler() instanceof ZkWriteRequestHandler;
+    }
+    return session.isLocal()
+        && (request.op() == OpCode.CLOSE_SESSION
+            || (localSessions != LocalSessions.UPGRADED && createsEphemeral(request)));
+  }
+
+  /** Returns the response to a request for which {@link #handlesLocally} is true. */
+  ZkResponseBody responseFor(ZkClientRequest request) {
+    if (request.op() == OpCode.CLOSE_SESSION) {
+      return ZkResponseBody.EMPTY;
+    }
+    return ZkResponseBody.error(
+        ensemble.isReadOnly() ? KeeperError.NOT_READ_ONLY : KeeperError.EPHEMERAL_ON_LOCAL_SESSION);
+  }
+
+  /** Returns whether the request creates an ephemeral znode, which requires a global session. */
+  static boolean createsEphemeral(ZkClientRequest request) {
+    if (request.body() instanceof Create.Request create) {
+      return isEphemeral(create);
+    }
+    if (request.body() instanceof Multi.Request multi) {
+      for (Multi.Part part : multi.parts()) {
+        if (part.op() instanceof Create.Request create && isEphemeral(create)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private static boolean isEphemeral(Create.Request create) {
+    CreateMode mode = CreateMode.fromFlags(create.flags());
+    return mode != null && mode.isEphemeral();
+  }
+}

@@ -1,0 +1,85 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Path;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects that a file which a restart would need was deleted under the running server, and has the
+ * in-memory tree written as a snapshot in its place. Writes to a deleted log succeed, so nothing
+ * else would notice before the next start. Owned by the txnlog lane.
+ */
+public final class DeletedZkDataFileMonitor {
+  private static final Logger log = LoggerFactory.getLogger(DeletedZkDataFileMonitor.class);
+  private static final long INTERVAL_MS = 1_000;
+  private static final int MAX_CHECKS_BETWEEN_SNAPSHOTS = 64;
+
+  private final ZkDataDirectories directories;
+  private final Lane txnLogLane;
+  private final Runnable requestSnapshot;
+  private List<Path> reported = List.of();
+  private long checksSinceLoss;
+
+  /**
+   * Creates a monitor that is not started yet.
+   *
+   * @param requestSnapshot requests a snapshot of the current tree; called on the txnlog lane
+   */
+  public DeletedZkDataFileMonitor(
+      ZkDataDirectories directories, Lane txnLogLane, Runnable requestSnapshot) {
+    this.directories = directories;
+    this.txnLogLane = txnLogLane;
+    this.requestSnapshot = requestSnapshot;
+  }
+
+  /** Starts the periodic check. On the txnlog lane. */
+  public void start() {
+    txnLogLane.schedule(
+        INTERVAL_MS,
+        () -> {
+          check();
+          start();
+        });
+  }
+
+  private void check() {
+    try {
+      directories.restoreDerivedFiles();
+    } catch (StorageException e) {
+      if (checksSinceLoss % MAX_CHECKS_BETWEEN_SNAPSHOTS == 0) {
+        log.error(
+            "Cannot write to the ZooKeeper data directory; check the volume: {}", e.getMessage());
+      }
+      checksSinceLoss++;
+      return;
+    }
+    List<Path> missing = directories.findMissingFiles();
+    if (!reported.containsAll(missing)) {
+      log.warn(
+          "Files that ZooKeeper needs for a restart were deleted; writing a new snapshot from"
+              + " memory. Remove old files only with autopurge or zkCleanup.sh files={}",
+          missing);
+      checksSinceLoss = 0;
+    } else if (missing.isEmpty() && !reported.isEmpty()) {
+      log.info(
+          "Wrote a new ZooKeeper snapshot to replace data files that were deleted; no data was lost"
+              + " deletedFiles={}",
+          reported);
+    }
+    reported = missing;
+    if (missing.isEmpty()) {
+      checksSinceLoss = 0;
+      return;
+    }
+    // A snapshot can fail, or miss transactions that are not committed yet, so retry with backoff.
+    checksSinceLoss++;
+    if (Long.bitCount(checksSinceLoss) == 1
+        || checksSinceLoss % MAX_CHECKS_BETWEEN_SNAPSHOTS == 0) {
+      directories.log().roll();
+      requestSnapshot.run();
+    }
+  }
+}

@@ -1,0 +1,132 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.StatPersisted;
+import io.castellan.zk.protocol.jute.JuteException;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import io.castellan.zk.protocol.txn.TxnDigest;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Loads a data tree from disk and verifies the stored digests. As in Apache ZooKeeper, a mismatch
+ * is logged and counted but the server still starts, because the digest may be wrong rather than
+ * the data and only the operator can decide.
+ */
+final class DigestVerifyingDataTreeLoader implements SnapshotAndTxnVisitor {
+  private static final Logger log = LoggerFactory.getLogger(DigestVerifyingDataTreeLoader.class);
+
+  /** The number of digest mismatches that are logged individually. */
+  private static final int MAX_LOGGED_MISMATCHES = 10;
+
+  private final ZnodeTree tree;
+  private final Consumer<LoggedTxn> onReplayed;
+  private @Nullable TxnDigest snapshotDigest;
+  private long snapshotDigestZxid;
+  private boolean lastZxidKnown;
+
+  DigestVerifyingDataTreeLoader(ZnodeTree tree) {
+    this(tree, txn -> {});
+  }
+
+  /**
+   * Creates the sink.
+   *
+   * @param onReplayed receives each replayed transaction
+   */
+  DigestVerifyingDataTreeLoader(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
+    this.tree = tree;
+    this.onReplayed = onReplayed;
+  }
+
+  @Override
+  public void beginLoad(long zxid) {
+    tree.beginLoad(zxid);
+    snapshotDigest = null;
+  }
+
+  @Override
+  public void loadSession(long sessionId, int timeoutMs) {
+    tree.loadSession(sessionId, timeoutMs);
+  }
+
+  @Override
+  public void loadNode(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
+    try {
+      tree.loadNode(path, data, acl, stat);
+    } catch (IllegalArgumentException e) {
+      // for example, a flipped bit made the parent path unknown
+      JuteException damaged = new JuteException("node " + path + ": " + e.getMessage());
+      damaged.initCause(e);
+      throw damaged;
+    }
+  }
+
+  @Override
+  public void loadDigest(long zxid, TxnDigest digest) {
+    snapshotDigest = digest;
+    snapshotDigestZxid = zxid;
+  }
+
+  @Override
+  public void loadLastZxid(long zxid) {
+    lastZxidKnown = true;
+    tree.loadLastZxid(zxid);
+  }
+
+  /** Returns whether the snapshot had a last-zxid trailer. */
+  boolean lastZxidKnown() {
+    return lastZxidKnown;
+  }
+
+  @Override
+  public void endLoad() {
+    tree.endLoad();
+    compareWithSnapshot();
+  }
+
+  @Override
+  public void replay(LoggedTxn txn) {
+    long before = tree.digestMismatchCount();
+    tree.apply(txn);
+    onReplayed.accept(txn);
+    if (tree.digestMismatchCount() > before) {
+      logMismatch("transaction log", txn.zxid());
+    }
+    compareWithSnapshot();
+  }
+
+  /**
+   * Checks the snapshot's digest once replay reaches its zxid. A fuzzy snapshot from Apache
+   * ZooKeeper includes later transactions, so its digest refers to a later zxid than its name.
+   */
+  private void compareWithSnapshot() {
+    TxnDigest expected = snapshotDigest;
+    if (expected == null || tree.lastZxid() < snapshotDigestZxid) {
+      return;
+    }
+    snapshotDigest = null;
+    if (tree.lastZxid() > snapshotDigestZxid) {
+      log.error(
+          "Cannot verify the snapshot's digest because its zxid is not in the transaction log"
+              + " zxid=0x{}",
+          Long.toHexString(snapshotDigestZxid));
+    } else if (!tree.verifyDigest(expected)) {
+      logMismatch("snapshot", snapshotDigestZxid);
+    }
+  }
+
+  private void logMismatch(String source, long zxid) {
+    if (tree.digestMismatchCount() <= MAX_LOGGED_MISMATCHES) {
+      log.error(
+          "Digest mismatch between the data tree and the {}; this server's ZooKeeper data may be"
+              + " corrupt zxid=0x{}",
+          source,
+          Long.toHexString(zxid));
+    }
+  }
+}

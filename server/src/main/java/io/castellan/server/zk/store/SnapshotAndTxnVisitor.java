@@ -1,0 +1,56 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.StatPersisted;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import io.castellan.zk.protocol.txn.TxnDigest;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Receives a server's state as it is read from disk: a snapshot, then transactions.
+ *
+ * <p>If a snapshot turns out to be corrupt partway through, another {@link #beginLoad} follows and
+ * discards it.
+ */
+public interface SnapshotAndTxnVisitor {
+  /**
+   * Starts loading a snapshot and discards any previous state.
+   *
+   * @param zxid the last transaction that the snapshot fully contains; a fuzzy snapshot may partly
+   *     contain later ones, which are replayed afterwards
+   */
+  void beginLoad(long zxid);
+
+  /** Loads one session from the snapshot. */
+  void loadSession(long sessionId, int timeoutMs);
+
+  /**
+   * Loads one node from the snapshot. Parents come before their children.
+   *
+   * @param path the node's path; {@code /} for the root
+   * @param data the node's data, which the sink may keep
+   * @param acl the ACL; nodes with the same ACL ID share one list
+   */
+  void loadNode(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat);
+
+  /**
+   * Receives the digest that the tree must have after replay reaches a zxid. Not every snapshot has
+   * one.
+   *
+   * @param zxid the digest's zxid, which is at least the snapshot's
+   */
+  void loadDigest(long zxid, TxnDigest digest);
+
+  /**
+   * Receives the last processed zxid from the snapshot's trailer, which releases before 3.9 do not
+   * write. It covers the transactions that started before the snapshot was complete.
+   */
+  default void loadLastZxid(long zxid) {}
+
+  /** Finishes loading a snapshot whose checksums are valid. */
+  void endLoad();
+
+  /** Applies the next transaction from the log. */
+  void replay(LoggedTxn txn);
+}

@@ -1,0 +1,146 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.storage.StorageException;
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Supplies DIFF syncs from the transaction logs on disk when the in-memory committed log no longer
+ * has the transactions. The logs may be written concurrently. Owned by the lane that reads for
+ * learners.
+ */
+public final class TxnLogDiffSyncSource {
+  private static final Logger log = LoggerFactory.getLogger(TxnLogDiffSyncSource.class);
+  private static final long COUNTER_MASK = 0xffffffffL;
+
+  private final ZkDataDirLayout layout;
+  private final int maxLengthBytes;
+  private final double sizeFactor;
+  private final LongSupplier lostThroughZxid;
+
+  /** A read failed somewhere before this zxid. */
+  private long unreadableBeforeZxid;
+
+  /**
+   * Creates the source.
+   *
+   * @param sizeFactor the log size, as a fraction of the newest snapshot, above which a SNAP sync
+   *     is preferred; 0 for no limit, negative to never use the logs ({@code
+   *     zookeeper.snapshotSizeFactor})
+   * @param lostThroughZxid supplies the last zxid of any log that was deleted while the server was
+   *     running
+   */
+  TxnLogDiffSyncSource(
+      ZkDataDirLayout layout, int maxLengthBytes, double sizeFactor, LongSupplier lostThroughZxid) {
+    this.lostThroughZxid = lostThroughZxid;
+    this.layout = layout;
+    this.maxLengthBytes = maxLengthBytes;
+    this.sizeFactor = sizeFactor;
+  }
+
+  /**
+   * Returns whether a learner at {@code zxid} can be synced from the logs: they contain that zxid
+   * and are within the size limit. For the first zxid of an epoch, they must contain transactions
+   * both before and after it.
+   */
+  public boolean canSyncFrom(long zxid) {
+    if (sizeFactor < 0 || zxid < unreadableBeforeZxid || zxid < lostThroughZxid.getAsLong()) {
+      return false;
+    }
+    try {
+      return isWithinSizeLimit(zxid) && contains(zxid);
+    } catch (StorageException e) {
+      log.warn(
+          "Cannot read the transaction log to sync a learner, falling back to SNAP: {}",
+          e.getMessage());
+      return false;
+    }
+  }
+
+  /** As in Apache ZooKeeper, the file in which reading starts does not count toward the limit. */
+  private boolean isWithinSizeLimit(long zxid) {
+    double limitBytes = sizeFactor * newestSnapshotBytes();
+    long bytes = 0;
+    List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
+    for (ZkDataDirLayout.ZxidFile file : logs) {
+      bytes += file.zxid() > zxid ? size(file.path()) : 0;
+    }
+    return limitBytes <= 0 || bytes <= limitBytes;
+  }
+
+  private long newestSnapshotBytes() {
+    List<ZkDataDirLayout.ZxidFile> snapshots = layout.snapshots();
+    return snapshots.isEmpty() ? 0 : size(snapshots.get(snapshots.size() - 1).path());
+  }
+
+  private static long size(Path file) {
+    try {
+      return Files.size(file);
+    } catch (IOException e) {
+      throw StorageException.failed("read the size of", file, e);
+    }
+  }
+
+  private boolean contains(long zxid) {
+    List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
+    int first = indexOf(logs, zxid);
+    if (first < 0) {
+      return false;
+    }
+    try (TxnLogTailingReader cursor =
+        new TxnLogTailingReader(layout, logs.get(first), maxLengthBytes)) {
+      boolean sawEarlierEntry = false;
+      for (ByteBuf txnBytes = cursor.next(); txnBytes != null; txnBytes = cursor.next()) {
+        long found = txnBytes.getLong(TxnLogFormat.ZXID_POSITION);
+        if (found >= zxid) {
+          return found == zxid || (sawEarlierEntry && (zxid & COUNTER_MASK) == 0);
+        }
+        sawEarlierEntry = true;
+      }
+      return false;
+    }
+  }
+
+  /** Returns the index of the last log that starts at or before {@code zxid}, or -1. */
+  private static int indexOf(List<ZkDataDirLayout.ZxidFile> logs, long zxid) {
+    int index = logs.size() - 1;
+    while (index >= 0 && logs.get(index).zxid() > zxid) {
+      index--;
+    }
+    return index;
+  }
+
+  /**
+   * Opens the transactions between two zxids, both exclusive.
+   *
+   * @param afterZxid a zxid that passed {@link #canSyncFrom}
+   * @param untilZxid a zxid that is in the log or soon will be
+   * @throws StorageException if the files were deleted
+   */
+  public TxnLogRangeIterator between(long afterZxid, long untilZxid) {
+    List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
+    int first = indexOf(logs, afterZxid);
+    if (first < 0) {
+      throw StorageException.invalidState(
+          layout.logDirectory(),
+          "no transaction log contains zxid 0x" + Long.toHexString(afterZxid));
+    }
+    return new TxnLogRangeIterator(
+        new TxnLogTailingReader(layout, logs.get(first), maxLengthBytes),
+        logs.get(first).path(),
+        maxLengthBytes,
+        afterZxid,
+        untilZxid);
+  }
+
+  /** Stops syncing learners from any zxid below {@code untilZxid}, after a failed read. */
+  public void markUnreadableBefore(long untilZxid) {
+    unreadableBeforeZxid = Math.max(unreadableBeforeZxid, untilZxid);
+  }
+}

@@ -1,0 +1,119 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.zk.protocol.jute.JuteException;
+import io.castellan.zk.protocol.jute.JuteReader;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import io.netty.buffer.ByteBuf;
+
+/**
+ * Distinguishes a batch that a power loss tore before its fsync returned, and that was therefore
+ * never acknowledged, from corruption of fsynced entries. Not thread-safe.
+ *
+ * <p>The pages of one fsync reach the disk in any order. Lost pages read as zeros, because a log is
+ * written only once, and valid entries may follow them. The damage counts as a torn batch if all of
+ * these hold:
+ *
+ * <ul>
+ *   <li>The file is the newest log, because rolling fsyncs the previous one.
+ *   <li>At least one sector of the damaged range is zeroed rather than merely wrong.
+ *   <li>Every valid entry after the damage has the {@link TxnLogFormat#LATER_PAGE_MARKER} marker,
+ *       and its batch started at or before the first missing transaction.
+ * </ul>
+ *
+ * <p>A disk that loses part of the last batch after confirming the fsync cannot be detected, just
+ * as with a loss at the very end of a log.
+ */
+final class TxnLogTornWriteDetector {
+  private final SlidingFileReadBuffer file;
+  private final CorruptTxnLogScanner scanner;
+  private final int maxLengthBytes;
+
+  TxnLogTornWriteDetector(
+      SlidingFileReadBuffer file, CorruptTxnLogScanner scanner, int maxLengthBytes) {
+    this.file = file;
+    this.scanner = scanner;
+    this.maxLengthBytes = maxLengthBytes;
+  }
+
+  /**
+   * Returns whether the damage lies within a batch that was never fsynced.
+   *
+   * @param damagePosition the position of the first invalid entry
+   * @param next the position of the first valid entry after it
+   * @param missingZxid the zxid of the first invalid entry
+   */
+  boolean isTornBatch(long damagePosition, long next, long missingZxid) {
+    if (!hasZeroedSector(damagePosition, next)) {
+      return false;
+    }
+    for (long at = next; at >= 0; ) {
+      int length = lengthAt(at);
+      if (!isInBatchOf(missingZxid, at, length)) {
+        return false;
+      }
+      at = scanner.find(at + TxnLogFormat.OVERHEAD_BYTES + length, missingZxid);
+    }
+    return true;
+  }
+
+  /**
+   * Returns whether an entry with a bad checksum lies within a batch that was never fsynced.
+   *
+   * @param damagePosition the entry's position
+   * @param length the value of its length field
+   * @param missingZxid its expected zxid
+   */
+  boolean isTornChecksumFailure(long damagePosition, int length, long missingZxid) {
+    long next = scanner.find(damagePosition + 1, missingZxid);
+    if (next >= 0) {
+      return isTornBatch(damagePosition, next, missingZxid);
+    }
+    long last = damagePosition + TxnLogFormat.PREFIX_BYTES + length - TxnLogFormat.MARKER_BYTES;
+    ByteBuf mark = file.slice(last, TxnLogFormat.MARKER_BYTES);
+    return mark != null
+        && mark.getByte(0) == TxnLogFormat.LATER_PAGE_MARKER
+        && hasZeroedSector(damagePosition, last);
+  }
+
+  /**
+   * Returns whether the range contains a zeroed sector, or starts in a sector whose remainder is
+   * zeroed.
+   */
+  private boolean hasZeroedSector(long from, long until) {
+    long end = from - from % TxnLogFormat.SECTOR_BYTES + TxnLogFormat.SECTOR_BYTES;
+    // A checksum is never 0, although the upper half of its field is.
+    if (end - from >= Long.BYTES && end <= until && scanner.firstNonZero(from, end) < 0) {
+      return true;
+    }
+    for (long at = end; at + TxnLogFormat.SECTOR_BYTES <= until; at += TxnLogFormat.SECTOR_BYTES) {
+      if (scanner.firstNonZero(at, at + TxnLogFormat.SECTOR_BYTES) < 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private int lengthAt(long entry) {
+    ByteBuf prefix = file.slice(entry, TxnLogFormat.PREFIX_BYTES);
+    return prefix == null ? 0 : prefix.getInt(Long.BYTES);
+  }
+
+  /** Returns whether the entry has the marker and its batch started at or before {@code zxid}. */
+  private boolean isInBatchOf(long zxid, long entry, int length) {
+    ByteBuf txnBytes = file.slice(entry + TxnLogFormat.PREFIX_BYTES, length);
+    if (txnBytes == null) {
+      return false;
+    }
+    JuteReader reader = new JuteReader(txnBytes.duplicate(), maxLengthBytes);
+    try {
+      LoggedTxn.read(reader);
+    } catch (JuteException e) {
+      return false; // perhaps from a newer release, so the marker cannot be located
+    }
+    int mark = length - TxnLogFormat.MARKER_BYTES;
+    return reader.remaining() == TxnLogFormat.MARKER_BYTES
+        && txnBytes.getByte(mark) == TxnLogFormat.LATER_PAGE_MARKER
+        && txnBytes.getLong(TxnLogFormat.ZXID_POSITION) - txnBytes.getUnsignedShort(mark + 1)
+            <= zxid;
+  }
+}

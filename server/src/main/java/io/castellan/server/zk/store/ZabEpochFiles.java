@@ -1,0 +1,234 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.storage.CheckpointFile;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The acceptedEpoch and currentEpoch files of a quorum peer (Zab 1.0). Each holds a decimal number
+ * and is replaced atomically. Read at startup, then owned by the txnlog lane.
+ */
+public final class ZabEpochFiles {
+  private static final Logger log = LoggerFactory.getLogger(ZabEpochFiles.class);
+  private static final int EPOCH_SHIFT = 32;
+
+  /** A marker that 3.4 keeps between writing a new epoch's snapshot and writing currentEpoch. */
+  private static final String UPDATING = "updatingEpoch";
+
+  private final Path updating;
+  private final CheckpointFile accepted;
+  private final CheckpointFile current;
+  private final Runnable ensureDirectory;
+
+  /** The epoch that each file is known to hold. */
+  private final Map<CheckpointFile, Long> stored = new LinkedHashMap<>();
+
+  /**
+   * Uses the epoch files in a directory, whether or not they exist yet.
+   *
+   * @param snapshotDirectory the snapshot directory of the {@link ZkDataDirLayout}
+   */
+  public ZabEpochFiles(Path snapshotDirectory) {
+    this(snapshotDirectory, () -> {});
+  }
+
+  /**
+   * Creates the accessor.
+   *
+   * @param ensureDirectory runs before each write, to recreate the directory if it was deleted
+   */
+  ZabEpochFiles(Path snapshotDirectory, Runnable ensureDirectory) {
+    this.ensureDirectory = ensureDirectory;
+    this.updating = snapshotDirectory.resolve(UPDATING);
+    this.accepted = new CheckpointFile(snapshotDirectory.resolve("acceptedEpoch"));
+    this.current = new CheckpointFile(snapshotDirectory.resolve("currentEpoch"));
+  }
+
+  /**
+   * The epochs recovered at startup.
+   *
+   * @param accepted acceptedEpoch, never less than {@code current}
+   * @param current currentEpoch, never less than the epoch of the last logged transaction
+   */
+  public record Epochs(long accepted, long current) {}
+
+  /**
+   * Reads both epochs and rebuilds any missing, empty or zeroed file from the highest epoch that
+   * the other files prove. A 3.4 or standalone server may have left no such files, and a crash may
+   * have occurred between writing a history and its epoch.
+   *
+   * @param lastZxid the last zxid in the log; -1 if the data is lost, in which case nothing is
+   *     written
+   * @throws StorageException if the files contradict the log or each other, because the server
+   *     could then win an election with a history from an epoch that it never accepted
+   */
+  public Epochs recover(long lastZxid) {
+    long logEpoch = lastZxid < 0 ? 0 : lastZxid >> EPOCH_SHIFT;
+    OptionalLong storedCurrent = currentEpoch();
+    long currentEpoch = storedCurrent.orElse(logEpoch);
+    OptionalLong storedAccepted = acceptedEpoch();
+
+    if (logEpoch > currentEpoch) {
+      currentEpoch = recoverInterruptedEpoch(logEpoch, currentEpoch, storedAccepted.orElse(-1));
+    }
+    long acceptedEpoch =
+        storedAccepted.isPresent()
+            ? storedAccepted.getAsLong()
+            : Math.max(currentEpoch, parse(accepted.path(), accepted.readTemporary()).orElse(0));
+    if (acceptedEpoch < currentEpoch) {
+      throw StorageException.corrupt(
+          accepted.path(),
+          "acceptedEpoch "
+              + acceptedEpoch
+              + " is lower than currentEpoch "
+              + currentEpoch
+              + ". Restore the file, or move version-2 away to resync from the leader");
+    }
+    if (lastZxid >= 0) {
+      if (storedCurrent.isEmpty() || storedCurrent.getAsLong() != currentEpoch) {
+        writeCurrentEpoch(currentEpoch);
+      }
+      if (storedAccepted.isEmpty()) {
+        writeAcceptedEpoch(acceptedEpoch);
+      }
+      stored.put(accepted, acceptedEpoch);
+      stored.put(current, currentEpoch);
+      if (storedCurrent.isEmpty() && acceptedEpoch > 0) {
+        logRebuilt(current, currentEpoch);
+      }
+      if (storedAccepted.isEmpty() && acceptedEpoch > 0) {
+        logRebuilt(accepted, acceptedEpoch);
+      }
+    }
+    DurableFileOps.delete(updating);
+    return new Epochs(acceptedEpoch, currentEpoch);
+  }
+
+  /**
+   * Returns currentEpoch when the log has a later epoch than the file. This is valid only if there
+   * is evidence of an interrupted update.
+   */
+  private long recoverInterruptedEpoch(long logEpoch, long currentEpoch, long acceptedEpoch) {
+    if (Files.exists(updating)) {
+      return logEpoch; // ZOOKEEPER-1653
+    }
+    if (acceptedEpoch >= logEpoch) {
+      // A learner logs the history of an accepted epoch before it writes currentEpoch. The log is
+      // written in order, so it contains everything that preceded the epoch of its last
+      // transaction.
+      return logEpoch;
+    }
+    long interrupted = interruptedCurrentEpoch().orElse(-1);
+    if (interrupted >= logEpoch) {
+      return interrupted; // ZOOKEEPER-2307
+    }
+    throw StorageException.corrupt(
+        current.path(),
+        "currentEpoch "
+            + currentEpoch
+            + " is lower than epoch "
+            + logEpoch
+            + " of the last logged transaction. Restore the file, or move version-2 away to resync"
+            + " from the leader");
+  }
+
+  /**
+   * Returns the highest epoch accepted from a prospective leader, empty if none was ever written.
+   */
+  public OptionalLong acceptedEpoch() {
+    return parse(accepted.path(), accepted.read());
+  }
+
+  /** Returns the epoch of the last NEWLEADER acknowledged, empty if none was ever written. */
+  public OptionalLong currentEpoch() {
+    return parse(current.path(), current.read());
+  }
+
+  /**
+   * Returns the currentEpoch from a write that a crash interrupted, or empty if there is none
+   * (ZOOKEEPER-2307).
+   */
+  public OptionalLong interruptedCurrentEpoch() {
+    return parse(current.path(), current.readTemporary());
+  }
+
+  /**
+   * Returns the error for data that belongs to another ensemble, because this ensemble never
+   * reached its currentEpoch.
+   *
+   * @param epoch this ensemble's latest epoch
+   */
+  public StorageException foreignDataError(long epoch) {
+    return StorageException.corrupt(
+        current.path(),
+        "currentEpoch "
+            + currentEpoch().orElse(-1)
+            + " is higher than the ensemble's epoch "
+            + epoch
+            + ". If this data directory belongs to another ensemble, move it away to resync from"
+            + " the leader. If the other servers have lost their data instead, keep it: it may be"
+            + " the only copy");
+  }
+
+  /** Writes and fsyncs acceptedEpoch. */
+  public void writeAcceptedEpoch(long epoch) {
+    write(accepted, epoch);
+  }
+
+  /** Writes and fsyncs currentEpoch. */
+  public void writeCurrentEpoch(long epoch) {
+    write(current, epoch);
+  }
+
+  /** Rewrites any epoch file that was deleted while the server was running. */
+  void restoreIfDeleted() {
+    for (CheckpointFile file : List.of(accepted, current)) {
+      Long epoch = stored.get(file);
+      if (epoch != null && Files.notExists(file.path())) {
+        write(file, epoch);
+        log.warn(
+            "An epoch file was deleted and has been written again file={} epoch={}",
+            file.path(),
+            epoch);
+      }
+    }
+  }
+
+  private void write(CheckpointFile file, long epoch) {
+    ensureDirectory.run();
+    file.write(Long.toString(epoch));
+    stored.put(file, epoch);
+  }
+
+  private static void logRebuilt(CheckpointFile file, long epoch) {
+    log.warn(
+        "An epoch file was missing, empty or zeroed, and has been rebuilt from the other data files"
+            + " file={} epoch={}",
+        file.path(),
+        epoch);
+  }
+
+  private static OptionalLong parse(Path path, @Nullable String text) {
+    if (text == null || text.trim().isEmpty()) { // trim() also removes zero bytes
+      return OptionalLong.empty();
+    }
+    try {
+      return OptionalLong.of(Long.parseLong(text.trim()));
+    } catch (NumberFormatException e) {
+      throw StorageException.corrupt(
+          path,
+          "the epoch \""
+              + text.trim()
+              + "\" is not a number. Restore the file, or delete it to have it rebuilt");
+    }
+  }
+}

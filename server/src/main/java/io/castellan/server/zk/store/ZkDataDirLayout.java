@@ -1,0 +1,188 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The locations of a server's files. Snapshots and epoch files are in {@code dataDir/version-2},
+ * and transaction logs are in {@code dataLogDir/version-2}, which may be the same directory.
+ *
+ * @param snapshotDirectory the snapshot directory, ending in {@code version-2}
+ * @param logDirectory the log directory, ending in {@code version-2}
+ */
+public record ZkDataDirLayout(Path snapshotDirectory, Path logDirectory) {
+  private static final Logger log = LoggerFactory.getLogger(ZkDataDirLayout.class);
+  private static final String VERSION_DIRECTORY = "version-2";
+  private static final String LOG_PREFIX = "log.";
+  private static final String SNAPSHOT_PREFIX = "snapshot.";
+  private static final String UNFINISHED_PREFIX = "unfinished-";
+  private static final String INITIALIZE = "initialize";
+  private static final int HEX = 16;
+
+  /**
+   * A file with a zxid in its name.
+   *
+   * @param zxid the first zxid of a log, or the last zxid of a snapshot
+   */
+  public record ZxidFile(Path path, long zxid) {}
+
+  /**
+   * Returns the layout for two directories, creating them if necessary.
+   *
+   * @param dataDir the value of {@code dataDir}
+   * @param dataLogDir the value of {@code dataLogDir}, which defaults to {@code dataDir}
+   * @throws StorageException if they cannot be created or read, or if logs and snapshots are in
+   *     each other's directory, as happens when the two keys are swapped or one is added
+   *     (ZOOKEEPER-2967)
+   */
+  public static ZkDataDirLayout open(Path dataDir, Path dataLogDir) {
+    ZkDataDirLayout layout = of(dataDir, dataLogDir);
+    DurableFileOps.createDirectory(layout.snapshotDirectory);
+    DurableFileOps.createDirectory(layout.logDirectory);
+    if (!layout.snapshotDirectory.equals(layout.logDirectory)) {
+      failIfMisplaced(
+          list(layout.snapshotDirectory, LOG_PREFIX),
+          "found a transaction log in the snapshot directory. Check dataLogDir, or move the file"
+              + " there");
+      failIfMisplaced(
+          list(layout.logDirectory, SNAPSHOT_PREFIX),
+          "found a snapshot in the log directory. Check dataDir, or move the file there");
+    }
+    return layout;
+  }
+
+  /** Returns the layout for two directories without checking that they exist. */
+  public static ZkDataDirLayout of(Path dataDir, Path dataLogDir) {
+    return new ZkDataDirLayout(version2(dataDir), version2(dataLogDir));
+  }
+
+  /** Returns the zxid in a snapshot's file name, or -1 if it has none. */
+  public static long snapshotZxid(Path snapshot) {
+    String name = withoutSuffix(String.valueOf(snapshot.getFileName()));
+    if (!name.startsWith(SNAPSHOT_PREFIX)) {
+      return -1;
+    }
+    try {
+      return Long.parseLong(name.substring(SNAPSHOT_PREFIX.length()), HEX);
+    } catch (NumberFormatException e) {
+      return -1;
+    }
+  }
+
+  private static String withoutSuffix(String snapshotName) {
+    for (ZkSnapshotCompression compression : ZkSnapshotCompression.values()) {
+      if (!compression.suffix().isEmpty() && snapshotName.endsWith(compression.suffix())) {
+        return snapshotName.substring(0, snapshotName.length() - compression.suffix().length());
+      }
+    }
+    return snapshotName;
+  }
+
+  /** Returns the {@code version-2} subdirectory of a configured directory. */
+  static Path version2(Path directory) {
+    return directory.resolve(VERSION_DIRECTORY);
+  }
+
+  /** Returns the logs, oldest first. */
+  public List<ZxidFile> logs() {
+    return list(logDirectory, LOG_PREFIX);
+  }
+
+  /** Returns the snapshots, including compressed ones, oldest first. */
+  public List<ZxidFile> snapshots() {
+    return list(snapshotDirectory, SNAPSHOT_PREFIX);
+  }
+
+  /** Returns the path of the log that starts at this zxid. */
+  public Path log(long zxid) {
+    return logDirectory.resolve(LOG_PREFIX + Long.toHexString(zxid));
+  }
+
+  Path snapshot(long zxid, ZkSnapshotCompression compression) {
+    return snapshotDirectory.resolve(
+        SNAPSHOT_PREFIX + Long.toHexString(zxid) + compression.suffix());
+  }
+
+  /**
+   * Returns the temporary path of a snapshot being written. No release treats this name as a
+   * snapshot.
+   */
+  static Path unfinished(Path snapshot) {
+    return snapshot.resolveSibling(UNFINISHED_PREFIX + snapshot.getFileName());
+  }
+
+  /**
+   * Deletes the unfinished snapshots left by a crash. It keeps the {@link PreallocatedTxnLog},
+   * which a running server uses right after a TRUNC.
+   */
+  void deleteUnfinished() {
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(snapshotDirectory, UNFINISHED_PREFIX + "*")) {
+      for (Path file : files) {
+        if (!file.endsWith(PreallocatedTxnLog.NAME)) {
+          DurableFileOps.delete(file);
+          log.info("Deleted a snapshot that was not finished before the last stop file={}", file);
+        }
+      }
+    } catch (IOException e) {
+      throw StorageException.failed("list", snapshotDirectory, e);
+    }
+  }
+
+  /**
+   * Returns whether the {@code initialize} file exists, which lets a server start without data
+   * (since 3.6). Apache ZooKeeper's script creates it in dataDir but its server looks in
+   * dataLogDir, so both locations count.
+   */
+  boolean mayBeEmpty() {
+    return Files.exists(snapshotDirectory.resolveSibling(INITIALIZE))
+        || Files.exists(logDirectory.resolveSibling(INITIALIZE));
+  }
+
+  /**
+   * Deletes the {@code initialize} file once data exists, so that an empty directory later
+   * indicates data loss.
+   */
+  void deleteInitialize() {
+    DurableFileOps.delete(snapshotDirectory.resolveSibling(INITIALIZE));
+    DurableFileOps.delete(logDirectory.resolveSibling(INITIALIZE));
+  }
+
+  private static void failIfMisplaced(List<ZxidFile> misplaced, String reason) {
+    if (!misplaced.isEmpty()) {
+      throw StorageException.invalidState(misplaced.get(0).path(), reason);
+    }
+  }
+
+  private static List<ZxidFile> list(Path directory, String prefix) {
+    List<ZxidFile> found = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, prefix + "*")) {
+      for (Path file : files) {
+        String name = String.valueOf(file.getFileName()).substring(prefix.length());
+        addIfNumbered(found, file, prefix.equals(SNAPSHOT_PREFIX) ? withoutSuffix(name) : name);
+      }
+    } catch (IOException e) {
+      throw StorageException.failed("list", directory, e);
+    }
+    found.sort(Comparator.comparingLong(ZxidFile::zxid));
+    return found;
+  }
+
+  /** Skips files whose suffix is not a zxid, such as backups left by editors and operators. */
+  private static void addIfNumbered(List<ZxidFile> found, Path file, String hex) {
+    try {
+      found.add(new ZxidFile(file, Long.parseLong(hex, HEX)));
+    } catch (NumberFormatException e) {
+      return;
+    }
+  }
+}

@@ -1,0 +1,238 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.storage.StorageException;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.Id;
+import io.castellan.zk.protocol.data.StatPersisted;
+import io.castellan.zk.protocol.jute.JuteException;
+import io.castellan.zk.protocol.txn.TxnDigest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.ClosedChannelException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.zip.ZipException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads one snapshot file. The number of remaining bytes determines which optional trailers are
+ * present, so files from every release and configuration can be read.
+ */
+public final class ZkSnapshotReader {
+  private static final Logger log = LoggerFactory.getLogger(ZkSnapshotReader.class);
+  private static final int FIRST_LIST_CAPACITY = 16;
+  private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final int CLOCK_CHECK_INTERVAL = 1024;
+
+  private final ZkSnapshotJuteInput in;
+  private final SnapshotAndTxnVisitor sink;
+  private final Path file;
+  private final long snapshotZxid;
+  private final LongSupplier nanoTime;
+  private final Map<Long, List<Acl>> acls = new HashMap<>();
+  private long nodeCount;
+  private long nextProgressNanos;
+
+  private ZkSnapshotReader(
+      ZkSnapshotJuteInput in,
+      SnapshotAndTxnVisitor sink,
+      ZkDataDirLayout.ZxidFile file,
+      LongSupplier nanoTime) {
+    this.in = in;
+    this.sink = sink;
+    this.file = file.path();
+    this.snapshotZxid = file.zxid();
+    this.nanoTime = nanoTime;
+    this.nextProgressNanos = nanoTime.getAsLong() + PROGRESS_NANOS;
+    acls.put(ZkSnapshotFormat.OPEN_ACL_ID, Acl.OPEN);
+  }
+
+  /**
+   * Reads a snapshot into a sink.
+   *
+   * @param maxLengthBytes the largest path or data to accept; see {@link
+   *     io.castellan.zk.protocol.jute.JuteLimits#maxLengthBytes}
+   * @param nanoTime a monotonic clock for progress logging
+   * @throws JuteException if the file is corrupt, in which case the sink may have received part of
+   *     it
+   * @throws StorageException if the file cannot be read
+   */
+  public static void read(
+      ZkDataDirLayout.ZxidFile file,
+      SnapshotAndTxnVisitor sink,
+      int maxLengthBytes,
+      LongSupplier nanoTime) {
+    Path path = file.path();
+    ZkSnapshotCompression compression = compressionOf(path);
+    String problem = IncompleteZkSnapshotDetector.problem(path);
+    if (problem != null) {
+      throw new JuteException(problem);
+    }
+    try (InputStream raw = Files.newInputStream(path);
+        InputStream in = compression.decompress(raw)) {
+      sink.beginLoad(file.zxid());
+      new ZkSnapshotReader(new ZkSnapshotJuteInput(in, maxLengthBytes), sink, file, nanoTime)
+          .readAll();
+      sink.endLoad();
+    } catch (ZipException e) {
+      throw new JuteException("corrupt compressed stream: " + e.getMessage());
+    } catch (IOException e) {
+      if (compression != ZkSnapshotCompression.NONE
+          && !(e instanceof FileSystemException || e instanceof ClosedChannelException)) {
+        throw new JuteException("corrupt compressed stream: " + e);
+      }
+      throw StorageException.failed("read", path, e);
+    }
+  }
+
+  static ZkSnapshotCompression compressionOf(Path path) {
+    String name = String.valueOf(path.getFileName());
+    for (ZkSnapshotCompression compression : ZkSnapshotCompression.values()) {
+      if (compression != ZkSnapshotCompression.NONE && name.endsWith(compression.suffix())) {
+        return compression;
+      }
+    }
+    return ZkSnapshotCompression.NONE;
+  }
+
+  private void readAll() throws IOException {
+    expect("magic", in.readInt("magic"), ZkSnapshotFormat.MAGIC);
+    expect("version", in.readInt("version"), ZkSnapshotFormat.VERSION);
+    in.readLong("dbid");
+    for (int remaining = in.readCount("session count"); remaining > 0; remaining--) {
+      long id = in.readLong("session id");
+      sink.loadSession(id, in.readInt("session timeout"));
+    }
+    for (int remaining = in.readCount("acl count"); remaining > 0; remaining--) {
+      long id = in.readLong("acl id");
+      acls.put(id, readAcl());
+    }
+    readNodes();
+    checkSeal();
+    readTail();
+  }
+
+  private void readNodes() throws IOException {
+    boolean rootSeen = false;
+    for (String path = in.readString("path");
+        !path.equals(ZkSnapshotFormat.END);
+        path = in.readString("path")) {
+      byte @Nullable [] data = in.readBuffer("data");
+      long aclId = in.readLong("acl id");
+      List<Acl> acl = acls.get(aclId);
+      if (acl == null) {
+        throw JuteException.of("acl id of " + path, aclId, "an ID from the snapshot's ACL table");
+      }
+      if (path.isEmpty() == rootSeen || !(path.isEmpty() || path.startsWith("/"))) {
+        throw new JuteException(
+            "path: \"" + path + "\" (expected: the root node first, then only absolute paths)");
+      }
+      rootSeen = true;
+      sink.loadNode(path.isEmpty() ? "/" : path, data, acl, readStat());
+      nodeCount++;
+      logProgress();
+    }
+    if (!rootSeen) {
+      throw new JuteException("the snapshot has no nodes, not even the root");
+    }
+  }
+
+  private void logProgress() {
+    if (nodeCount % CLOCK_CHECK_INTERVAL == 0 && nanoTime.getAsLong() - nextProgressNanos >= 0) {
+      nextProgressNanos = nanoTime.getAsLong() + PROGRESS_NANOS;
+      log.info(
+          "Still loading a ZooKeeper snapshot nodesLoaded={} bytesRead={} file={}",
+          nodeCount,
+          in.position(),
+          file);
+    }
+  }
+
+  /**
+   * Reads the digest trailer (since 3.6) and the last-zxid trailer (since 3.9). Any further data
+   * from a newer release is ignored.
+   */
+  private void readTail() throws IOException {
+    int bothBytes = ZkSnapshotFormat.DIGEST_TAIL_BYTES + ZkSnapshotFormat.ZXID_TAIL_BYTES;
+    int remaining = in.remainingUpTo(bothBytes);
+    boolean digest = remaining == ZkSnapshotFormat.DIGEST_TAIL_BYTES || remaining == bothBytes;
+    boolean zxid = remaining == ZkSnapshotFormat.ZXID_TAIL_BYTES || remaining == bothBytes;
+    if (remaining != 0 && !digest && !zxid) {
+      throw JuteException.of("bytes after the nodes", remaining, "0, 21, 33 or 54");
+    }
+    if (digest) {
+      readDigest();
+    }
+    if (zxid) {
+      long lastZxid = in.readLong("last zxid");
+      checkSeal();
+      sink.loadLastZxid(lastZxid);
+    }
+  }
+
+  /**
+   * Reads the digest trailer. Apache ZooKeeper writes zxid 0 if it has no digest, and may write a
+   * stale one from before the snapshot's zxid; both are ignored.
+   */
+  private void readDigest() throws IOException {
+    long zxid = in.readLong("digest zxid");
+    int version = in.readInt("digest version");
+    TxnDigest digest = new TxnDigest(version, in.readLong("digest"));
+    checkSeal();
+    if (zxid != 0 && zxid >= snapshotZxid) {
+      sink.loadDigest(zxid, digest);
+    }
+  }
+
+  private List<Acl> readAcl() throws IOException {
+    int count = in.readInt("acl entry count");
+    List<Acl> acl = new ArrayList<>(Math.min(Math.max(count, 0), FIRST_LIST_CAPACITY));
+    for (int i = 0; i < count; i++) {
+      int perms = in.readInt("perms");
+      String scheme = in.readStringOrMarker("scheme");
+      acl.add(new Acl(perms, new Id(scheme, in.readStringOrMarker("id"))));
+    }
+    return Collections.unmodifiableList(acl);
+  }
+
+  private StatPersisted readStat() throws IOException {
+    return new StatPersisted(
+        in.readLong("czxid"),
+        in.readLong("mzxid"),
+        in.readLong("ctime"),
+        in.readLong("mtime"),
+        in.readInt("version"),
+        in.readInt("cversion"),
+        in.readInt("aversion"),
+        in.readLong("ephemeralOwner"),
+        in.readLong("pzxid"));
+  }
+
+  private void checkSeal() throws IOException {
+    long computed = in.checksum();
+    long written = in.readLong("checksum");
+    if (computed != written) {
+      throw JuteException.of("checksum before position " + in.position(), written, "" + computed);
+    }
+    String mark = in.readString("end mark");
+    if (!mark.equals(ZkSnapshotFormat.END)) {
+      throw new JuteException("end mark: \"" + mark + "\" (expected: \"/\")");
+    }
+  }
+
+  private static void expect(String field, int value, int expected) {
+    if (value != expected) {
+      throw JuteException.of(field, value, "" + expected);
+    }
+  }
+}

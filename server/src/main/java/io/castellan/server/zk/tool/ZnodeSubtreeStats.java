@@ -1,0 +1,48 @@
+package io.castellan.server.zk.tool;
+
+/**
+ * A snapshot node with the totals of its subtree. The totals are final once the reader has left the
+ * subtree.
+ */
+final class ZnodeSubtreeStats {
+  private final String path;
+  private final int depth;
+  private long descendants;
+  private long bytes;
+
+  /**
+   * Creates the totals for a node.
+   *
+   * @param path the node's path; {@code /} for the root
+   * @param depth the number of its ancestors
+   * @param bytes the size of its own data
+   */
+  ZnodeSubtreeStats(String path, int depth, long bytes) {
+    this.path = path;
+    this.depth = depth;
+    this.bytes = bytes;
+  }
+
+  /** Adds the final totals of a child. */
+  void add(ZnodeSubtreeStats child) {
+    descendants += 1 + child.descendants;
+    bytes += child.bytes;
+  }
+
+  String path() {
+    return path;
+  }
+
+  int depth() {
+    return depth;
+  }
+
+  long descendants() {
+    return descendants;
+  }
+
+  /** Returns the data size of this node and all its descendants. */
+  long bytes() {
+    return bytes;
+  }
+}

@@ -1,0 +1,75 @@
+package io.castellan.server.zk.tool;
+
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.StatPersisted;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes subtree totals while a snapshot is read, and keeps the nodes that pass a filter.
+ *
+ * <p>A snapshot is in depth-first order, so a subtree is complete when the next node lies outside
+ * it. A rejected node is then the last in the list, because its descendants were rejected too.
+ */
+final class ZnodeSubtreeStatsCollector implements SnapshotZnodeVisitor {
+  private final String start;
+  private final Predicate<ZnodeSubtreeStats> filter;
+  private final Deque<ZnodeSubtreeStats> open = new ArrayDeque<>();
+  private final List<ZnodeSubtreeStats> subtrees = new ArrayList<>();
+
+  /**
+   * Creates the collector.
+   *
+   * @param start the path of the topmost node, which has depth 0
+   * @param filter tested on each complete subtree; if it rejects a node it must have rejected all
+   *     of its descendants
+   */
+  ZnodeSubtreeStatsCollector(String start, Predicate<ZnodeSubtreeStats> filter) {
+    this.start = start;
+    this.filter = filter;
+  }
+
+  /** Returns the retained nodes, parents before children. */
+  List<ZnodeSubtreeStats> subtrees() {
+    return subtrees;
+  }
+
+  @Override
+  public void loadNode(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
+    boolean below = path.startsWith(start.equals("/") ? start : start + "/");
+    if (path.equals(start) || below) {
+      int depth = depthOf(path) - depthOf(start);
+      closeFrom(depth);
+      ZnodeSubtreeStats subtree =
+          new ZnodeSubtreeStats(path, depth, data == null ? 0 : data.length);
+      open.push(subtree);
+      subtrees.add(subtree);
+    }
+  }
+
+  @Override
+  public void endLoad() {
+    closeFrom(0);
+  }
+
+  private void closeFrom(int depth) {
+    while (!open.isEmpty() && open.element().depth() >= depth) {
+      ZnodeSubtreeStats complete = open.pop();
+      if (!open.isEmpty()) {
+        open.element().add(complete);
+      }
+      if (!filter.test(complete)) {
+        subtrees.remove(subtrees.size() - 1);
+      }
+    }
+  }
+
+  /** Returns the depth of a path below the root. */
+  static int depthOf(String path) {
+    return path.equals("/") ? 0 : (int) path.chars().filter(c -> c == '/').count();
+  }
+}

@@ -1,0 +1,318 @@
+package io.castellan.server.zk.tree;
+
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.StatPersisted;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the changes of one transaction to a tree image, producing the next image. Used by a
+ * single thread; discarding the editor rolls everything back.
+ *
+ * <p>No method checks permissions, because that happened when the transaction was prepared. When
+ * the log is replayed over a fuzzy snapshot, a change may already be in the tree. It is then
+ * skipped, except that the parent's cversion and pzxid are still advanced.
+ */
+public final class DataTreeEditor {
+  private ImmutableDataTree image;
+  private long recountedNodes;
+  private final List<ZnodeChange> changes = new ArrayList<>(1);
+
+  /** Creates an editor that starts from the given image. */
+  public DataTreeEditor(ImmutableDataTree image) {
+    this.image = image;
+  }
+
+  /**
+   * The result of a transaction.
+   *
+   * @param image the tree after the transaction
+   * @param changes the changes that it made, in order
+   */
+  public record EditResult(ImmutableDataTree image, List<ZnodeChange> changes) {}
+
+  /** Returns the tree with all changes made so far. */
+  public ImmutableDataTree image() {
+    return image;
+  }
+
+  /** Returns the number of znodes visited so far to compute the usage of new quotas. */
+  public long recountedNodes() {
+    return recountedNodes;
+  }
+
+  /** Returns the resulting image and changes. */
+  public EditResult finish() {
+    return new EditResult(image, changes);
+  }
+
+  /**
+   * Creates a znode.
+   *
+   * @param owner the stored ephemeralOwner: 0, a session id, or a container or TTL marker
+   * @param parentCversion the parent's stored cversion after the create
+   * @return false if the parent is missing or the znode already exists
+   */
+  public boolean create(
+      String path,
+      byte @Nullable [] data,
+      List<Acl> acl,
+      long owner,
+      int parentCversion,
+      long zxid,
+      long timeMs) {
+    String parentPath = ImmutableDataTree.parentOf(path);
+    Znode[] ancestors = image.nodesOnPath(parentPath);
+    if (ancestors == null) {
+      return false;
+    }
+    Znode parent = ancestors[ancestors.length - 1];
+    int nameStart = path.lastIndexOf('/') + 1;
+    if (parent.children().find(path, nameStart, path.length()) != null) {
+      advanceParentCounters(ancestors, parentPath, parentCversion, zxid);
+      return false;
+    }
+    Znode.Builder draft = Znode.builder(ZnodeNameCodec.of(path, nameStart, path.length()));
+    draft.data = data;
+    draft.acl = acl;
+    draft.czxid = zxid;
+    draft.mzxid = zxid;
+    draft.pzxid = zxid;
+    draft.ctimeMs = timeMs;
+    draft.mtimeMs = timeMs;
+    draft.ephemeralOwner = owner;
+    Znode node = finish(draft, path);
+    Znode.Builder parentDraft = parent.toBuilder();
+    parentDraft.children = parent.children().with(node);
+    // During replay the parent may be newer than this transaction, and its counters must not go
+    // back. As in Apache ZooKeeper, they also stop advancing once cversion overflows, so every
+    // later sequential znode is given the same number.
+    if (parentCversion > parent.cversion()) {
+      parentDraft.cversion = parentCversion;
+      parentDraft.pzxid = zxid;
+    }
+    Znode newParent = finish(parentDraft, parentPath);
+    replace(
+        ancestors,
+        newParent,
+        digestOf(node, path) + digestOf(newParent, parentPath) - digestOf(parent, parentPath),
+        1,
+        path,
+        node);
+    changes.add(new ZnodeChange(ZnodeChange.Kind.CREATED, path, node, newParent));
+    recountedNodes += ZnodeQuotaTracker.recountCost(image, path);
+    image = ZnodeQuotaTracker.afterCreate(image, path, node);
+    return true;
+  }
+
+  /**
+   * Deletes a znode, which must have no children.
+   *
+   * @return false if the znode does not exist
+   */
+  public boolean delete(String path, long zxid) {
+    String parentPath = ImmutableDataTree.parentOf(path);
+    Znode[] ancestors = image.nodesOnPath(parentPath);
+    if (ancestors == null) {
+      return false;
+    }
+    Znode parent = ancestors[ancestors.length - 1];
+    Znode node = parent.children().find(path, path.lastIndexOf('/') + 1, path.length());
+    if (node == null) {
+      if (zxid > parent.pzxid()) {
+        Znode.Builder draft = parent.toBuilder();
+        draft.pzxid = zxid;
+        replaceExisting(ancestors, parent, finish(draft, parentPath), parentPath);
+      }
+      return false;
+    }
+    Znode.Builder parentDraft = parent.toBuilder();
+    parentDraft.children = parent.children().without(node);
+    parentDraft.pzxid = Math.max(parent.pzxid(), zxid);
+    Znode newParent = finish(parentDraft, parentPath);
+    replace(
+        ancestors,
+        newParent,
+        digestOf(newParent, parentPath) - digestOf(parent, parentPath) - digestOf(node, path),
+        -1,
+        path,
+        node);
+    changes.add(new ZnodeChange(ZnodeChange.Kind.DELETED, path, node, newParent));
+    image = ZnodeQuotaTracker.afterDelete(image, path, node);
+    return true;
+  }
+
+  /**
+   * Replaces a znode's data.
+   *
+   * @param version the new version
+   * @return false if the znode does not exist
+   */
+  public boolean setData(String path, byte @Nullable [] data, int version, long zxid, long timeMs) {
+    Znode[] ancestors = image.nodesOnPath(path);
+    if (ancestors == null) {
+      return false;
+    }
+    Znode before = ancestors[ancestors.length - 1];
+    Znode.Builder draft = before.toBuilder();
+    draft.data = data;
+    draft.version = version;
+    draft.mzxid = zxid;
+    draft.mtimeMs = timeMs;
+    Znode after = finish(draft, path);
+    replaceExisting(ancestors, before, after, path);
+    changes.add(new ZnodeChange(ZnodeChange.Kind.DATA_SET, path, after, after));
+    image =
+        ZnodeQuotaTracker.afterSetData(image, path, (long) after.dataBytes() - before.dataBytes());
+    return true;
+  }
+
+  /**
+   * Replaces a znode's ACL. Only aversion changes in its stat.
+   *
+   * @param aversion the new aversion
+   * @return false if the znode does not exist
+   */
+  public boolean setAcl(String path, List<Acl> acl, int aversion) {
+    Znode[] ancestors = image.nodesOnPath(path);
+    if (ancestors == null) {
+      return false;
+    }
+    Znode before = ancestors[ancestors.length - 1];
+    Znode.Builder draft = before.toBuilder();
+    draft.acl = acl;
+    draft.aversion = aversion;
+    Znode after = finish(draft, path);
+    replaceExisting(ancestors, before, after, path);
+    changes.add(new ZnodeChange(ZnodeChange.Kind.ACL_SET, path, after, after));
+    return true;
+  }
+
+  /** Inserts a znode from a snapshot with its complete stat. Its parent must already exist. */
+  void put(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
+    if (path.length() <= 1) {
+      Znode.Builder draft = image.root().toBuilder();
+      draft.data = data;
+      draft.acl = acl;
+      draft.stat(stat);
+      replaceExisting(
+          new Znode[] {image.root()},
+          image.root(),
+          finish(draft, ImmutableDataTree.ROOT),
+          ImmutableDataTree.ROOT);
+      return;
+    }
+    String parentPath = ImmutableDataTree.parentOf(path);
+    Znode[] ancestors = image.nodesOnPath(parentPath);
+    if (ancestors == null) {
+      throw new IllegalArgumentException(
+          "Cannot load znode " + path + " because its parent has not been loaded");
+    }
+    Znode parent = ancestors[ancestors.length - 1];
+    Znode.Builder draft =
+        Znode.builder(ZnodeNameCodec.of(path, path.lastIndexOf('/') + 1, path.length()));
+    draft.data = data;
+    draft.acl = acl;
+    draft.stat(stat);
+    Znode node = finish(draft, path);
+    replace(
+        ancestors,
+        withChildren(parent, parentPath, parent.children().with(node)),
+        digestOf(node, path),
+        1,
+        path,
+        node);
+  }
+
+  /**
+   * Replaces a znode's data without changing its version, zxids or times. Used for znodes that the
+   * digest excludes.
+   */
+  void setDataWithoutStatChange(String path, byte[] data) {
+    Znode[] ancestors = image.nodesOnPath(path);
+    if (ancestors != null) {
+      Znode before = ancestors[ancestors.length - 1];
+      Znode.Builder draft = before.toBuilder();
+      draft.data = data;
+      replaceExisting(ancestors, before, finish(draft, path), path);
+    }
+  }
+
+  /** Creates a system znode if it does not exist. */
+  void createSystemZnode(String path, List<Acl> acl, int aversion) {
+    if (image.find(path) == null) {
+      put(
+          path,
+          ImmutableDataTree.NO_DATA,
+          acl,
+          new StatPersisted(0, 0, 0, 0, 0, 0, aversion, 0, 0));
+    }
+  }
+
+  /**
+   * Advances the parent's cversion and pzxid for a child that a fuzzy snapshot already contains,
+   * unless the parent is newer.
+   */
+  private void advanceParentCounters(
+      Znode[] ancestors, String parentPath, int parentCversion, long zxid) {
+    Znode parent = ancestors[ancestors.length - 1];
+    if (parentCversion > parent.cversion()) {
+      Znode.Builder draft = parent.toBuilder();
+      draft.cversion = parentCversion;
+      draft.pzxid = zxid;
+      replaceExisting(ancestors, parent, finish(draft, parentPath), parentPath);
+    }
+  }
+
+  private Znode finish(Znode.Builder draft, String path) {
+    return draft.build(path, image.rules());
+  }
+
+  private Znode withChildren(Znode parent, String path, ZnodeChildren children) {
+    if (parent instanceof FullStatZnode full) {
+      return full.withChildren(children);
+    }
+    Znode.Builder draft = parent.toBuilder();
+    draft.children = children;
+    return finish(draft, path);
+  }
+
+  private long digestOf(Znode node, String path) {
+    return Integer.toUnsignedLong(node.digest(path, image.rules()));
+  }
+
+  private void replaceExisting(Znode[] ancestors, Znode before, Znode after, String path) {
+    image =
+        new ImmutableDataTree(
+            copyPathToRoot(ancestors, after),
+            image.digest() + digestOf(after, path) - digestOf(before, path),
+            image.rules(),
+            image.count(),
+            image.pathAndDataBytes() + after.dataBytes() - before.dataBytes());
+  }
+
+  private void replace(
+      Znode[] ancestors, Znode newLast, long digestDelta, int countDelta, String path, Znode node) {
+    image =
+        new ImmutableDataTree(
+            copyPathToRoot(ancestors, newLast),
+            image.digest() + digestDelta,
+            image.rules(),
+            image.count() + countDelta,
+            image.pathAndDataBytes() + (long) countDelta * (path.length() + node.dataBytes()));
+  }
+
+  /**
+   * Replaces the last znode of the chain by copying all of its ancestors, and returns the new root.
+   */
+  private static Znode copyPathToRoot(Znode[] ancestors, Znode newLast) {
+    Znode node = newLast;
+    for (int i = ancestors.length - 2; i >= 0; i--) {
+      FullStatZnode parent =
+          (FullStatZnode) ancestors[i]; // a znode with a child is always a FullStatZnode
+      node = parent.withChildren(parent.children().with(node));
+    }
+    return node;
+  }
+}

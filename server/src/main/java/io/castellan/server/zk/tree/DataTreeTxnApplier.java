@@ -1,0 +1,126 @@
+package io.castellan.server.zk.tree;
+
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.txn.CheckVersionTxn;
+import io.castellan.zk.protocol.txn.CloseSessionTxn;
+import io.castellan.zk.protocol.txn.CreateContainerTxn;
+import io.castellan.zk.protocol.txn.CreateSessionTxn;
+import io.castellan.zk.protocol.txn.CreateTtlTxn;
+import io.castellan.zk.protocol.txn.CreateTxn;
+import io.castellan.zk.protocol.txn.DeleteTxn;
+import io.castellan.zk.protocol.txn.ErrorTxn;
+import io.castellan.zk.protocol.txn.MultiTxn;
+import io.castellan.zk.protocol.txn.SetAclTxn;
+import io.castellan.zk.protocol.txn.SetDataTxn;
+import io.castellan.zk.protocol.txn.Txn;
+import io.castellan.zk.protocol.txn.TxnHeader;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies a transaction to the data tree. The same code runs on the leader that prepared the
+ * transaction, on learners, and during log replay.
+ */
+public final class DataTreeTxnApplier {
+  private DataTreeTxnApplier() {}
+
+  /**
+   * Applies a transaction through the given editor.
+   *
+   * @param ephemerals the ephemeral znodes of the applied tree
+   */
+  public static void apply(
+      DataTreeEditor edit, TxnHeader header, Txn txn, AclInterner acls, EphemeralIndex ephemerals) {
+    if (txn instanceof MultiTxn multi) {
+      // If any operation is an error, the whole multi failed and nothing is applied.
+      if (multi.parts().stream().noneMatch(part -> part.txn() instanceof ErrorTxn)) {
+        for (MultiTxn.Part part : multi.parts()) {
+          apply(edit, header, part.txn(), acls, ephemerals);
+        }
+      }
+    } else if (txn instanceof CreateTxn create) {
+      long owner = create.ephemeral() ? header.sessionId() : 0;
+      create(
+          edit,
+          header,
+          create.path(),
+          create.data(),
+          create.acl(),
+          owner,
+          create.parentCversion(),
+          acls);
+    } else if (txn instanceof CreateContainerTxn create) {
+      create(
+          edit,
+          header,
+          create.path(),
+          create.data(),
+          create.acl(),
+          ZnodeType.CONTAINER_OWNER,
+          create.parentCversion(),
+          acls);
+    } else if (txn instanceof CreateTtlTxn create) {
+      create(
+          edit,
+          header,
+          create.path(),
+          create.data(),
+          create.acl(),
+          ZnodeType.ttlOwner(create.ttlMs()),
+          create.parentCversion(),
+          acls);
+    } else if (txn instanceof DeleteTxn delete) {
+      edit.delete(delete.path(), header.zxid());
+    } else if (txn instanceof SetDataTxn set) {
+      edit.setData(set.path(), set.data(), set.version(), header.zxid(), header.timeMs());
+    } else if (txn instanceof SetAclTxn set) {
+      edit.setAcl(set.path(), acls.intern(set.acl()), set.version());
+    } else if (txn instanceof CloseSessionTxn close) {
+      closeSession(edit, header, close.pathsToDelete(), ephemerals);
+    } else if (!(txn instanceof CheckVersionTxn
+        || txn instanceof CreateSessionTxn
+        || txn instanceof ErrorTxn)) {
+      throw new IllegalStateException(
+          "Cannot apply a transaction of " + txn.getClass() + ": unknown transaction type");
+    }
+  }
+
+  private static void create(
+      DataTreeEditor edit,
+      TxnHeader header,
+      String path,
+      byte @Nullable [] data,
+      List<Acl> acl,
+      long owner,
+      int loggedParentCversion,
+      AclInterner acls) {
+    int parentCversion = loggedParentCversion;
+    if (parentCversion == CreateTxn.ONE_MORE) {
+      Znode parent = edit.image().find(ImmutableDataTree.parentOf(path));
+      parentCversion = parent == null ? 0 : parent.cversion() + 1;
+    }
+    edit.create(
+        path, data, acls.intern(acl), owner, parentCversion, header.zxid(), header.timeMs());
+  }
+
+  /**
+   * Deletes the ephemerals that the leader listed, and any others that the session owns on this
+   * server (ZOOKEEPER-3145).
+   */
+  private static void closeSession(
+      DataTreeEditor edit,
+      TxnHeader header,
+      @Nullable List<String> pathsToDelete,
+      EphemeralIndex ephemerals) {
+    Set<String> paths = new LinkedHashSet<>(pathsToDelete == null ? List.of() : pathsToDelete);
+    paths.addAll(ephemerals.of(header.sessionId()));
+    for (String path : paths) {
+      Znode node = edit.image().find(path);
+      if (node != null && node.ephemeralOwner() == header.sessionId()) {
+        edit.delete(path, header.zxid());
+      }
+    }
+  }
+}

@@ -1,0 +1,118 @@
+package io.castellan.server.zk.tree;
+
+/** A znode that stores all stat fields and its children. */
+final class FullStatZnode extends Znode {
+  private final ZnodeChildren children;
+  private final ZnodeType kind;
+  private final long czxid;
+  private final long mzxid;
+  private final long pzxid;
+  private final long ctimeMs;
+  private final long mtimeMs;
+  private final long ephemeralOwner;
+  private final int version;
+  private final int cversion;
+  private final int aversion;
+  private final int digest;
+
+  FullStatZnode(Builder draft, ZnodeType kind, int digest) {
+    super(draft);
+    this.children = draft.children;
+    this.kind = kind;
+    this.czxid = draft.czxid;
+    this.mzxid = draft.mzxid;
+    this.pzxid = draft.pzxid;
+    this.ctimeMs = draft.ctimeMs;
+    this.mtimeMs = draft.mtimeMs;
+    this.ephemeralOwner = draft.ephemeralOwner;
+    this.version = draft.version;
+    this.cversion = draft.cversion;
+    this.aversion = draft.aversion;
+    this.digest = digest;
+  }
+
+  private FullStatZnode(FullStatZnode from, ZnodeChildren children) {
+    super(from);
+    this.children = children;
+    this.kind = from.kind;
+    this.czxid = from.czxid;
+    this.mzxid = from.mzxid;
+    this.pzxid = from.pzxid;
+    this.ctimeMs = from.ctimeMs;
+    this.mtimeMs = from.mtimeMs;
+    this.ephemeralOwner = from.ephemeralOwner;
+    this.version = from.version;
+    this.cversion = from.cversion;
+    this.aversion = from.aversion;
+    this.digest = from.digest;
+  }
+
+  /** Returns a copy with different children but the same stat and digest. */
+  FullStatZnode withChildren(ZnodeChildren children) {
+    return new FullStatZnode(this, children);
+  }
+
+  @Override
+  public long czxid() {
+    return czxid;
+  }
+
+  @Override
+  public long mzxid() {
+    return mzxid;
+  }
+
+  @Override
+  public long pzxid() {
+    return pzxid;
+  }
+
+  @Override
+  public long ctimeMs() {
+    return ctimeMs;
+  }
+
+  @Override
+  public long mtimeMs() {
+    return mtimeMs;
+  }
+
+  @Override
+  public long ephemeralOwner() {
+    return ephemeralOwner;
+  }
+
+  @Override
+  public ZnodeType kind() {
+    return kind;
+  }
+
+  @Override
+  public int version() {
+    return version;
+  }
+
+  @Override
+  public int cversion() {
+    return cversion;
+  }
+
+  @Override
+  public int aversion() {
+    return aversion;
+  }
+
+  @Override
+  public ZnodeChildren children() {
+    return children;
+  }
+
+  /**
+   * Returns the stored digest. It is cached because a parent's digest is needed whenever a child is
+   * created or deleted.
+   */
+  @Override
+  int digest(String path, DataTreeOptions rules) {
+    return digest;
+  }
+}

@@ -1,0 +1,176 @@
+package io.castellan.server.zk.tree;
+
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.StatPersisted;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds a data tree from the znodes of a snapshot. Used by a single thread.
+ *
+ * <p>A snapshot lists znodes depth-first, so only the ancestors of the latest znode can still
+ * receive children. Only those stay open; every other znode is built exactly once, whereas a {@link
+ * DataTreeEditor} would copy each parent for every child. If the znodes arrive in another order,
+ * with parents still before their children, the tree built so far is finished and the remaining
+ * znodes are inserted one by one.
+ */
+final class SnapshotDataTreeBuilder {
+  private final DataTreeOptions rules;
+  private final BiConsumer<String, Znode> onNonPersistent;
+  private final List<OpenZnode> open = new ArrayList<>();
+  private @Nullable ImmutableDataTree built;
+  private long digest;
+  private int count = 1;
+  private long pathAndDataBytes;
+
+  /** A znode that may still receive children. The root's path is empty. */
+  private static final class OpenZnode {
+    private final String path;
+    private final Znode.Builder draft;
+    private @Nullable List<Znode> children;
+
+    OpenZnode(String path, Znode.Builder draft) {
+      this.path = path;
+      this.draft = draft;
+    }
+
+    boolean isParentOf(String other, int nameStart) {
+      return path.length() == nameStart - 1 && other.startsWith(path);
+    }
+
+    void add(Znode child) {
+      if (children == null) {
+        children = new ArrayList<>();
+      }
+      children.add(child);
+    }
+  }
+
+  /**
+   * Creates a builder.
+   *
+   * @param onNonPersistent called for each znode that is not {@link ZnodeType#PERSISTENT}
+   */
+  SnapshotDataTreeBuilder(DataTreeOptions rules, BiConsumer<String, Znode> onNonPersistent) {
+    this.rules = rules;
+    this.onNonPersistent = onNonPersistent;
+    Znode.Builder root = Znode.builder(ZnodeNameCodec.of("", 0, 0));
+    root.data = ImmutableDataTree.NO_DATA;
+    root.acl = Acl.OPEN;
+    open.add(new OpenZnode("", root));
+  }
+
+  /**
+   * Adds a znode with its complete stat.
+   *
+   * @param path the znode's path; {@code ""} or {@code /} for the root
+   * @throws IllegalArgumentException if its parent has not been added
+   */
+  void add(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
+    if (built != null) {
+      put(built, path, data, acl, stat);
+      return;
+    }
+    if (path.length() <= 1) {
+      addRoot(data, acl, stat);
+      return;
+    }
+    int nameStart = path.lastIndexOf('/') + 1;
+    if (!closeUntilParent(path, nameStart)) {
+      put(build(), path, data, acl, stat);
+      return;
+    }
+    Znode.Builder draft = Znode.builder(ZnodeNameCodec.of(path, nameStart, path.length()));
+    draft.data = data;
+    draft.acl = acl;
+    draft.stat(stat);
+    open.add(new OpenZnode(path, draft));
+    count++;
+    pathAndDataBytes += path.length() + (data == null ? 0 : data.length);
+  }
+
+  private void addRoot(byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
+    if (count > 1) {
+      put(build(), ImmutableDataTree.ROOT, data, acl, stat);
+      return;
+    }
+    Znode.Builder draft = open.get(0).draft;
+    draft.data = data;
+    draft.acl = acl;
+    draft.stat(stat);
+    pathAndDataBytes = data == null ? 0 : data.length;
+  }
+
+  /** Returns the tree of all znodes added so far. */
+  ImmutableDataTree build() {
+    if (built == null) {
+      while (open.size() > 1) {
+        closeLast();
+      }
+      OpenZnode rootNode = open.remove(0);
+      built =
+          new ImmutableDataTree(
+              finishNode(rootNode, ImmutableDataTree.ROOT), digest, rules, count, pathAndDataBytes);
+    }
+    return built;
+  }
+
+  private void put(
+      ImmutableDataTree image,
+      String path,
+      byte @Nullable [] data,
+      List<Acl> acl,
+      StatPersisted stat) {
+    DataTreeEditor edit = new DataTreeEditor(image);
+    edit.put(path, data, acl, stat);
+    built = edit.image();
+    Znode node = built.find(path);
+    if (node != null) {
+      notifyIfNonPersistent(path, node);
+    }
+  }
+
+  /**
+   * Finishes the open znodes that are not ancestors of the path. Returns false if no open znode is
+   * its parent.
+   */
+  private boolean closeUntilParent(String path, int nameStart) {
+    int parent = open.size() - 1;
+    while (!open.get(parent).isParentOf(path, nameStart)) {
+      if (--parent < 0) {
+        return false;
+      }
+    }
+    while (open.size() > parent + 1) {
+      closeLast();
+    }
+    return true;
+  }
+
+  private void closeLast() {
+    OpenZnode last = open.remove(open.size() - 1);
+    open.get(open.size() - 1).add(finishNode(last, last.path));
+  }
+
+  private Znode finishNode(OpenZnode finished, String path) {
+    if (finished.children != null) {
+      finished.draft.children = ZnodeChildren.of(finished.children);
+    }
+    Znode node = finished.draft.build(path, rules);
+    digest +=
+        Integer.toUnsignedLong(
+            node instanceof FullStatZnode full
+                ? full.digest(path, rules)
+                : DataTreeDigest.of(path, finished.draft, rules));
+    notifyIfNonPersistent(path, node);
+    return node;
+  }
+
+  private void notifyIfNonPersistent(String path, Znode node) {
+    if (node.kind() != ZnodeType.PERSISTENT) {
+      onNonPersistent.accept(path, node);
+    }
+  }
+}

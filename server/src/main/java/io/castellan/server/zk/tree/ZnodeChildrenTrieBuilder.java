@@ -1,0 +1,105 @@
+package io.castellan.server.zk.tree;
+
+import java.util.List;
+
+/**
+ * Builds the trie for many children at once, allocating each branch at its final size instead of
+ * copying branches for every insertion. It radix-partitions the znodes by five hash bits at a time,
+ * alternating between two pairs of arrays.
+ */
+final class ZnodeChildrenTrieBuilder {
+  private static final int SLOTS = 1 << ZnodeChildren.BITS;
+
+  private int count;
+
+  private ZnodeChildrenTrieBuilder() {}
+
+  static ZnodeChildren build(List<Znode> nodes) {
+    Znode[] from = nodes.toArray(Znode[]::new);
+    int[] hashes = new int[from.length];
+    for (int i = 0; i < from.length; i++) {
+      hashes[i] = ZnodeNameCodec.hash(from[i].nameBytes());
+    }
+    ZnodeChildrenTrieBuilder builder = new ZnodeChildrenTrieBuilder();
+    ZnodeChildren.Branch root =
+        builder.branch(
+            from, hashes, new Znode[from.length], new int[from.length], 0, from.length, 0);
+    return ZnodeChildren.of(builder.count, root);
+  }
+
+  /**
+   * Builds the branch for the znodes in the range from {@code begin} to {@code end}, overwriting
+   * that range.
+   *
+   * @param shift the number of hash bits that the parent branches have used
+   */
+  private ZnodeChildren.Branch branch(
+      Znode[] nodes,
+      int[] hashes,
+      Znode[] scratchNodes,
+      int[] scratchHashes,
+      int begin,
+      int end,
+      int shift) {
+    int[] next = new int[SLOTS + 1];
+    for (int i = begin; i < end; i++) {
+      next[(hashes[i] >>> shift & SLOTS - 1) + 1]++;
+    }
+    int bitmap = 0;
+    for (int slot = 0; slot < SLOTS; slot++) {
+      if (next[slot + 1] > 0) {
+        bitmap |= 1 << slot;
+      }
+      next[slot + 1] += next[slot];
+    }
+    for (int i = begin; i < end; i++) {
+      int at = begin + next[hashes[i] >>> shift & SLOTS - 1]++;
+      scratchNodes[at] = nodes[i];
+      scratchHashes[at] = hashes[i];
+    }
+    Object[] slots = new Object[Integer.bitCount(bitmap)];
+    int slotBegin = begin;
+    int index = 0;
+    for (int slot = 0; slot < SLOTS; slot++) {
+      int slotEnd = begin + next[slot]; // next[slot] now marks the end of the slot
+      if (slotEnd > slotBegin) {
+        slots[index++] =
+            slot(
+                scratchNodes,
+                scratchHashes,
+                nodes,
+                hashes,
+                slotBegin,
+                slotEnd,
+                shift + ZnodeChildren.BITS);
+      }
+      slotBegin = slotEnd;
+    }
+    return new ZnodeChildren.Branch(bitmap, slots);
+  }
+
+  private Object slot(
+      Znode[] nodes,
+      int[] hashes,
+      Znode[] scratchNodes,
+      int[] scratchHashes,
+      int begin,
+      int end,
+      int shift) {
+    if (end - begin == 1) {
+      count++;
+      return nodes[begin];
+    }
+    if (shift < ZnodeChildren.HASH_BITS) {
+      return branch(nodes, hashes, scratchNodes, scratchHashes, begin, end, shift);
+    }
+    ZnodeNameHashCollisionTree collisions = ZnodeNameHashCollisionTree.of(nodes[begin]);
+    for (int i = begin + 1; i < end; i++) {
+      collisions = ZnodeNameHashCollisionTree.with(collisions, nodes[i]);
+    }
+    int[] found = {0};
+    collisions.forEach(node -> found[0]++);
+    count += found[0];
+    return collisions.isSingle() ? collisions.node() : collisions;
+  }
+}

@@ -1,0 +1,110 @@
+package io.castellan.server.zk.txn;
+
+import io.castellan.server.zk.tree.DataTreeEditor;
+import io.castellan.server.zk.tree.EphemeralIndex;
+import io.castellan.server.zk.tree.ImmutableDataTree;
+import io.castellan.server.zk.tree.Znode;
+import io.castellan.server.zk.tree.ZnodeChange;
+import io.castellan.server.zk.tree.ZnodeTree;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The changes that are prepared but not yet applied: the tree image that includes them, and the
+ * ephemeral znodes that they create. Owned by the leader's ensemble lane.
+ */
+public final class OutstandingZnodeChanges {
+  private final ZnodeTree applied;
+  private final Map<Long, Deque<PendingEphemeral>> ephemeralsBySession = new HashMap<>();
+  private final Deque<PreparedZkTxn> committed = new ArrayDeque<>();
+  private ImmutableDataTree image;
+
+  private record PendingEphemeral(long zxid, String path) {}
+
+  /** Creates an instance with no outstanding changes. */
+  public OutstandingZnodeChanges(ZnodeTree applied) {
+    this.applied = applied;
+    this.image = applied.image();
+  }
+
+  /** Returns the tree with all outstanding changes applied. */
+  public ImmutableDataTree image() {
+    return image;
+  }
+
+  /** Returns the applied state, which supplies the ACL interner and the committed ephemerals. */
+  ZnodeTree applied() {
+    return applied;
+  }
+
+  /** Adds the changes of a newly prepared transaction. */
+  void onPlanned(long zxid, DataTreeEditor.EditResult result) {
+    removeApplied();
+    image = result.image();
+    for (ZnodeChange change : result.changes()) {
+      if (change.kind() == ZnodeChange.Kind.CREATED && change.node().isEphemeral()) {
+        ephemeralsBySession
+            .computeIfAbsent(change.node().ephemeralOwner(), id -> new ArrayDeque<>(2))
+            .add(new PendingEphemeral(zxid, change.path()));
+      }
+    }
+  }
+
+  /**
+   * Records that a transaction has been committed. Its ephemerals are tracked until the applied
+   * tree contains them, because a client that gets a response in the meantime can send another
+   * request, which is prepared immediately.
+   */
+  public void onCommitted(PreparedZkTxn planned) {
+    committed.add(planned);
+    removeApplied();
+  }
+
+  private void removeApplied() {
+    while (!committed.isEmpty() && committed.element().zxid() <= applied.lastZxid()) {
+      removeEphemeralsOf(committed.remove());
+    }
+  }
+
+  private void removeEphemeralsOf(PreparedZkTxn planned) {
+    for (ZnodeChange change : planned.result().changes()) {
+      if (change.kind() == ZnodeChange.Kind.CREATED && change.node().isEphemeral()) {
+        long owner = change.node().ephemeralOwner();
+        Deque<PendingEphemeral> created = ephemeralsBySession.get(owner);
+        while (created != null && !created.isEmpty() && created.element().zxid <= planned.zxid()) {
+          created.remove();
+        }
+        if (created != null && created.isEmpty()) {
+          ephemeralsBySession.remove(owner);
+        }
+      }
+    }
+  }
+
+  /**
+   * Returns the ephemeral znodes that the session will own once all outstanding changes are
+   * applied.
+   */
+  List<String> ephemeralsOf(long sessionId) {
+    EphemeralIndex appliedEphemerals = applied.ephemerals();
+    Set<String> candidates = new LinkedHashSet<>(appliedEphemerals.of(sessionId));
+    for (PendingEphemeral created :
+        ephemeralsBySession.getOrDefault(sessionId, new ArrayDeque<>())) {
+      candidates.add(created.path);
+    }
+    List<String> paths = new ArrayList<>(candidates.size());
+    for (String path : candidates) {
+      Znode node = image.find(path);
+      if (node != null && node.ephemeralOwner() == sessionId) {
+        paths.add(path);
+      }
+    }
+    return paths;
+  }
+}

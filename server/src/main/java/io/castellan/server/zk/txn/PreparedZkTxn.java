@@ -1,0 +1,22 @@
+package io.castellan.server.zk.txn;
+
+import io.castellan.server.zk.tree.DataTreeEditor;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+
+/**
+ * A transaction that has been prepared but not yet committed.
+ *
+ * @param txn the transaction as it is logged and proposed
+ * @param result the resulting tree and changes, assuming that all earlier transactions commit
+ */
+public record PreparedZkTxn(LoggedTxn txn, DataTreeEditor.EditResult result) {
+  /** Computes the result of another server's transaction on this server's tree. */
+  public static PreparedZkTxn of(LoggedTxn txn, ZnodeTree tree) {
+    return new PreparedZkTxn(txn, tree.plan(txn));
+  }
+
+  public long zxid() {
+    return txn.zxid();
+  }
+}

@@ -1,0 +1,57 @@
+package io.castellan.server.zk.txn;
+
+import io.castellan.server.config.ZkRequestLimits;
+import io.castellan.server.zk.auth.ZkAclChecker;
+import io.castellan.server.zk.auth.ZnodeAclDecisionCache;
+import io.castellan.zk.protocol.Permission;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.Id;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks ACLs for the request that is being prepared. All operations of a multi share one cache and
+ * one budget for the expansion of {@code auth}. Owned by the leader's ensemble lane.
+ */
+final class ZkWriteAclChecker {
+  private static final Logger log = LoggerFactory.getLogger(ZkWriteAclChecker.class);
+
+  private final ZkAclChecker rules;
+  private final ZnodeAclDecisionCache cache;
+  private final int maxExpansionBytes;
+  private long expansionBytes;
+
+  ZkWriteAclChecker(ZkAclChecker rules, int maxExpansionBytes) {
+    this.rules = rules;
+    this.cache = new ZnodeAclDecisionCache(rules);
+    this.maxExpansionBytes = maxExpansionBytes;
+  }
+
+  boolean allows(List<Acl> acl, Permission permission, List<Id> identities) {
+    return cache.allows(acl, permission, identities);
+  }
+
+  ZkAclChecker.ResolvedAcl resolve(List<Acl> requested, ZkTxnPrepareContext step) {
+    ZkAclChecker.ResolvedAcl resolved =
+        rules.resolve(requested, step.identities(), maxExpansionBytes - expansionBytes);
+    expansionBytes += resolved.expansionBytes();
+    if (expansionBytes > maxExpansionBytes) {
+      log.warn(
+          "Rejected a request because its ZooKeeper ACLs with the auth scheme exceed the size limit"
+              + " when expanded to the client's identities; split the request or raise -D{}"
+              + " limit={} identities={} session=0x{}",
+          ZkRequestLimits.ACL_EXPANSION_BYTES,
+          maxExpansionBytes,
+          step.identities().size(),
+          Long.toHexString(step.request().sessionId()));
+    }
+    return resolved;
+  }
+
+  /** Resets the cache and the budget for the next request. */
+  void reset() {
+    cache.clear();
+    expansionBytes = 0;
+  }
+}

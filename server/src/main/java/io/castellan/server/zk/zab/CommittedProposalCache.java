@@ -1,0 +1,93 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * The most recently committed transactions, kept in memory to sync learners with a DIFF. It
+ * outlives role changes because a follower may become leader. Owned by the ensemble lane.
+ */
+public final class CommittedProposalCache {
+  private final int maxCount;
+  private final Deque<LoggedTxn> txns = new ArrayDeque<>();
+  private long lastAddedZxid;
+  private long lastEvictedZxid;
+
+  /**
+   * Creates an empty log.
+   *
+   * @param maxCount the number of transactions to retain ({@code zookeeper.commitLogCount})
+   */
+  public CommittedProposalCache(int maxCount) {
+    this.maxCount = maxCount;
+  }
+
+  /** Appends a transaction. Transactions must be added in zxid order. */
+  public void add(LoggedTxn txn) {
+    txns.add(txn);
+    lastAddedZxid = txn.zxid();
+    if (txns.size() > maxCount) {
+      lastEvictedZxid = txns.remove().zxid();
+    }
+  }
+
+  /** Discards all transactions, for use when a TRUNC or SNAP replaces the history. */
+  public void clear() {
+    txns.clear();
+    lastAddedZxid = 0;
+    lastEvictedZxid = 0;
+  }
+
+  /**
+   * Returns the last committed zxid. It is ahead of {@code treeZxid} while the steps that apply
+   * transactions wait for the disk.
+   */
+  long committedZxid(long treeZxid) {
+    return Math.max(treeZxid, lastAddedZxid);
+  }
+
+  /** Returns whether no transaction after {@code zxid} has been evicted. */
+  boolean hasAllAfter(long zxid) {
+    return lastEvictedZxid <= zxid;
+  }
+
+  boolean isEmpty() {
+    return txns.isEmpty();
+  }
+
+  /** Returns the oldest retained zxid. The log must not be empty. */
+  long firstZxid() {
+    return txns.element().zxid();
+  }
+
+  /** Returns the newest retained zxid. The log must not be empty. */
+  long lastZxid() {
+    return txns.getLast().zxid();
+  }
+
+  /** Returns the transactions at or after {@code zxid}, oldest first. */
+  List<LoggedTxn> from(long zxid) {
+    List<LoggedTxn> later = new ArrayList<>();
+    for (LoggedTxn txn : txns) {
+      if (txn.zxid() >= zxid) {
+        later.add(txn);
+      }
+    }
+    return later;
+  }
+
+  /** Returns the highest retained zxid below {@code zxid}, or -1 if there is none. */
+  long lastBefore(long zxid) {
+    long last = -1;
+    for (LoggedTxn txn : txns) {
+      if (txn.zxid() >= zxid) {
+        return last;
+      }
+      last = txn.zxid();
+    }
+    return last;
+  }
+}

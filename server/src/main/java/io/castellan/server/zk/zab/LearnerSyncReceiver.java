@@ -1,0 +1,400 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The learner's side of Zab's discovery and synchronization phases: sends FOLLOWERINFO or
+ * OBSERVERINFO, then ACKEPOCH, receives the history, acknowledges NEWLEADER and waits for UPTODATE.
+ *
+ * <p>None of the history is written before NEWLEADER arrives. The order is then fixed: truncate or
+ * replace the old state, log the new transactions, fsync, write currentEpoch, and finally send the
+ * ACK. A learner that loses its leader or crashes midway has either its old history or a prefix of
+ * the new one. ZOOKEEPER-3911, ZOOKEEPER-4643, ZOOKEEPER-4646 and ZOOKEEPER-4785 each result from
+ * running one of these steps too early.
+ */
+public final class LearnerSyncReceiver {
+  private final PeerEpochAndZxidState diskState;
+  private final CommittedProposalCache committedLog;
+  private final DataTreeOptions rules;
+  private final LearnerReconfigHandler reconfigHandler;
+
+  /** Proposals that are not yet committed, in zxid order. */
+  private final Deque<LoggedTxn> proposed = new ArrayDeque<>();
+
+  /** Committed transactions in zxid order, to be logged on NEWLEADER. */
+  private final List<LoggedTxn> history = new ArrayList<>();
+
+  /** Transactions committed between NEWLEADER and UPTODATE. */
+  private final Deque<LoggedTxn> committedAfterNewLeader = new ArrayDeque<>();
+
+  /** Zxids logged after NEWLEADER, each of which needs its own ACK. */
+  private final List<Long> loggedAfterNewLeader = new ArrayList<>();
+
+  private boolean txnLogEnabled = true;
+  private Stage stage = Stage.AWAITING_LEADER_INFO;
+  private @Nullable ZabMessage syncStart;
+  private long epoch;
+  private long lastZxid;
+
+  /** Proposals up to this zxid are already contained in the leader's snapshot. */
+  private long snapshotZxid;
+
+  private enum Stage {
+    AWAITING_LEADER_INFO,
+    EPOCH_ACKED,
+    SYNCING,
+    NEW_LEADER_ACKED,
+    UP_TO_DATE
+  }
+
+  /** The last reconfig committed during the sync, if any. */
+  private ZabMessage.@Nullable InformAndActivate reconfig;
+
+  public LearnerSyncReceiver(
+      PeerEpochAndZxidState diskState,
+      CommittedProposalCache committedLog,
+      DataTreeOptions rules,
+      LearnerReconfigHandler reconfigHandler) {
+    this.diskState = diskState;
+    this.reconfigHandler = reconfigHandler;
+    this.rules = rules;
+    this.committedLog = committedLog;
+    this.lastZxid = diskState.lastZxid();
+  }
+
+  CommittedProposalCache committedLog() {
+    return committedLog;
+  }
+
+  LearnerReconfigHandler reconfigHandler() {
+    return reconfigHandler;
+  }
+
+  List<ZabAction> begin(boolean observer) {
+    return List.of(
+        toLeader(
+            new ZabMessage.LearnerInfo(
+                diskState.serverId(),
+                observer,
+                diskState.acceptedEpoch(),
+                reconfigHandler.version())));
+  }
+
+  /**
+   * Persists only snapshots. currentEpoch is not written either, because it would claim a history
+   * that is not on disk.
+   */
+  void disableTxnLog() {
+    txnLogEnabled = false;
+  }
+
+  ZabPhase phase() {
+    return switch (stage) {
+      case AWAITING_LEADER_INFO -> ZabPhase.DISCOVERY;
+      case EPOCH_ACKED, SYNCING, NEW_LEADER_ACKED -> ZabPhase.SYNCHRONIZATION;
+      case UP_TO_DATE -> ZabPhase.BROADCAST;
+    };
+  }
+
+  boolean isUpToDate() {
+    return stage == Stage.UP_TO_DATE;
+  }
+
+  /**
+   * Returns whether NEWLEADER has arrived, after which {@code syncLimit} applies instead of {@code
+   * initLimit}.
+   */
+  boolean isSynced() {
+    return stage.compareTo(Stage.NEW_LEADER_ACKED) >= 0;
+  }
+
+  long epoch() {
+    return epoch;
+  }
+
+  /**
+   * Returns the last zxid of the leader's history, or the first zxid of the new epoch if that is
+   * higher.
+   */
+  long lastZxid() {
+    return Math.max(lastZxid, Zxid.first(epoch));
+  }
+
+  /** Returns the uncommitted proposals in zxid order, for the follower role to take over. */
+  Deque<LoggedTxn> proposed() {
+    return proposed;
+  }
+
+  /** Returns the zxids logged after NEWLEADER, whether committed or not. */
+  List<Long> loggedAfterNewLeader() {
+    return loggedAfterNewLeader;
+  }
+
+  List<ZabAction> onMessage(ZabMessage message) {
+    return switch (stage) {
+      case AWAITING_LEADER_INFO -> onLeaderInfo(message);
+      case EPOCH_ACKED -> onSyncStart(message);
+      case SYNCING, NEW_LEADER_ACKED -> onHistory(message);
+      case UP_TO_DATE -> unexpectedMessage(message);
+    };
+  }
+
+  private List<ZabAction> onLeaderInfo(ZabMessage message) {
+    if (!(message instanceof ZabMessage.LeaderInfo leaderInfo)) {
+      return unexpectedMessage(message);
+    }
+    epoch = leaderInfo.epoch();
+    if (epoch < 0) {
+      return leave("the leader proposed invalid epoch " + epoch + " (expected: >= 0)");
+    }
+    if (epoch < diskState.currentEpoch()) {
+      return List.of(new ZabAction.LeaveOnStaleLeaderEpoch(epoch));
+    }
+    if (epoch < diskState.acceptedEpoch()) {
+      return leave(
+          "the leader proposed epoch "
+              + epoch
+              + ", which is lower than this server's acceptedEpoch (expected: >= "
+              + diskState.acceptedEpoch()
+              + ")");
+    }
+    stage = Stage.EPOCH_ACKED;
+    if (epoch == diskState.acceptedEpoch()) {
+      // This epoch was accepted earlier, possibly from another leader, and must not count toward
+      // two quorums.
+      return List.of(ackEpoch(ZabMessage.AckEpoch.ALREADY_ACCEPTED));
+    }
+    return List.of(new ZabAction.WriteAcceptedEpoch(epoch), ackEpoch(diskState.currentEpoch()));
+  }
+
+  private ZabAction ackEpoch(long currentEpoch) {
+    long claimedZxid = diskState.needsFullSync() ? 0 : diskState.lastZxid();
+    return toLeader(new ZabMessage.AckEpoch(claimedZxid, currentEpoch));
+  }
+
+  private List<ZabAction> onSyncStart(ZabMessage message) {
+    if (message instanceof ZabMessage.Trunc truncate) {
+      if (!txnLogEnabled || truncate.zxid() < diskState.oldestZxid()) {
+        return List.of(
+            new ZabAction.RequireFullSync(),
+            new ZabAction.LeaveRole(
+                "a full sync is needed: the leader sent TRUNC to zxid "
+                    + Zxid.hex(truncate.zxid())
+                    + ", which this server cannot roll back to; its oldest snapshot is at zxid "
+                    + Zxid.hex(diskState.oldestZxid())));
+      }
+      lastZxid = truncate.zxid();
+    } else if (message instanceof ZabMessage.Snap snap) {
+      snapshotZxid = snap.image().zxid();
+      lastZxid = snapshotZxid;
+    } else if (!(message instanceof ZabMessage.Diff)) {
+      return unexpectedMessage(message);
+    } else if (diskState.needsFullSync()) {
+      lastZxid = 0;
+    }
+    syncStart = message;
+    stage = Stage.SYNCING;
+    return List.of();
+  }
+
+  private List<ZabAction> onHistory(ZabMessage message) {
+    if (isInSnapshot(message)) {
+      return List.of();
+    }
+    if (message instanceof ZabMessage.Proposal proposal) {
+      if (!isNext(proposal.txn())) {
+        return outOfOrder(proposal.txn().zxid());
+      }
+      proposed.add(stripDigestAfterSnap(proposal.txn()));
+    } else if (message instanceof ZabMessage.Commit commit) {
+      return onCommit(commit.zxid());
+    } else if (message instanceof ZabMessage.CommitAndActivate commit) {
+      LoggedTxn first = proposed.peek();
+      if (first != null) {
+        reconfig = new ZabMessage.InformAndActivate(first, commit.leader());
+      }
+      return onCommit(commit.zxid());
+    } else if (message instanceof ZabMessage.Inform inform) {
+      return onInform(inform.txn());
+    } else if (message instanceof ZabMessage.InformAndActivate inform) {
+      reconfig = inform;
+      return onInform(inform.txn());
+    } else if (message instanceof ZabMessage.NewLeader newLeader && stage == Stage.SYNCING) {
+      return onNewLeader(newLeader);
+    } else if (message instanceof ZabMessage.UpToDate && stage == Stage.NEW_LEADER_ACKED) {
+      return onUpToDate();
+    } else {
+      return unexpectedMessage(message);
+    }
+    return List.of();
+  }
+
+  /**
+   * An Apache ZooKeeper leader queues a learner's proposals first and keeps applying them until it
+   * serializes the snapshot, so the snapshot may already contain them.
+   */
+  private boolean isInSnapshot(ZabMessage message) {
+    return message instanceof ZabMessage.TxnMessage txnMessage && txnMessage.zxid() <= snapshotZxid;
+  }
+
+  /**
+   * Drops the digest of a transaction that follows a SNAP. Apache ZooKeeper sends a fuzzy snapshot
+   * that may include later transactions, so digests cannot be checked before NEWLEADER.
+   */
+  private LoggedTxn stripDigestAfterSnap(LoggedTxn txn) {
+    return syncStart instanceof ZabMessage.Snap
+        ? new LoggedTxn(txn.header(), txn.txn(), null)
+        : txn;
+  }
+
+  private List<ZabAction> onCommit(long zxid) {
+    LoggedTxn first = proposed.poll();
+    if (first == null || first.zxid() != zxid) {
+      return outOfOrder(zxid);
+    }
+    onCommitted(first);
+    return List.of();
+  }
+
+  private List<ZabAction> onInform(LoggedTxn txn) {
+    if (!isNext(txn)) {
+      return outOfOrder(txn.zxid());
+    }
+    onCommitted(stripDigestAfterSnap(txn));
+    return List.of();
+  }
+
+  /** Checks that there is no zxid gap within an epoch (ZOOKEEPER-4925). */
+  private boolean isNext(LoggedTxn txn) {
+    boolean next =
+        txn.zxid() > lastZxid
+            && (Zxid.epoch(txn.zxid()) != Zxid.epoch(lastZxid) || txn.zxid() == lastZxid + 1);
+    lastZxid = txn.zxid();
+    return next;
+  }
+
+  private void onCommitted(LoggedTxn txn) {
+    if (stage == Stage.SYNCING) {
+      history.add(txn);
+    } else {
+      committedAfterNewLeader.add(txn);
+    }
+  }
+
+  private List<ZabAction> onNewLeader(ZabMessage.NewLeader newLeader) {
+    if (newLeader.epoch() != epoch) {
+      return leave(
+          "the leader sent NEWLEADER for epoch "
+              + newLeader.epoch()
+              + " (expected: "
+              + epoch
+              + ")");
+    }
+    stage = Stage.NEW_LEADER_ACKED;
+    List<ZabAction> steps = new ArrayList<>();
+    if (syncStart instanceof ZabMessage.Trunc truncate) {
+      steps.add(new ZabAction.TruncateTo(truncate.zxid()));
+      committedLog.clear();
+    } else if (syncStart instanceof ZabMessage.Snap snap) {
+      steps.add(new ZabAction.InstallSnapshot(snap.image()));
+      committedLog.clear();
+    }
+    if (syncStart instanceof ZabMessage.Diff && diskState.needsFullSync()) {
+      steps.add(new ZabAction.InstallSnapshot(historyAsSnapshot()));
+      committedLog.clear();
+      history.clear();
+    }
+    syncStart = null;
+    history.forEach(txn -> log(txn, steps));
+    steps.add(new ZabAction.Fsync());
+    history.forEach(txn -> steps.add(apply(txn)));
+    history.clear();
+    if (!reconfigHandler.onNewLeader(newLeader.config(), steps)) {
+      return steps;
+    }
+    if (txnLogEnabled) {
+      steps.add(new ZabAction.WriteCurrentEpoch(epoch));
+    }
+    steps.add(ackNewLeader());
+    return steps;
+  }
+
+  /**
+   * Builds a snapshot from a DIFF that starts at the first transaction, so that the history is
+   * installed atomically.
+   */
+  private ZkSnapshotState historyAsSnapshot() {
+    ZnodeTree tree = new ZnodeTree(rules);
+    history.forEach(tree::apply);
+    return new ZkSnapshotState(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image());
+  }
+
+  /**
+   * Logs the transactions received since NEWLEADER in zxid order, committed ones first, and starts
+   * serving.
+   */
+  private List<ZabAction> onUpToDate() {
+    stage = Stage.UP_TO_DATE;
+    List<ZabAction> steps = new ArrayList<>();
+    for (Collection<LoggedTxn> txns : List.of(committedAfterNewLeader, proposed)) {
+      for (LoggedTxn txn : txns) {
+        reconfigHandler.onProposal(txn, steps);
+        log(txn, steps);
+      }
+    }
+    committedAfterNewLeader.forEach(txn -> loggedAfterNewLeader.add(txn.zxid()));
+    proposed.forEach(txn -> loggedAfterNewLeader.add(txn.zxid()));
+    committedAfterNewLeader.forEach(txn -> steps.add(apply(txn)));
+    committedAfterNewLeader.clear();
+    if (!reconfigHandler.onEstablished(proposed, steps)) {
+      return steps;
+    }
+    steps.add(ackNewLeader()); // every Apache ZooKeeper release sends this second ACK
+    steps.add(new ZabAction.StartServing(epoch, ZabAction.StartServing.KEEP_ZXID));
+    if (reconfig != null) {
+      steps.addAll(reconfigHandler.onCommitted(reconfig.txn(), reconfig.leader(), List.of()));
+    }
+    return steps;
+  }
+
+  private void log(LoggedTxn txn, List<ZabAction> steps) {
+    if (txnLogEnabled) {
+      steps.add(new ZabAction.Log(txn));
+    }
+  }
+
+  private ZabAction apply(LoggedTxn txn) {
+    committedLog.add(txn);
+    return new ZabAction.Apply(txn);
+  }
+
+  private ZabAction ackNewLeader() {
+    return toLeader(new ZabMessage.Ack(Zxid.first(epoch)));
+  }
+
+  private List<ZabAction> outOfOrder(long zxid) {
+    return leave("zxid out of sequence: the leader's history has a gap before " + Zxid.hex(zxid));
+  }
+
+  private List<ZabAction> unexpectedMessage(ZabMessage message) {
+    return leave("unexpected message from the leader: " + message.getClass().getSimpleName());
+  }
+
+  private static List<ZabAction> leave(String reason) {
+    return List.of(new ZabAction.LeaveRole(reason));
+  }
+
+  static ZabAction toLeader(ZabMessage message) {
+    return new ZabAction.Send(List.of(ZabRole.LEADER_CONNECTION), message);
+  }
+}

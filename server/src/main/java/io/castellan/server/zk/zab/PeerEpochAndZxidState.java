@@ -1,0 +1,39 @@
+package io.castellan.server.zk.zab;
+
+/**
+ * A server's epochs and zxid range at the moment it assumes a role.
+ *
+ * @param serverId the server's ID
+ * @param acceptedEpoch the highest epoch that it has accepted from a leader, as persisted
+ * @param currentEpoch the epoch of the last NEWLEADER that it accepted, as persisted
+ * @param lastZxid the last zxid in its log, which is also the last zxid in its tree
+ * @param oldestZxid the zxid of its oldest snapshot, before which it cannot truncate
+ * @param needsFullSync whether it received a TRUNC that it could not apply and so needs the
+ *     leader's entire history
+ */
+public record PeerEpochAndZxidState(
+    long serverId,
+    long acceptedEpoch,
+    long currentEpoch,
+    long lastZxid,
+    long oldestZxid,
+    boolean needsFullSync) {
+  /** Returns whether another server's history is more recent than this one (Zab 1.0, discovery). */
+  boolean isBehind(long otherCurrentEpoch, long otherLastZxid) {
+    return otherCurrentEpoch > currentEpoch
+        || (otherCurrentEpoch == currentEpoch && otherLastZxid > lastZxid);
+  }
+
+  /** Describes a learner that is ahead of this server, as the reason for dropping it. */
+  String describeLearnerAhead(ZabMessage.AckEpoch ackEpoch) {
+    return " is ahead of the leader, with currentEpoch "
+        + ackEpoch.currentEpoch()
+        + " zxid "
+        + Zxid.hex(ackEpoch.lastZxid())
+        + " (expected: at most epoch "
+        + currentEpoch
+        + " zxid "
+        + Zxid.hex(lastZxid)
+        + ")";
+  }
+}

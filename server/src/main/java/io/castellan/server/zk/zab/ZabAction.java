@@ -1,0 +1,121 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.config.Membership;
+import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.txn.PreparedZkTxn;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.util.List;
+
+/**
+ * An action that a role requires. Steps execute in the order in which the role returns them, across
+ * calls, and <em>a step that waits for the disk blocks all later steps</em>. A message that follows
+ * a file write is therefore not sent until that file is durable.
+ */
+public sealed interface ZabAction {
+  /**
+   * Appends a locally planned transaction to the log. {@link ZabRole#onFsynced} reports when it is
+   * durable.
+   */
+  record LogPlanned(PreparedZkTxn txn) implements ZabAction {}
+
+  /**
+   * Appends a transaction from the leader to the log. {@link ZabRole#onFsynced} reports when it is
+   * durable.
+   */
+  record Log(LoggedTxn txn) implements ZabAction {}
+
+  /** Applies locally planned transactions, after which their clients may get responses. */
+  record Commit(List<PreparedZkTxn> txns) implements ZabAction {}
+
+  /** Applies a transaction from the leader, after which its client may get a response. */
+  record Apply(LoggedTxn txn) implements ZabAction {}
+
+  /** Fsyncs the transaction log. Blocks later steps. */
+  record Fsync() implements ZabAction {}
+
+  /** Persists acceptedEpoch. Blocks later steps. */
+  record WriteAcceptedEpoch(long epoch) implements ZabAction {}
+
+  /** Persists currentEpoch. Blocks later steps. */
+  record WriteCurrentEpoch(long epoch) implements ZabAction {}
+
+  /** Discards all transactions after {@code zxid} from the log and the tree. Blocks later steps. */
+  record TruncateTo(long zxid) implements ZabAction {}
+
+  /** Replaces the log and the tree with the leader's snapshot. Blocks later steps. */
+  record InstallSnapshot(ZkSnapshotState image) implements ZabAction {}
+
+  /** Persists a proposed config. Blocks later steps. */
+  record WriteNextConfig(Membership next) implements ZabAction {}
+
+  /** Persists a config as the active one. Blocks later steps. */
+  record ActivateConfig(Membership active) implements ZabAction {}
+
+  /**
+   * Sends a message without waiting for delivery.
+   *
+   * @param to the destination connections; {@link ZabRole#LEADER_CONNECTION} for a learner's
+   *     connection to its leader
+   */
+  record Send(List<Long> to, ZabMessage message) implements ZabAction {}
+
+  /**
+   * Searches the transaction log for a zxid without blocking later steps. {@link
+   * ZabRole#onLogSearched} reports the result.
+   *
+   * @param connection the learner whose last zxid is searched for
+   */
+  record SearchTxnLog(long connection, long zxid) implements ZabAction {}
+
+  /**
+   * Streams committed transactions from the transaction log to a learner, ahead of any later
+   * message to it. Does not block later steps.
+   *
+   * @param afterZxid the learner's last zxid, exclusive
+   * @param untilZxid the first zxid not to send, which is also in the log
+   */
+  record SendFromTxnLog(long connection, long afterZxid, long untilZxid) implements ZabAction {}
+
+  /** Closes a learner's connection. */
+  record DropLearner(long connection, String reason) implements ZabAction {}
+
+  /**
+   * Starts serving clients now that the leader is established.
+   *
+   * @param epoch the leader's epoch
+   * @param lastZxid the tree's new zxid: the first zxid of the epoch on a leader, {@link
+   *     #KEEP_ZXID} on a learner
+   */
+  record StartServing(long epoch, long lastZxid) implements ZabAction {
+    /** Leaves the tree's zxid at its last transaction. */
+    public static final long KEEP_ZXID = -1;
+  }
+
+  /**
+   * Requests the entire history from the next leader, because the local history cannot be truncated
+   * far enough.
+   */
+  record RequireFullSync() implements ZabAction {}
+
+  /** Ends the role and starts a leader election. */
+  record LeaveRole(String reason) implements ZabAction {}
+
+  /**
+   * Ends the role because the leader's epoch is lower than this server's currentEpoch.
+   *
+   * @param epoch the leader's epoch
+   */
+  record LeaveOnStaleLeaderEpoch(long epoch) implements ZabAction {}
+
+  /**
+   * Ends the role and starts the next one without an election, under the leader that a reconfig
+   * designated.
+   */
+  record SwitchLeader(long leader) implements ZabAction {}
+
+  /** Completes the oldest pending sync request of a local client. */
+  record SyncDone() implements ZabAction {}
+
+  /** Reports whether the session of a reconnecting local client is alive. */
+  record SessionRevalidated(long sessionId, boolean valid) implements ZabAction {}
+}

@@ -1,0 +1,231 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.txn.OutstandingZnodeChanges;
+import io.castellan.server.zk.txn.PreparedZkTxn;
+import io.castellan.server.zk.txn.ZkSessionValidator;
+import io.castellan.server.zk.txn.ZkTxnPreparer;
+import io.castellan.server.zk.txn.ZkWriteRequest;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.txn.CloseSessionTxn;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * Zab's broadcast phase on an established leader: turns writes into transactions in arrival order,
+ * proposes them, and commits those that a quorum has fsynced. Owned by the ensemble lane.
+ */
+final class ZabBroadcastPhase {
+  private final ZnodeTree tree;
+  private final CommittedProposalCache committedLog;
+  private final LeaderSessionTracker sessions;
+  private final ZkSessionOwnerTracker owners;
+  private final ZkTxnPreparer planner;
+  private final LeaderReconfigHandler quorumConfig;
+  private final OutstandingProposals proposals = new OutstandingProposals();
+  private final ConnectedLearnerRegistry learners;
+
+  /** Connections with a pending sync request, keyed by the zxid whose commit completes it. */
+  private final Map<Long, List<Long>> syncsByZxid = new HashMap<>();
+
+  private OutstandingZnodeChanges pending;
+  private long lastZxid;
+
+  /**
+   * Creates the broadcast state for a new leader.
+   *
+   * @param tree the data tree, with the leader's whole history applied
+   */
+  ZabBroadcastPhase(
+      ZnodeTree tree,
+      CommittedProposalCache committedLog,
+      LeaderSessionTracker sessions,
+      Function<ZkSessionValidator, ZkTxnPreparer> planners,
+      LeaderReconfigHandler quorumConfig,
+      ConnectedLearnerRegistry learners) {
+    this.tree = tree;
+    this.committedLog = committedLog;
+    this.sessions = sessions;
+    this.owners = new ZkSessionOwnerTracker(sessions);
+    this.planner = planners.apply(owners);
+    planner.setReconfigValidator(quorumConfig);
+    this.quorumConfig = quorumConfig;
+    this.learners = learners;
+    this.pending = new OutstandingZnodeChanges(tree);
+    this.lastZxid = tree.lastZxid();
+  }
+
+  /**
+   * Starts the broadcast phase and publishes the active config in the tree. The whole history must
+   * already be applied to the tree.
+   */
+  void begin(long firstZxid) {
+    quorumConfig.publishConfig(tree);
+    pending = new OutstandingZnodeChanges(tree);
+    lastZxid = firstZxid;
+  }
+
+  /** Resets the pending changes after the tree was replaced. No proposal may be outstanding. */
+  void onTreeReplaced() {
+    pending = new OutstandingZnodeChanges(tree);
+  }
+
+  /** Discards the ACKs of a learner that has disconnected. */
+  void onLearnerRemoved(long serverId) {
+    proposals.clearAcks(serverId);
+  }
+
+  /** Returns the proposals that are not yet committed. */
+  OutstandingProposals proposals() {
+    return proposals;
+  }
+
+  /** Returns the last proposed zxid. */
+  long lastZxid() {
+    return lastZxid;
+  }
+
+  /**
+   * Turns a client's write into a transaction and proposes it.
+   *
+   * @param connection the learner that forwarded the request, or {@link
+   *     ZkSessionOwnerTracker#LOCAL}
+   */
+  void plan(
+      long connection,
+      ZkWriteRequest request,
+      long wallClockMs,
+      long nowMs,
+      List<ZabAction> steps) {
+    if (Zxid.counter(lastZxid) == Zxid.MAX_COUNTER) {
+      steps.add(new ZabAction.LeaveRole("the zxid counter is exhausted, forcing a new epoch"));
+      return;
+    }
+    if (request.op() == OpCode.CREATE_SESSION) {
+      owners.setOwner(request.sessionId(), connection);
+    }
+    owners.setRequestConnection(connection);
+    PreparedZkTxn txn = planner.plan(request, pending, ++lastZxid, wallClockMs);
+    if (request.op() == OpCode.CLOSE_SESSION) {
+      sessions.setClosing(request.sessionId());
+    }
+    quorumConfig.onPlanned(txn.txn(), steps);
+    proposals.add(txn, quorumConfig.quorumVerifier(), nowMs);
+    steps.add(new ZabAction.LogPlanned(txn));
+    if (!learners.followers().isEmpty()) {
+      steps.add(new ZabAction.Send(learners.followers(), new ZabMessage.Proposal(txn.txn())));
+    }
+  }
+
+  /** Handles a voter's ACK of all proposals up to {@code zxid}. */
+  void onAck(long serverId, long zxid, long nowMs, List<ZabAction> steps) {
+    if (quorumConfig.hasResigned()) {
+      return; // the next leader commits the remaining proposals
+    }
+    List<PreparedZkTxn> committed = proposals.onAck(serverId, zxid);
+    while (!committed.isEmpty()) {
+      commit(committed, nowMs, steps);
+      PreparedZkTxn last = committed.get(committed.size() - 1);
+      committed =
+          LearnerReconfigHandler.isReconfig(last.txn()) && !quorumConfig.hasResigned()
+              // the new quorum may already have acknowledged more
+              ? proposals.takeCommitted()
+              : List.of();
+    }
+  }
+
+  private void commit(List<PreparedZkTxn> committed, long nowMs, List<ZabAction> steps) {
+    List<PreparedZkTxn> applied = new ArrayList<>(committed.size());
+    for (PreparedZkTxn txn : committed) {
+      if (LearnerReconfigHandler.isReconfig(txn.txn()) && !applied.isEmpty()) {
+        // Followers receive these commits now and their clients proceed, so the leader must apply
+        // them without waiting for the new config to be written.
+        steps.add(new ZabAction.Commit(applied));
+        applied = new ArrayList<>();
+      }
+      applied.add(txn);
+      sendCommit(txn, nowMs, steps);
+      List<Long> waiting = syncsByZxid.remove(txn.zxid());
+      if (waiting != null) {
+        // A local client's sync lies between two writes, and its responses must stay in order.
+        steps.add(new ZabAction.Commit(applied));
+        applied = new ArrayList<>();
+        waiting.forEach(connection -> completeSync(connection, steps));
+      }
+    }
+    if (!applied.isEmpty()) {
+      steps.add(new ZabAction.Commit(applied));
+    }
+  }
+
+  private void sendCommit(PreparedZkTxn txn, long nowMs, List<ZabAction> steps) {
+    pending.onCommitted(txn);
+    committedLog.add(txn.txn());
+    if (txn.txn().txn() instanceof CloseSessionTxn) {
+      owners.remove(txn.txn().header().sessionId());
+    }
+    if (LearnerReconfigHandler.isReconfig(txn.txn())) {
+      quorumConfig.onCommitted(txn.txn(), proposals, nowMs, steps);
+      return;
+    }
+    if (!learners.followers().isEmpty()) {
+      steps.add(new ZabAction.Send(learners.followers(), new ZabMessage.Commit(txn.zxid())));
+    }
+    if (!learners.observers().isEmpty()) {
+      steps.add(new ZabAction.Send(learners.observers(), new ZabMessage.Inform(txn.txn())));
+    }
+  }
+
+  /**
+   * Handles a client's sync request, which completes once all outstanding proposals are committed.
+   */
+  void sync(long connection, List<ZabAction> steps) {
+    if (proposals.count() == 0) {
+      completeSync(connection, steps);
+    } else {
+      syncsByZxid.computeIfAbsent(lastZxid, zxid -> new ArrayList<>()).add(connection);
+    }
+  }
+
+  int pendingSyncs() {
+    int count = 0;
+    for (List<Long> waiting : syncsByZxid.values()) {
+      count += waiting.size();
+    }
+    return count;
+  }
+
+  private void completeSync(long connection, List<ZabAction> steps) {
+    if (connection == ZkSessionOwnerTracker.LOCAL) {
+      steps.add(new ZabAction.SyncDone());
+    } else if (learners.find(connection) != null) {
+      steps.add(new ZabAction.Send(List.of(connection), new ZabMessage.SyncResponse()));
+    }
+  }
+
+  /**
+   * Revalidates the session of a reconnecting client and records its new owner.
+   *
+   * @return whether the session is alive
+   */
+  boolean revalidate(long connection, long sessionId, int timeoutMs) {
+    boolean alive = sessions.touch(sessionId, timeoutMs);
+    if (alive) {
+      owners.setOwner(sessionId, connection);
+    }
+    return alive;
+  }
+
+  /**
+   * Applies the proposals that are logged but not committed, as every server does before an
+   * election (Zab 1.0, phase 0).
+   */
+  List<ZabAction> end() {
+    List<PreparedZkTxn> uncommitted = proposals.drain();
+    uncommitted.forEach(txn -> committedLog.add(txn.txn()));
+    return uncommitted.isEmpty() ? List.of() : List.of(new ZabAction.Commit(uncommitted));
+  }
+}

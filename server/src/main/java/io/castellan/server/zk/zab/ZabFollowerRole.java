@@ -1,0 +1,269 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.txn.ZkWriteRequest;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The follower role: logs proposals, acknowledges them once they are fsynced, and applies commits.
+ * Owned by the ensemble lane.
+ */
+public final class ZabFollowerRole implements ZabRole {
+  private final QuorumTimeouts timeouts;
+  private final LearnerSyncReceiver sync;
+  private final LearnerToLeaderLink link;
+  private final LearnerReconfigHandler reconfigHandler;
+  private final CommittedProposalCache committedLog;
+
+  /** Proposals that are logged or being logged but not yet committed, in zxid order. */
+  private final Deque<LoggedTxn> pending = new ArrayDeque<>();
+
+  /**
+   * Proposals that are logged or being logged but not yet acknowledged. Other servers may commit a
+   * proposal before it is fsynced here. An Apache ZooKeeper leader still expects the ACK and drops
+   * the follower after {@code syncLimit} without it.
+   */
+  private final Deque<Long> unacknowledged = new ArrayDeque<>();
+
+  private @Nullable ObserverMaster observerMaster;
+  private long lastZxid;
+
+  /**
+   * Creates the role.
+   *
+   * @param sync a sync that has not begun
+   * @param clients supplies the local sessions to report in ping responses
+   * @param nowMs the monotonic clock
+   */
+  public ZabFollowerRole(
+      LearnerSyncReceiver sync, QuorumTimeouts timeouts, TouchedSessionSource clients, long nowMs) {
+    this.sync = sync;
+    this.reconfigHandler = sync.reconfigHandler();
+    this.link = new LearnerToLeaderLink(timeouts, () -> touchedSessions(clients), nowMs);
+    this.timeouts = timeouts;
+    this.committedLog = sync.committedLog();
+  }
+
+  /** Makes this follower accept observers on behalf of its leader. */
+  public void enableObserverMaster(ZnodeTree tree) {
+    observerMaster = new ObserverMaster(timeouts, reconfigHandler::configText, tree, committedLog);
+  }
+
+  /** Returns the connected observers, or null if this follower is not an observer master. */
+  @Override
+  public @Nullable ConnectedLearnerRegistry learners() {
+    return observerMaster == null ? null : observerMaster.observers();
+  }
+
+  private Map<Long, Integer> touchedSessions(TouchedSessionSource clients) {
+    Map<Long, Integer> own = clients.takeTouchedSessions();
+    if (observerMaster == null) {
+      return own;
+    }
+    Map<Long, Integer> all = observerMaster.takeTouchedSessions();
+    all.putAll(own);
+    return all;
+  }
+
+  /** Starts discovery once the connection to the leader is open. */
+  public List<ZabAction> begin() {
+    return sync.begin(/* observer= */ false);
+  }
+
+  @Override
+  public List<ZabAction> onMessage(
+      long connection, ZabMessage message, long nowMs, long wallClockMs) {
+    if (connection != LEADER_CONNECTION) {
+      return observerMaster == null || !sync.isUpToDate()
+          ? List.of(
+              new ZabAction.DropLearner(connection, "this follower is not accepting observers"))
+          : observerMaster.onMessage(connection, message, sync.epoch(), nowMs);
+    }
+    link.onHeard(nowMs);
+    if (message instanceof ZabMessage.Ping) {
+      return link.onMessage(message);
+    }
+    if (!sync.isUpToDate()) {
+      List<ZabAction> steps = sync.onMessage(message);
+      if (sync.isUpToDate()) {
+        pending.addAll(sync.proposed());
+        lastZxid = sync.lastZxid();
+        unacknowledged.addAll(sync.loggedAfterNewLeader());
+      }
+      return steps;
+    }
+    if (message instanceof ZabMessage.Proposal proposal) {
+      return onProposal(proposal.txn());
+    } else if (message instanceof ZabMessage.Commit commit) {
+      LoggedTxn first = pending.peek();
+      List<ZabAction> applied = onCommit(commit.zxid());
+      return first == null || first.zxid() != commit.zxid()
+          ? applied
+          : informObservers(new ZabMessage.Inform(first), applied);
+    } else if (message instanceof ZabMessage.CommitAndActivate commit) {
+      return onCommitAndActivate(commit);
+    }
+    List<ZabAction> forwarded = new ArrayList<>(1);
+    return observerMaster != null && observerMaster.forwardResponse(message, forwarded)
+        ? forwarded
+        : link.onMessage(message);
+  }
+
+  private List<ZabAction> onProposal(LoggedTxn txn) {
+    if (txn.zxid() != lastZxid + 1) { // ZOOKEEPER-4925
+      return leave("was proposed after " + Zxid.hex(lastZxid), txn.zxid());
+    }
+    lastZxid = txn.zxid();
+    pending.add(txn);
+    unacknowledged.add(txn.zxid());
+    if (!LearnerReconfigHandler.isReconfig(txn)) {
+      return List.of(new ZabAction.Log(txn));
+    }
+    List<ZabAction> steps = new ArrayList<>();
+    // the config is persisted before the proposal is logged and acknowledged
+    reconfigHandler.onProposal(txn, steps);
+    steps.add(new ZabAction.Log(txn));
+    return steps;
+  }
+
+  private List<ZabAction> onCommit(long zxid) {
+    LoggedTxn first = pending.poll();
+    if (first == null || first.zxid() != zxid) {
+      return leave(
+          "was committed before " + (first == null ? "it was proposed" : Zxid.hex(first.zxid())),
+          zxid);
+    }
+    committedLog.add(first);
+    return List.of(new ZabAction.Apply(first));
+  }
+
+  private List<ZabAction> onCommitAndActivate(ZabMessage.CommitAndActivate commit) {
+    LoggedTxn txn = pending.peek();
+    List<ZabAction> applied = onCommit(commit.zxid());
+    return txn != null && txn.zxid() == commit.zxid()
+        ? informObservers(
+            new ZabMessage.InformAndActivate(txn, commit.leader()),
+            reconfigHandler.onCommitted(txn, commit.leader(), applied))
+        : applied;
+  }
+
+  private List<ZabAction> informObservers(ZabMessage committed, List<ZabAction> applied) {
+    if (observerMaster == null) {
+      return applied;
+    }
+    List<ZabAction> steps = new ArrayList<>();
+    observerMaster.onCommitted(committed, steps);
+    // applied last, because a reconfig may switch this server to another leader
+    steps.addAll(applied);
+    return steps;
+  }
+
+  private static List<ZabAction> leave(String reason, long zxid) {
+    return List.of(
+        new ZabAction.LeaveRole(
+            "zxid out of sequence: transaction " + Zxid.hex(zxid) + " " + reason));
+  }
+
+  /** Sends one ACK per proposal, even if a single fsync covered many. */
+  @Override
+  public List<ZabAction> onFsynced(long zxid) {
+    List<ZabAction> steps = new ArrayList<>();
+    while (!unacknowledged.isEmpty() && unacknowledged.element() <= zxid) {
+      steps.add(LearnerSyncReceiver.toLeader(new ZabMessage.Ack(unacknowledged.remove())));
+    }
+    return steps;
+  }
+
+  @Override
+  public List<ZabAction> onRequest(ZkWriteRequest request, long wallClockMs) {
+    return LearnerToLeaderLink.request(request);
+  }
+
+  @Override
+  public List<ZabAction> onSync(long sessionId, int cxid) {
+    if (observerMaster != null) {
+      observerMaster.onLocalSync();
+    }
+    return LearnerToLeaderLink.sync(sessionId, cxid);
+  }
+
+  @Override
+  public List<ZabAction> onRevalidate(long sessionId, int timeoutMs) {
+    if (observerMaster != null) {
+      observerMaster.onLocalRevalidate();
+    }
+    return LearnerToLeaderLink.revalidate(sessionId, timeoutMs);
+  }
+
+  @Override
+  public List<ZabAction> onLogSearched(long connection, boolean found) {
+    return observerMaster == null
+        ? List.of()
+        : observerMaster.onLogSearched(connection, found, sync.epoch());
+  }
+
+  @Override
+  public void onTransferProgress(long connection, long nowMs) {
+    if (connection == LEADER_CONNECTION) {
+      link.onHeard(nowMs);
+    } else if (observerMaster != null) {
+      observerMaster.onTransferProgress(connection, nowMs);
+    }
+  }
+
+  @Override
+  public List<ZabAction> onClosed(long connection) {
+    if (connection != LEADER_CONNECTION) {
+      if (observerMaster != null) {
+        observerMaster.onClosed(connection);
+      }
+      return List.of();
+    }
+    return List.of(new ZabAction.LeaveRole("lost the connection to the leader"));
+  }
+
+  @Override
+  public List<ZabAction> onTick(long nowMs) {
+    List<ZabAction> steps = new ArrayList<>(link.onTick(sync.isSynced(), nowMs));
+    if (observerMaster != null) {
+      observerMaster.onTick(lastZxid, nowMs, steps);
+    }
+    return steps;
+  }
+
+  /** Applies the logged but uncommitted proposals, because the leader may have committed them. */
+  @Override
+  public List<ZabAction> onRoleEnded() {
+    List<ZabAction> steps = new ArrayList<>(pending.size());
+    for (LoggedTxn txn : pending) {
+      committedLog.add(txn);
+      steps.add(new ZabAction.Apply(txn));
+    }
+    pending.clear();
+    return steps;
+  }
+
+  @Override
+  public void onTreeReplaced() {}
+
+  @Override
+  public int outstanding() {
+    return pending.size();
+  }
+
+  @Override
+  public ZabPhase phase() {
+    return sync.phase();
+  }
+
+  @Override
+  public String mode() {
+    return "follower";
+  }
+}

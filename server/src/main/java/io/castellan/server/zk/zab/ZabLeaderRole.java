@@ -1,0 +1,311 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.txn.ZkSessionValidator;
+import io.castellan.server.zk.txn.ZkTxnPreparer;
+import io.castellan.server.zk.txn.ZkWriteRequest;
+import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.LongUnaryOperator;
+
+/**
+ * The leader role (Zab 1.0): agrees on an epoch with a quorum, syncs its learners, and orders all
+ * writes once a quorum is synced. Owned by the ensemble lane.
+ *
+ * <p>The leader persists acceptedEpoch before it sends LEADERINFO, and currentEpoch before it syncs
+ * any learner. Its own log counts as one ACK once it is fsynced.
+ */
+public final class ZabLeaderRole implements ZabRole {
+  private final long serverId;
+  private final ZabLeaderConfig config;
+  private final ZnodeTree tree;
+  private final LeaderSessionTracker sessions;
+  private final ConnectedLearnerRegistry learners;
+  private final LeaderReconfigHandler quorumConfig;
+  private final ZabBroadcastPhase broadcast;
+  private final LeaderActivation activation;
+  private final QuorumLivenessCheck livenessCheck;
+  private long nowMs;
+
+  /**
+   * Creates the role.
+   *
+   * @param tree the data tree, with the whole transaction log applied
+   * @param planners creates the planner, given this role's session check
+   */
+  public ZabLeaderRole(
+      PeerEpochAndZxidState diskState,
+      ZabLeaderConfig config,
+      QuorumConfigState quorumConfig,
+      ZnodeTree tree,
+      CommittedProposalCache committedLog,
+      LeaderSessionTracker sessions,
+      Function<ZkSessionValidator, ZkTxnPreparer> planners) {
+    this.serverId = diskState.serverId();
+    this.config = config;
+    this.tree = tree;
+    this.sessions = sessions;
+    this.learners = new ConnectedLearnerRegistry(config.syncLimits());
+    this.quorumConfig = new LeaderReconfigHandler(quorumConfig, serverId, config, learners);
+    this.broadcast =
+        new ZabBroadcastPhase(tree, committedLog, sessions, planners, this.quorumConfig, learners);
+    OutstandingProposals proposals = broadcast.proposals();
+    LearnerSyncSender syncSender =
+        new LearnerSyncSender(
+            config.forceSnapshotSync(),
+            this.quorumConfig::configText,
+            tree,
+            committedLog,
+            proposals,
+            learners);
+    this.activation =
+        new LeaderActivation(diskState, config, learners, this.quorumConfig, syncSender, broadcast);
+    this.livenessCheck =
+        new QuorumLivenessCheck(
+            serverId, config.timeouts(), this.quorumConfig, learners, proposals);
+  }
+
+  /**
+   * Starts the discovery phase.
+   *
+   * @param nowMs the monotonic clock
+   * @param wallClockMs milliseconds since the Unix epoch
+   */
+  public List<ZabAction> begin(long nowMs, long wallClockMs) {
+    this.nowMs = nowMs;
+    List<ZabAction> steps = new ArrayList<>();
+    tree.deleteOrphanedEphemerals();
+    quorumConfig.setWallClock(wallClockMs);
+    quorumConfig.publishConfig(tree);
+    activation.begin(nowMs, steps);
+    return steps;
+  }
+
+  /**
+   * Supplies the election data against which connecting learners are checked.
+   *
+   * @param epochs maps a server ID to the currentEpoch it reported in an election, or -1 if unknown
+   * @param lookingCheck reports whether a server was recently LOOKING
+   */
+  public void setElectionView(LongUnaryOperator epochs, LookingCheck lookingCheck) {
+    activation.setElectionView(epochs, lookingCheck);
+  }
+
+  @Override
+  public ConnectedLearnerRegistry learners() {
+    return learners;
+  }
+
+  /** Reports which voters have sent LOOKING notifications to the election port. */
+  @FunctionalInterface
+  public interface LookingCheck {
+    /**
+     * Returns whether the voter sent a LOOKING notification at or after the given monotonic time.
+     */
+    boolean wasLookingSince(long serverId, long sinceMs);
+  }
+
+  /** Returns the time since the leader was established, or 0 if it is not established. */
+  public long uptimeMs(long nowMs) {
+    return activation.isEstablished() ? nowMs - activation.phaseStartMs() : 0;
+  }
+
+  /** Returns the number of sync requests that are waiting for a commit. */
+  public int pendingSyncs() {
+    return broadcast.pendingSyncs();
+  }
+
+  /**
+   * Returns the number of synced followers without a vote, such as servers about to be added by a
+   * reconfig.
+   */
+  public int nonVotingFollowers() {
+    return (int)
+        learners.at(ConnectedLearner.Stage.SYNCED).stream()
+            .filter(learner -> !learner.observer && !quorumConfig.isVoter(learner))
+            .count();
+  }
+
+  /**
+   * Returns the new epoch once a quorum has determined it, and the previous acceptedEpoch until
+   * then.
+   */
+  public long epoch() {
+    return activation.epoch();
+  }
+
+  @Override
+  public List<ZabAction> onMessage(
+      long connection, ZabMessage message, long nowMs, long wallClockMs) {
+    this.nowMs = nowMs;
+    quorumConfig.setWallClock(wallClockMs);
+    List<ZabAction> steps = new ArrayList<>();
+    if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
+      activation.onLearnerInfo(connection, learnerInfo, nowMs, steps);
+      return steps;
+    }
+    ConnectedLearner learner = learners.find(connection);
+    if (learner == null) {
+      activation.drop(
+          connection, "the learner did not send FOLLOWERINFO or OBSERVERINFO first", steps);
+      return steps;
+    }
+    learner.lastHeardMs = nowMs;
+    if (message instanceof ZabMessage.Ack ack) {
+      onAck(learner, ack.zxid(), steps);
+    } else if (message instanceof ZabMessage.Request request) {
+      if (activation.isEstablished() && !quorumConfig.hasResigned()) {
+        broadcast.plan(connection, request.request(), wallClockMs, nowMs, steps);
+      }
+    } else if (message instanceof ZabMessage.PingResponse pingResponse) {
+      pingResponse.sessions().forEach(sessions::touch);
+    } else if (message instanceof ZabMessage.SyncRequest) {
+      broadcast.sync(connection, steps);
+    } else if (message instanceof ZabMessage.Revalidate revalidate) {
+      boolean alive =
+          broadcast.revalidate(connection, revalidate.sessionId(), revalidate.timeoutMs());
+      send(steps, connection, new ZabMessage.RevalidateResponse(revalidate.sessionId(), alive));
+    } else if (message instanceof ZabMessage.AckEpoch ackEpoch) {
+      activation.onAckEpoch(learner, ackEpoch, nowMs, steps);
+    } else {
+      String messageType = message.getClass().getSimpleName();
+      activation.drop(
+          connection,
+          "the learner sent a message that only a leader may send: " + messageType,
+          steps);
+    }
+    return steps;
+  }
+
+  @Override
+  public List<ZabAction> onLogSearched(long connection, boolean found) {
+    List<ZabAction> steps = new ArrayList<>();
+    activation.onLogSearched(connection, found, steps);
+    return steps;
+  }
+
+  private void onAck(ConnectedLearner learner, long zxid, List<ZabAction> steps) {
+    if (Zxid.isFirst(zxid)) {
+      activation.onNewLeaderAck(learner, zxid, nowMs, steps);
+    } else if (!learner.observer && learner.stage == ConnectedLearner.Stage.SYNCED) {
+      broadcast.onAck(learner.serverId, zxid, nowMs, steps);
+    }
+  }
+
+  @Override
+  public List<ZabAction> onRequest(ZkWriteRequest request, long wallClockMs) {
+    if (!activation.isEstablished() || quorumConfig.hasResigned()) {
+      return List.of();
+    }
+    List<ZabAction> steps = new ArrayList<>(2);
+    broadcast.plan(ZkSessionOwnerTracker.LOCAL, request, wallClockMs, nowMs, steps);
+    return steps;
+  }
+
+  @Override
+  public List<ZabAction> onFsynced(long zxid) {
+    if (!activation.isEstablished() || Zxid.epoch(zxid) != epoch()) {
+      return List.of();
+    }
+    List<ZabAction> steps = new ArrayList<>();
+    broadcast.onAck(serverId, zxid, nowMs, steps);
+    return steps;
+  }
+
+  @Override
+  public List<ZabAction> onSync(long sessionId, int cxid) {
+    List<ZabAction> steps = new ArrayList<>(1);
+    broadcast.sync(ZkSessionOwnerTracker.LOCAL, steps);
+    return steps;
+  }
+
+  @Override
+  public List<ZabAction> onRevalidate(long sessionId, int timeoutMs) {
+    boolean alive = broadcast.revalidate(ZkSessionOwnerTracker.LOCAL, sessionId, timeoutMs);
+    return List.of(new ZabAction.SessionRevalidated(sessionId, alive));
+  }
+
+  @Override
+  public void onTransferProgress(long connection, long nowMs) {
+    ConnectedLearner learner = learners.find(connection);
+    if (learner != null) {
+      learner.lastHeardMs = nowMs;
+      activation.onTransferProgress(learner, nowMs);
+    }
+  }
+
+  // Connection loss, timeouts and leaving the role.
+
+  @Override
+  public List<ZabAction> onClosed(long connection) {
+    activation.removeLearner(connection);
+    return resign();
+  }
+
+  private List<ZabAction> resign() {
+    List<ZabAction> steps = new ArrayList<>(1);
+    quorumConfig.switchLeaderIfDrained(nowMs, config.timeouts().heartbeatMs(), steps);
+    return steps;
+  }
+
+  @Override
+  public List<ZabAction> onTick(long nowMs) {
+    this.nowMs = nowMs;
+    if (quorumConfig.hasResigned()) {
+      return resign();
+    }
+    List<ZabAction> steps = new ArrayList<>();
+    activation.checkQuorumTimeout(nowMs, steps);
+    if (!steps.isEmpty()) {
+      return steps;
+    }
+    for (ConnectedLearner learner : learners.all()) {
+      String reason = livenessCheck.dropReason(learner, nowMs);
+      if (reason != null) {
+        activation.drop(learner.connection, reason, steps);
+      } else if (learner.stage.compareTo(ConnectedLearner.Stage.SYNCING) >= 0) {
+        send(steps, learner.connection, new ZabMessage.Ping(broadcast.lastZxid()));
+      }
+    }
+    if (activation.isEstablished()) {
+      livenessCheck.check(nowMs, steps);
+    }
+    return steps;
+  }
+
+  @Override
+  public List<ZabAction> onRoleEnded() {
+    return broadcast.end();
+  }
+
+  @Override
+  public void onTreeReplaced() {
+    broadcast.onTreeReplaced();
+  }
+
+  @Override
+  public boolean expiresSessions() {
+    return true;
+  }
+
+  @Override
+  public int outstanding() {
+    return broadcast.proposals().count();
+  }
+
+  @Override
+  public ZabPhase phase() {
+    return activation.phase();
+  }
+
+  @Override
+  public String mode() {
+    return "leader";
+  }
+
+  private static void send(List<ZabAction> steps, long connection, ZabMessage message) {
+    steps.add(new ZabAction.Send(List.of(connection), message));
+  }
+}

@@ -1,0 +1,63 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.txn.ZkSessionValidator;
+import io.castellan.zk.protocol.KeeperError;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Tracks which server each session's client is connected to, as far as the leader knows.
+ *
+ * <p>A client may write through server 1, get no response, reconnect to server 2 and write again.
+ * If the first write were still in flight it could be ordered after the second, so requests from a
+ * server that no longer owns the session fail with SESSION_MOVED.
+ */
+final class ZkSessionOwnerTracker implements ZkSessionValidator {
+  /** The connection ID that stands for the leader's own clients. */
+  static final long LOCAL = 0;
+
+  private final LeaderSessionTracker sessions;
+  private final Map<Long, Long> owners = new HashMap<>();
+  private long requestConnection = LOCAL;
+
+  ZkSessionOwnerTracker(LeaderSessionTracker sessions) {
+    this.sessions = sessions;
+  }
+
+  /** Sets the connection from which the next requests to be planned have arrived. */
+  void setRequestConnection(long connection) {
+    requestConnection = connection;
+  }
+
+  void setOwner(long sessionId, long connection) {
+    owners.put(sessionId, connection);
+  }
+
+  void remove(long sessionId) {
+    owners.remove(sessionId);
+  }
+
+  /**
+   * Rejects an unknown session as the owner of an ephemeral node. It may be local to another server
+   * or may have just closed, and then the node would never be deleted.
+   */
+  @Override
+  public KeeperError checkGlobal(long sessionId) {
+    return owners.containsKey(sessionId) || sessions.isGlobal(sessionId)
+        ? check(sessionId)
+        : KeeperError.SESSION_EXPIRED;
+  }
+
+  /**
+   * Checks that the session is alive and is owned by the connection that sent the current request.
+   */
+  @Override
+  public KeeperError check(long sessionId) {
+    KeeperError alive = sessions.check(sessionId);
+    if (alive != KeeperError.OK || !sessions.isGlobal(sessionId)) {
+      return alive; // a local session cannot move
+    }
+    Long owner = owners.putIfAbsent(sessionId, requestConnection);
+    return owner == null || owner == requestConnection ? KeeperError.OK : KeeperError.SESSION_MOVED;
+  }
+}

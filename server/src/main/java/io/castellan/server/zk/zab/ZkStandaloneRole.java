@@ -1,0 +1,113 @@
+package io.castellan.server.zk.zab;
+
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.txn.OutstandingZnodeChanges;
+import io.castellan.server.zk.txn.PreparedZkTxn;
+import io.castellan.server.zk.txn.ZkTxnPreparer;
+import io.castellan.server.zk.txn.ZkWriteRequest;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * The role of a standalone server, which commits a transaction once its own log is fsynced. Owned
+ * by the ensemble lane.
+ *
+ * <p>As in Apache ZooKeeper, zxids continue from the last logged zxid, whatever its epoch.
+ */
+public final class ZkStandaloneRole implements ZabRole {
+  private final ZkTxnPreparer planner;
+  private final ZnodeTree tree;
+  private final LeaderSessionTracker sessions;
+  private OutstandingZnodeChanges pending;
+  private final Deque<PreparedZkTxn> proposals = new ArrayDeque<>();
+  private long lastZxid;
+
+  /**
+   * Creates the role.
+   *
+   * @param tree the recovered tree, with the whole transaction log applied
+   */
+  public ZkStandaloneRole(ZkTxnPreparer planner, ZnodeTree tree, LeaderSessionTracker sessions) {
+    this.planner = planner;
+    this.tree = tree;
+    this.sessions = sessions;
+    this.pending = new OutstandingZnodeChanges(tree);
+    this.lastZxid = tree.lastZxid();
+  }
+
+  @Override
+  public List<ZabAction> onRequest(ZkWriteRequest request, long wallClockMs) {
+    PreparedZkTxn proposal = planner.plan(request, pending, ++lastZxid, wallClockMs);
+    proposals.add(proposal);
+    return List.of(new ZabAction.LogPlanned(proposal));
+  }
+
+  /**
+   * Completes at once, because a standalone server has always applied everything that is committed.
+   */
+  @Override
+  public List<ZabAction> onSync(long sessionId, int cxid) {
+    return List.of(new ZabAction.SyncDone());
+  }
+
+  @Override
+  public List<ZabAction> onRevalidate(long sessionId, int timeoutMs) {
+    return List.of(
+        new ZabAction.SessionRevalidated(sessionId, sessions.touch(sessionId, timeoutMs)));
+  }
+
+  @Override
+  public List<ZabAction> onFsynced(long zxid) {
+    List<PreparedZkTxn> committed = new ArrayList<>();
+    while (!proposals.isEmpty() && proposals.element().zxid() <= zxid) {
+      PreparedZkTxn next = proposals.remove();
+      pending.onCommitted(next);
+      committed.add(next);
+    }
+    return List.of(new ZabAction.Commit(committed));
+  }
+
+  @Override
+  public List<ZabAction> onMessage(
+      long connection, ZabMessage message, long nowMs, long wallClockMs) {
+    return List.of();
+  }
+
+  @Override
+  public List<ZabAction> onClosed(long connection) {
+    return List.of();
+  }
+
+  @Override
+  public List<ZabAction> onTick(long nowMs) {
+    return List.of();
+  }
+
+  @Override
+  public List<ZabAction> onRoleEnded() {
+    return List.of();
+  }
+
+  @Override
+  public void onTreeReplaced() {
+    pending = new OutstandingZnodeChanges(tree);
+    lastZxid = tree.lastZxid();
+  }
+
+  @Override
+  public boolean expiresSessions() {
+    return true;
+  }
+
+  @Override
+  public int outstanding() {
+    return proposals.size();
+  }
+
+  @Override
+  public String mode() {
+    return "standalone";
+  }
+}

@@ -1,0 +1,37 @@
+package io.castellan.server.zkclient;
+
+import io.castellan.zk.protocol.EventType;
+
+/**
+ * Receives a {@link ZkClient}'s session state changes and watch events, on the client's executor.
+ */
+public interface ZkSessionEventListener {
+
+  /**
+   * Called when a new or existing session is connected. An existing session's watches have been
+   * restored.
+   *
+   * @param session the session's id and password
+   */
+  void onConnected(ZkSessionCredentials session);
+
+  /** Called when the connection is lost. The client reconnects automatically. */
+  void onDisconnected();
+
+  /**
+   * Called when the session has expired, along with its ephemeral nodes and watches. The client
+   * creates a new session automatically. Nothing submitted before this call runs in the new
+   * session.
+   */
+  void onExpired();
+
+  /** Called when the server rejects the credentials. This is final: all later operations fail. */
+  void onAuthFailed();
+
+  /**
+   * Called when a one-time watch fires.
+   *
+   * @param path the path without the chroot
+   */
+  void onEvent(EventType type, String path);
+}

@@ -1,0 +1,26 @@
+package io.castellan.server.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests which broker keys can be updated dynamically. */
+class DynamicBrokerConfigKeysTest {
+  /** DescribeConfigs reports whether each key is read-only, and operators rely on that. */
+  @Test
+  void everySupportedDynamicKeyTakesEffect() {
+    List<String> without =
+        ConfigTable.broker().keys().stream()
+            .filter(key -> key.effect() == KeyEffect.OBEYED && !key.isReadOnly())
+            .map(ConfigKey::name)
+            .filter(name -> !DynamicBrokerConfigKeys.takesEffect(name))
+            // per listener only
+            .filter(name -> !DynamicBrokerConfigKeys.takesEffect("listener.name.x." + name))
+            // per listener and mechanism
+            .filter(name -> !DynamicBrokerConfigKeys.takesEffect("listener.name.x.plain." + name))
+            .toList();
+
+    assertEquals(List.of(), without);
+  }
+}

@@ -1,0 +1,123 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.server.FreePorts;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.zk.ZooKeeperServer;
+import io.castellan.server.zkclient.ZkEndpoints;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A test cluster of one complete broker on a Castellan ZooKeeper server. The broker can be
+ * restarted cleanly or as if it had been killed.
+ */
+final class SingleBrokerTestCluster implements AutoCloseable {
+  private final AtomicReference<@Nullable Throwable> laneFailure = new AtomicReference<>();
+  private final Path root;
+  private final Map<String, String> extraConfig;
+  private final NettyTransport transport;
+  private final ZooKeeperServer zooKeeper;
+  private final int port = FreePorts.free();
+  private Path logDir;
+  private KafkaBroker broker;
+
+  SingleBrokerTestCluster(Path root) throws Exception {
+    this(root, Map.of());
+  }
+
+  /**
+   * Starts ZooKeeper and the broker.
+   *
+   * @param extraConfig additional server.properties entries
+   */
+  SingleBrokerTestCluster(Path root, Map<String, String> extraConfig) throws Exception {
+    this.root = root;
+    this.extraConfig = extraConfig;
+    this.logDir = root.resolve("kafka");
+    this.transport = NettyTransport.open("test-zk", 1);
+    this.zooKeeper =
+        ZooKeeperServer.start(
+            ZooCfg.of(
+                Map.of(
+                    "dataDir", root.resolve("zk").toString(),
+                    "clientPort", "0",
+                    "clientPortAddress", "127.0.0.1",
+                    "preAllocSize", "64"),
+                Map.of()),
+            transport,
+            Clock.SYSTEM,
+            (lane, failure) -> laneFailure.set(failure));
+    this.broker = start();
+  }
+
+  private KafkaBroker start() throws Exception {
+    Map<String, String> properties =
+        new HashMap<>(
+            Map.of(
+                "broker.id", "0",
+                "listeners", "PLAINTEXT://127.0.0.1:" + port,
+                "log.dirs", logDir.toString(),
+                "zookeeper.connect", "127.0.0.1:" + zooKeeper.address().getPort(),
+                "offsets.topic.num.partitions", "3",
+                "offsets.topic.replication.factor", "1",
+                "group.min.session.timeout.ms", "500",
+                "group.initial.rebalance.delay.ms", "0"));
+    properties.putAll(extraConfig);
+    return KafkaBroker.start(
+        BrokerConfig.of(properties),
+        zkTransport -> ZkEndpoints.tcp(zkTransport, List.of(zooKeeper.address())),
+        Clock.SYSTEM,
+        (lane, failure) -> laneFailure.set(failure),
+        () -> laneFailure.set(new AssertionError("all log directories are offline")));
+  }
+
+  String bootstrap() {
+    return "127.0.0.1:" + port;
+  }
+
+  String zooKeeperConnect() {
+    return "127.0.0.1:" + zooKeeper.address().getPort();
+  }
+
+  /** Shuts the broker down cleanly and starts it again. */
+  void restart() throws Exception {
+    broker.close();
+    broker = start();
+  }
+
+  /**
+   * Restarts the broker on a copy of its files as they are now, without anything that a clean
+   * shutdown would write.
+   */
+  void restartAsIfKilled() throws Exception {
+    Path snapshot = root.resolve(logDir.getFileName() + "-left");
+    try (Stream<Path> files = Files.walk(logDir)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, snapshot.resolve(logDir.relativize(file)));
+      }
+    }
+    broker.close();
+    logDir = snapshot;
+    broker = start();
+  }
+
+  @Override
+  public void close() {
+    broker.close();
+    zooKeeper.close();
+    transport.close();
+    Throwable failure = laneFailure.get();
+    if (failure != null) {
+      throw new AssertionError("a lane failed", failure);
+    }
+  }
+}

@@ -1,0 +1,249 @@
+package io.castellan.server.kafka.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
+import io.castellan.server.zkclient.ZkEndpoints;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.serialization.IntegerDeserializer;
+import org.apache.kafka.common.serialization.IntegerSerializer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A test cluster of three in-process brokers on Apache ZooKeeper, with helpers that produce and
+ * consume integers in the three-partition topic {@code t}.
+ */
+final class ThreeBrokerTestCluster implements AutoCloseable {
+  static final int PARTITIONS = 3;
+  static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+  private final Path dir;
+  private final Map<String, String> extraConfig;
+  private final AtomicReference<@Nullable Throwable> laneFailure = new AtomicReference<>();
+  private final Map<Integer, KafkaBroker> brokers = new TreeMap<>();
+  private final Map<Integer, Integer> ports = new TreeMap<>();
+  private final EmbeddedApacheZooKeeper zooKeeper;
+
+  /**
+   * Starts ZooKeeper and all brokers.
+   *
+   * @param extraConfig additional server.properties entries for every broker
+   */
+  ThreeBrokerTestCluster(Path dir, Map<String, String> extraConfig) throws Exception {
+    this.dir = dir;
+    this.extraConfig = extraConfig;
+    zooKeeper = new EmbeddedApacheZooKeeper(Files.createDirectory(dir.resolve("zk")));
+    for (int id = 0; id < 3; id++) {
+      start(id);
+    }
+  }
+
+  EmbeddedApacheZooKeeper zooKeeper() {
+    return zooKeeper;
+  }
+
+  /** Returns a broker's log directory. */
+  Path directory(int id) {
+    return dir.resolve("kafka-" + id);
+  }
+
+  void start(int id) throws Exception {
+    start(id, config -> config);
+  }
+
+  /** Starts a broker on its existing log directory with a modified config. */
+  void start(int id, UnaryOperator<BrokerConfig> configModifier) throws Exception {
+    Map<String, String> properties = new HashMap<>(extraConfig);
+    properties.put("broker.id", String.valueOf(id));
+    properties.put("listeners", "PLAINTEXT://127.0.0.1:" + ports.getOrDefault(id, 0));
+    properties.put("log.dirs", directory(id).toString());
+    properties.put("zookeeper.connect", "127.0.0.1:" + zooKeeper.address().getPort());
+    properties.put("broker.rack", "rack-" + id);
+    properties.put("min.insync.replicas", "2");
+    properties.put("controlled.shutdown.retry.backoff.ms", "100");
+    KafkaBroker broker =
+        KafkaBroker.start(
+            configModifier.apply(BrokerConfig.of(properties)),
+            transport -> ZkEndpoints.tcp(transport, List.of(zooKeeper.address())),
+            Clock.SYSTEM,
+            (lane, failure) -> laneFailure.set(failure),
+            () -> laneFailure.set(new AssertionError("all log directories are offline")));
+    brokers.put(id, broker);
+    ports.put(id, broker.address(0).getPort());
+  }
+
+  void stop(int id) {
+    KafkaBroker broker = brokers.remove(id);
+    if (broker != null) {
+      broker.close();
+    }
+  }
+
+  /** Returns the {@code bootstrap.servers} value for all brokers. */
+  String bootstrap() {
+    return ports.values().stream()
+        .map(port -> "127.0.0.1:" + port)
+        .collect(Collectors.joining(","));
+  }
+
+  Admin admin() {
+    return Admin.create(Map.of("bootstrap.servers", bootstrap()));
+  }
+
+  /** Returns a producer with {@code acks=all}. */
+  KafkaProducer<Integer, Integer> producer() {
+    return new KafkaProducer<>(
+        Map.of("bootstrap.servers", bootstrap(), "acks", "all", "linger.ms", "1"),
+        new IntegerSerializer(),
+        new IntegerSerializer());
+  }
+
+  /**
+   * Produces consecutive integers and waits until they are acknowledged.
+   *
+   * @param acked collects the acknowledged values
+   * @return the next value to produce
+   */
+  static int produce(KafkaProducer<Integer, Integer> producer, int from, Set<Integer> acked)
+      throws Exception {
+    List<Future<RecordMetadata>> futures = new ArrayList<>();
+    int end = from + 500;
+    for (int number = from; number < end; number++) {
+      futures.add(producer.send(new ProducerRecord<>("t", number % PARTITIONS, null, number)));
+    }
+    for (Future<RecordMetadata> future : futures) {
+      future.get();
+    }
+    for (int number = from; number < end; number++) {
+      acked.add(number);
+    }
+    return end;
+  }
+
+  /** Waits until the ISR size of every partition matches the predicate. */
+  static void awaitIsrSize(Admin admin, IntPredicate size) throws Exception {
+    long startNanos = System.nanoTime();
+    while (true) {
+      TopicDescription topic = admin.describeTopics(List.of("t")).allTopicNames().get().get("t");
+      if (topic != null
+          && topic.partitions().stream().allMatch(partition -> size.test(partition.isr().size()))) {
+        return;
+      }
+      assertTrue(
+          System.nanoTime() - startNanos < TIMEOUT_NANOS,
+          () -> "ISR did not reach the expected size: " + topic);
+    }
+  }
+
+  /**
+   * Creates a topic with one partition per given leader, each replicated to the other two brokers.
+   */
+  static void createTopic(Admin admin, String topic, int... leaders) throws Exception {
+    Map<Integer, List<Integer>> replicas = new HashMap<>();
+    for (int leader : leaders) {
+      replicas.put(replicas.size(), List.of(leader, (leader + 1) % 3, (leader + 2) % 3));
+    }
+    await(() -> admin.describeCluster().nodes().get().size() == 3);
+    admin.createTopics(List.of(new NewTopic(topic, replicas))).all().get();
+  }
+
+  /** Waits until every partition of the topics has all three brokers in its ISR. */
+  static void awaitFullIsr(Admin admin, String... topics) throws Exception {
+    await(
+        () -> {
+          try {
+            return admin.describeTopics(List.of(topics)).allTopicNames().get().values().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .allMatch(partition -> partition.isr().size() == 3);
+          } catch (ExecutionException e) {
+            if (e.getCause() instanceof UnknownTopicOrPartitionException) {
+              return false; // the broker has not received the topic's metadata yet
+            }
+            throw e;
+          }
+        });
+  }
+
+  /** Waits until the condition holds. */
+  static void await(Callable<Boolean> condition) throws Exception {
+    long startNanos = System.nanoTime();
+    while (!condition.call()) {
+      assertTrue(
+          System.nanoTime() - startNanos < TIMEOUT_NANOS, "timed out waiting for the condition");
+    }
+  }
+
+  /** Asserts that the topic contains exactly these values, each once and in order. */
+  void assertTopicContains(Set<Integer> acked) {
+    assertEquals(acked, readCommitted());
+  }
+
+  /** Returns the values in the topic, read with {@code read_committed} isolation. */
+  Set<Integer> readCommitted() {
+    Set<Integer> found = new TreeSet<>();
+    List<TopicPartition> all = new ArrayList<>();
+    for (int partition = 0; partition < PARTITIONS; partition++) {
+      all.add(new TopicPartition("t", partition));
+    }
+    int[] last = {-1, -1, -1};
+    try (KafkaConsumer<Integer, Integer> consumer =
+        new KafkaConsumer<>(
+            Map.of("bootstrap.servers", bootstrap(), "isolation.level", "read_committed"),
+            new IntegerDeserializer(),
+            new IntegerDeserializer())) {
+      consumer.assign(all);
+      consumer.seekToBeginning(all);
+      Map<TopicPartition, Long> ends = consumer.endOffsets(all);
+      long startNanos = System.nanoTime();
+      while (all.stream()
+          .anyMatch(partition -> consumer.position(partition) < ends.getOrDefault(partition, 0L))) {
+        assertTrue(System.nanoTime() - startNanos < TIMEOUT_NANOS, "timed out consuming the topic");
+        for (ConsumerRecord<Integer, Integer> record : consumer.poll(Duration.ofMillis(100))) {
+          assertTrue(record.value() > last[record.partition()], record::toString);
+          last[record.partition()] = record.value();
+          found.add(record.value());
+        }
+      }
+    }
+    return found;
+  }
+
+  @Override
+  public void close() throws IOException {
+    List.copyOf(brokers.keySet()).forEach(this::stop);
+    zooKeeper.close();
+    assertNull(laneFailure.get());
+  }
+}

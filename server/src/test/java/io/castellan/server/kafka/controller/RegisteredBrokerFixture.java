@@ -1,0 +1,118 @@
+package io.castellan.server.kafka.controller;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.partition.LeaderAndIsrState;
+import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
+import io.castellan.server.zkclient.ZkEndpoints;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * A cluster member that has joined on Apache ZooKeeper as broker 0 with one PLAINTEXT listener. Its
+ * replicas accept every controller request immediately.
+ */
+public final class RegisteredBrokerFixture implements AutoCloseable {
+  private static final int TIMEOUT_SECONDS = 60;
+
+  private final Lane lane =
+      new Lane("controller", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
+  private final NettyTransport transport = NettyTransport.open("test-io", 1);
+  private final EmbeddedApacheZooKeeper zookeeper;
+  private final BrokerConfig config;
+  private final BrokerLifecycle member;
+  private final ReplicaStateChangeApplier host = new NoOpPartitionHost();
+
+  public RegisteredBrokerFixture(Path dir, Map<String, String> properties) throws Exception {
+    lane.start();
+    zookeeper = new EmbeddedApacheZooKeeper(dir);
+    Map<String, String> all = new TreeMap<>(properties);
+    all.put("broker.id", "0");
+    all.put("zookeeper.connect", "127.0.0.1:" + zookeeper.address().getPort());
+    config = BrokerConfig.of(all);
+    member =
+        BrokerLifecycle.connect(
+            BrokerMembershipConfig.of(config),
+            ZkEndpoints.tcp(transport, List.of(zookeeper.address())),
+            new InterBrokerClientFactory(transport, Codecs.interpreted()),
+            lane,
+            null);
+    member.resolveIdentity(OptionalInt.empty()).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    member
+        .join(
+            host,
+            () -> List.of(new BrokerEndpoint("PLAINTEXT", "PLAINTEXT", "127.0.0.1", 9092)),
+            () -> false)
+        .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+  }
+
+  public BrokerLifecycle member() {
+    return member;
+  }
+
+  /** Returns the stub for the broker's replicas. */
+  public ReplicaStateChangeApplier host() {
+    return host;
+  }
+
+  public BrokerConfig config() {
+    return config;
+  }
+
+  /** Waits for a cluster image that satisfies the condition. */
+  public ClusterImage awaitImage(Predicate<ClusterImage> condition) throws Exception {
+    CompletableFuture<ClusterImage> result = new CompletableFuture<>();
+    member
+        .metadataCache()
+        .awaitImage(
+            condition,
+            1000 * TIMEOUT_SECONDS,
+            result::complete,
+            () ->
+                result.completeExceptionally(
+                    new AssertionError(member.metadataCache().image().topics())));
+    return result.get(2 * TIMEOUT_SECONDS, TimeUnit.SECONDS);
+  }
+
+  @Override
+  public void close() {
+    member.close();
+    zookeeper.close();
+    lane.close();
+    transport.close();
+  }
+
+  /** Completes every request successfully without doing anything. */
+  private static final class NoOpPartitionHost implements ReplicaStateChangeApplier {
+    @Override
+    public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState leaderAndIsr) {
+      return CompletableFuture.completedStage(ErrorCode.NONE);
+    }
+
+    @Override
+    public CompletionStage<ErrorCode> stopReplica(
+        TopicPartition topicPartition, int leaderEpoch, boolean delete) {
+      return CompletableFuture.completedStage(ErrorCode.NONE);
+    }
+
+    @Override
+    public void updateTopicConfig(String topic, Map<String, String> topicConfig) {}
+  }
+}

@@ -1,0 +1,91 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.zk.data.TopicZnode;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The invariants that must hold at every step of a cluster simulation. */
+final class KafkaClusterSimulationInvariants {
+  private final Map<String, Integer> leaders = new HashMap<>();
+  private final Map<String, Long> committed = new HashMap<>();
+
+  /** Set once all brokers have lost power at the same time. */
+  boolean recordsLost;
+
+  /** Checks a partition state that is being written. */
+  void onState(
+      TopicPartition partition,
+      TopicZnode.@Nullable Assignment assignment,
+      TopicZkSnapshot.@Nullable VersionedState before,
+      PartitionStateZnode state) {
+    check(assignment != null, partition + " has a state but no topic");
+    check(!state.isr().isEmpty(), partition + " has an empty ISR");
+    check(new HashSet<>(state.isr()).size() == state.isr().size(), partition + " " + state);
+    check(
+        assignment == null || assignment.replicas().containsAll(state.isr()),
+        partition + " has ISR " + state.isr() + " outside its assignment " + assignment);
+    check(
+        state.leader() == PartitionImage.NO_LEADER || state.isr().contains(state.leader()),
+        partition + " has a leader outside the ISR: " + state);
+    if (before != null) {
+      boolean sameLeader = before.state().leader() == state.leader();
+      int epochIncrease = state.leaderEpoch() - before.state().leaderEpoch();
+      check(
+          epochIncrease > 0 || (epochIncrease == 0 && sameLeader),
+          partition + ": " + before + " to " + state);
+      check(
+          state.controllerEpoch() >= before.state().controllerEpoch() || epochIncrease == 0,
+          partition + " written by an old controller: " + before + " to " + state);
+    }
+  }
+
+  /** Checks that only one broker appends as leader in each leader epoch. */
+  void onAppend(Object partition, int leaderEpoch, int broker) {
+    Integer known = leaders.putIfAbsent(partition + "@" + leaderEpoch, broker);
+    check(
+        known == null || known == broker,
+        () ->
+            partition + " has two leaders in epoch " + leaderEpoch + ": " + known + ", " + broker);
+  }
+
+  /** Checks that a committed record never changes at its offset. */
+  void onCommitted(Object partition, long offset, long record, Supplier<String> where) {
+    Long known = committed.putIfAbsent(partition + "#" + offset, record);
+    check(
+        known == null || known == record,
+        () ->
+            partition
+                + " had "
+                + known
+                + " at "
+                + offset
+                + ", and now has "
+                + record
+                + where.get());
+  }
+
+  /**
+   * Forgets the committed records after every replica has lost data. Their offsets may then be
+   * truncated and reused.
+   */
+  void forgetRecords() {
+    recordsLost = true;
+    committed.clear();
+  }
+
+  static void check(boolean condition, String message) {
+    check(condition, () -> message);
+  }
+
+  static void check(boolean condition, Supplier<String> message) {
+    if (!condition) {
+      throw new AssertionError(message.get());
+    }
+  }
+}

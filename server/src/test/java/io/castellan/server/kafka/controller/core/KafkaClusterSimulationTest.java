@@ -1,0 +1,336 @@
+package io.castellan.server.kafka.controller.core;
+
+import static io.castellan.server.kafka.controller.core.KafkaClusterSimulationInvariants.check;
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.zk.data.TopicZnode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Simulates whole clusters on one thread from a seed, with crashes, zombie brokers, and lost and
+ * delayed requests, while topics are created, deleted and reassigned. Checks that acknowledged
+ * records survive, that consumers read each committed record once and in order, and that after the
+ * faults every partition has a leader, a full ISR and its target assignment.
+ */
+final class KafkaClusterSimulationTest {
+  private static final int SEEDS = Integer.getInteger("castellan.simulation.seeds", 25);
+  private static final long FIRST_SEED = Long.getLong("castellan.simulation.seed", 1);
+  private static final int FAULTS_MS = 4_000;
+  private static final int RECOVERY_MS = 4_000;
+  private static final int BROKERS = 4;
+
+  @Test
+  void losesNoAcknowledgedRecordsAndConverges() {
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+      try {
+        new SimulatedCluster(seed, KafkaClusterSimulationBug.NONE).run();
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+      }
+    }
+  }
+
+  /**
+   * All brokers lose power at once. Unflushed records are unavoidably lost, but the replicas of
+   * each partition must end up identical.
+   */
+  @Test
+  void replicasConvergeAfterClusterWidePowerLoss() {
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+      try {
+        new SimulatedCluster(seed, KafkaClusterSimulationBug.NONE).runWithPowerOutages();
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+      }
+    }
+  }
+
+  /**
+   * Checks the simulation itself: for each disabled safeguard, some seed must fail. Most fail
+   * early, but a stale controller's requests usually match those of the new one, so that case needs
+   * many seeds.
+   */
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void detectsEachDisabledSafeguard(KafkaClusterSimulationBug injectedBug) {
+    Throwable failure = null;
+    for (long seed = 1; seed <= 40L * SEEDS && failure == null; seed++) {
+      try {
+        new SimulatedCluster(seed, injectedBug).run();
+      } catch (AssertionError | RuntimeException e) {
+        failure = e;
+      }
+    }
+    assertNotNull(failure, () -> injectedBug + " was not detected by any seed");
+  }
+
+  /** The simulated cluster for one seed. */
+  private static final class SimulatedCluster {
+    private final SimulationEventScheduler world;
+    private final SimulatedZkMetadataStore zooKeeper;
+    private final Map<Integer, SimulatedBroker> brokers = new TreeMap<>();
+    private final List<SimulatedIdempotentProducer> producers = new ArrayList<>();
+    private final List<SimulatedPartitionConsumer> consumers = new ArrayList<>();
+    private int created;
+
+    SimulatedCluster(long seed, KafkaClusterSimulationBug injectedBug) {
+      world = new SimulationEventScheduler(seed, injectedBug);
+      zooKeeper = new SimulatedZkMetadataStore(world, new KafkaClusterSimulationInvariants());
+      for (int id = 1; id <= BROKERS; id++) {
+        brokers.put(id, new SimulatedBroker(id, world, zooKeeper, brokers));
+      }
+    }
+
+    void run() {
+      brokers.values().forEach(SimulatedBroker::start);
+      createTopic();
+      createTopic();
+      scheduleFaults();
+      world.runUntil(FAULTS_MS);
+      brokers.values().forEach(SimulatedBroker::start);
+      world.runUntil(FAULTS_MS + RECOVERY_MS / 2);
+      world.producersStopped = true;
+      world.runUntil(FAULTS_MS + RECOVERY_MS);
+      zooKeeper.topics.forEach(this::assertConverged);
+      producers.forEach(producer -> producer.verify(leaderOf(producer.partition())));
+      consumers.forEach(consumer -> consumer.verify(leaderOf(consumer.partition())));
+      check(zooKeeper.deleteRequests.isEmpty(), "topics not deleted: " + zooKeeper.deleteRequests);
+    }
+
+    void runWithPowerOutages() {
+      brokers.values().forEach(SimulatedBroker::start);
+      createTopic();
+      createTopic();
+      for (int i = 0; i < 3; i++) {
+        world.runUntil(world.nowMs() + 1_000);
+        brokers.values().forEach(SimulatedBroker::losePower);
+        zooKeeper.invariants.forgetRecords();
+        world.runUntil(world.nowMs() + 300);
+        brokers.values().forEach(SimulatedBroker::start);
+      }
+      world.runUntil(world.nowMs() + RECOVERY_MS / 2);
+      world.producersStopped = true;
+      world.runUntil(world.nowMs() + RECOVERY_MS / 2);
+      zooKeeper.topics.forEach(this::assertConverged);
+    }
+
+    private void scheduleFaults() {
+      world.schedule(
+          10,
+          250,
+          () -> {
+            if (world.nowMs() < FAULTS_MS) {
+              injectRandomEvent();
+              scheduleFaults();
+            }
+          });
+    }
+
+    private void injectRandomEvent() {
+      SimulatedBroker broker = requireNonNull(brokers.get(1 + world.random.nextInt(BROKERS)));
+      switch (world.random.nextInt(13)) {
+        case 0, 1, 2 -> {
+          broker.crash();
+          world.schedule(1, 600, broker::start);
+        }
+        case 3 -> broker.loseSession();
+        case 4 -> createTopic();
+        case 5 -> deleteTopic();
+        case 6 -> reassign();
+        case 7 -> elect();
+        case 8 -> zooKeeper.deleteControllerZnode();
+        case 9 -> falselySuspect(broker);
+        case 10 -> cutPower(broker);
+        case 11 -> cancelReassignment();
+        default -> {
+          SimulatedController controller = controller();
+          if (controller != null && broker.up) {
+            controller.execute(controller.stateMachine.onControlledShutdown(broker.id));
+            world.schedule(20, 200, broker::crash);
+            world.schedule(250, 600, broker::start);
+          }
+        }
+      }
+    }
+
+    /**
+     * Cuts a broker's power, so that it restarts without its unflushed data. Skipped if the broker
+     * may hold the only copy of a record, which would be lost unavoidably.
+     */
+    private void cutPower(SimulatedBroker victim) {
+      if (brokers.values().stream().noneMatch(SimulatedBroker::hasPossibleDataLoss)
+          && zooKeeper.states.values().stream()
+              .map(TopicZkSnapshot.VersionedState::state)
+              .allMatch(state -> hasOtherSafeReplica(state, victim.id))) {
+        victim.losePower();
+        world.schedule(1, 600, victim::start);
+      }
+    }
+
+    private static boolean hasOtherSafeReplica(PartitionStateZnode state, int broker) {
+      return Stream.concat(state.isr().stream(), state.eligible().stream())
+          .anyMatch(id -> id != broker);
+    }
+
+    /** Cancels a reassignment and crashes one of the original replicas at the same moment. */
+    private void cancelReassignment() {
+      SimulatedController controller = controller();
+      if (controller == null || controller.stateMachine.reassignments().isEmpty()) {
+        return;
+      }
+      var reassignment = controller.stateMachine.reassignments().entrySet().iterator().next();
+      TopicZnode.Assignment assignment = reassignment.getValue();
+      List<Integer> originalReplicas = new ArrayList<>(assignment.replicas());
+      originalReplicas.removeAll(assignment.adding());
+      SimulatedBroker victim = requireNonNull(brokers.get(originalReplicas.get(0)));
+      controller.execute(controller.stateMachine.onReassignment(reassignment.getKey(), null));
+      if (victim.up && controller.isActive() && !victim.equals(controller.host())) {
+        controller.execute(controller.stateMachine.onControlledShutdown(victim.id));
+        victim.crash();
+        world.schedule(1, 600, victim::start);
+      }
+    }
+
+    /** Makes the controller treat a healthy broker as shutting down for a while. */
+    private void falselySuspect(SimulatedBroker broker) {
+      SimulatedController controller = controller();
+      if (controller != null) {
+        controller.execute(controller.stateMachine.onControlledShutdown(broker.id));
+        world.schedule(
+            20,
+            400,
+            () ->
+                controller.execute(
+                    controller.stateMachine.onControlledShutdownCancelled(broker.id)));
+      }
+    }
+
+    private void createTopic() {
+      Map<Integer, TopicZnode.Assignment> partitions = new TreeMap<>();
+      for (int partition = 0; partition < 2; partition++) {
+        partitions.put(partition, TopicZnode.Assignment.of(randomReplicas()));
+      }
+      // Topic names are reused, so that leftovers of a deleted topic would affect its successor.
+      String name = "t" + ++created % 3;
+      Uuid id = new Uuid(9, zooKeeper.nextZxid());
+      if (zooKeeper.createTopic(name, new TopicZnode(new TreeMap<>(partitions), id))) {
+        for (int number : partitions.keySet()) {
+          TopicPartition partition = new TopicPartition(name, number);
+          producers.add(new SimulatedIdempotentProducer(world, partition, id, brokers));
+          for (SimulatedConsumerIsolationLevel isolation :
+              SimulatedConsumerIsolationLevel.values()) {
+            consumers.add(
+                new SimulatedPartitionConsumer(zooKeeper, partition, id, brokers, isolation));
+          }
+        }
+      }
+    }
+
+    private List<Integer> randomReplicas() {
+      List<Integer> ids = new ArrayList<>(brokers.keySet());
+      Collections.shuffle(ids, world.random);
+      return List.copyOf(ids.subList(0, 2 + world.random.nextInt(2)));
+    }
+
+    private void deleteTopic() {
+      if (zooKeeper.topics.size() > 1) {
+        zooKeeper.deleteRequests.add(zooKeeper.topics.keySet().iterator().next());
+        zooKeeper.notifyWatchers("deletions");
+      }
+    }
+
+    private void reassign() {
+      SimulatedController controller = controller();
+      List<TopicPartition> all = partitions();
+      if (controller != null && !all.isEmpty()) {
+        TopicPartition partition = all.get(world.random.nextInt(all.size()));
+        List<Integer> target = world.chance(20) ? null : randomReplicas();
+        controller.execute(controller.stateMachine.onReassignment(partition, target));
+      }
+    }
+
+    private void elect() {
+      SimulatedController controller = controller();
+      if (controller != null) {
+        controller.execute(
+            controller.stateMachine.onElection(ElectionType.PREFERRED, partitions()));
+      }
+    }
+
+    private @Nullable SimulatedController controller() {
+      return brokers.values().stream()
+          .map(broker -> broker.controller)
+          .filter(controller -> controller != null && controller.isActive())
+          .findFirst()
+          .orElse(null);
+    }
+
+    private List<TopicPartition> partitions() {
+      return zooKeeper.states.keySet().stream()
+          .sorted((one, other) -> one.toString().compareTo(other.toString()))
+          .toList();
+    }
+
+    private @Nullable SimulatedPartitionReplica leaderOf(TopicPartition partition) {
+      TopicZkSnapshot.VersionedState failure = zooKeeper.states.get(partition);
+      SimulatedBroker leader = failure == null ? null : brokers.get(failure.state().leader());
+      return leader == null ? null : leader.replicas().get(partition);
+    }
+
+    private void assertConverged(String name, TopicZkSnapshot topic) {
+      topic
+          .znode()
+          .partitions()
+          .forEach(
+              (number, assignment) -> {
+                TopicPartition partition = new TopicPartition(name, number);
+                TopicZkSnapshot.VersionedState failure = zooKeeper.states.get(partition);
+                PartitionStateZnode state =
+                    requireNonNull(failure, partition + " never had a leader").state();
+                check(
+                    !assignment.isBeingReassigned(),
+                    partition + " is still being reassigned: " + assignment);
+                check(
+                    new HashSet<>(state.isr()).equals(new HashSet<>(assignment.replicas())),
+                    partition
+                        + " has an incomplete ISR: "
+                        + failure
+                        + ", assigned to "
+                        + assignment
+                        + brokers.values().stream()
+                            .map(broker -> "\n" + broker.id + broker.replicas().get(partition))
+                            .toList());
+                SimulatedPartitionReplica leader =
+                    requireNonNull(
+                            brokers.get(state.leader()), partition + " has no leader: " + state)
+                        .replicas()
+                        .get(partition);
+                check(
+                    leader != null && leader.leader == state.leader(),
+                    partition + " has a leader that is not acting as leader: " + state);
+                for (int id : assignment.replicas()) {
+                  SimulatedPartitionReplica replica =
+                      requireNonNull(brokers.get(id)).replicas().get(partition);
+                  check(
+                      replica != null
+                          && replica.log.entries().equals(requireNonNull(leader).log.entries()),
+                      partition + " has a log on broker " + id + " that differs from the leader's");
+                }
+              });
+    }
+  }
+}

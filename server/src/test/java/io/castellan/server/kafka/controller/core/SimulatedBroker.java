@@ -1,0 +1,576 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
+import io.castellan.server.kafka.replication.core.InMemoryReplicaLog;
+import io.castellan.server.kafka.replication.core.IsrChange;
+import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** A simulated broker that replicates partitions and follows the controller's requests. */
+final class SimulatedBroker {
+  private static final int TICK_MS = 15;
+  private static final int ISR_CHANGE_TIMEOUT_MS = 100;
+  private static final int RETRY_MS = 20;
+  private static final int DATA_LOSS_FLAG_CLEAR_MS = 200;
+  private static final int FETCH_TIMEOUT_MS = 40;
+
+  final int id;
+  private final SimulationEventScheduler world;
+  private final SimulatedZkMetadataStore zooKeeper;
+  private final Map<Integer, SimulatedBroker> brokers;
+  private final Map<TopicPartition, SimulatedPartitionReplica> replicas =
+      new TreeMap<>(SimulatedBroker::compare);
+  private final SimulationEventScheduler.FifoChannel toController;
+  private long records;
+  private int controllerId = -1;
+  private int controllerEpoch;
+
+  /** Incremented at every start, so that tasks of an earlier incarnation do not run. */
+  private int incarnation;
+
+  private SimulatedZkMetadataStore.@Nullable Session session;
+  long epoch = -1;
+  boolean up;
+
+  /**
+   * Behaves like Apache Kafka before 3.3: after a rejected ISR change it waits for a new leader
+   * epoch, and StopReplica alone does not end its leadership.
+   */
+  private final boolean legacy;
+
+  /** Set after a power loss, until a controller has acted on it. */
+  private boolean possibleDataLoss;
+
+  /** Whether a controller has seen the possible-data-loss flag during this incarnation. */
+  private boolean dataLossReported;
+
+  @Nullable SimulatedController controller;
+
+  SimulatedBroker(
+      int id,
+      SimulationEventScheduler world,
+      SimulatedZkMetadataStore zooKeeper,
+      Map<Integer, SimulatedBroker> brokers) {
+    this.id = id;
+    this.world = world;
+    this.zooKeeper = zooKeeper;
+    this.brokers = brokers;
+    this.toController = world.new FifoChannel(10);
+    this.legacy = world.chance(40);
+  }
+
+  private static int compare(TopicPartition entry, TopicPartition other) {
+    return entry.toString().compareTo(other.toString());
+  }
+
+  Map<TopicPartition, SimulatedPartitionReplica> replicas() {
+    return replicas;
+  }
+
+  /** Returns the current incarnation, or -1 while the broker is down. */
+  int incarnation() {
+    return up ? incarnation : -1;
+  }
+
+  void start() {
+    if (!up) {
+      up = true;
+      world.trace("broker " + id + " starts");
+      controllerEpoch = 0;
+      dataLossReported = false;
+      registerInNewSession();
+      tick(++incarnation);
+    }
+  }
+
+  /** Opens a session, registers, and runs for controller. */
+  private void registerInNewSession() {
+    SimulatedZkMetadataStore.Session opened = zooKeeper.new Session(this::onEvent);
+    session = opened;
+    opened.call(
+        () ->
+            zooKeeper.register(
+                id,
+                possibleDataLoss
+                    && world.injectedBug != KafkaClusterSimulationBug.HIDES_UNCLEAN_SHUTDOWN),
+        registered -> {
+          if (session == opened) {
+            epoch = registered;
+            runForController();
+          }
+        });
+  }
+
+  private void onEvent(Object event) {
+    if (event.equals("controller")) {
+      stopController();
+      runForController();
+    } else if (controller != null) {
+      controller.onEvent(event);
+    }
+  }
+
+  private void runForController() {
+    SimulatedZkMetadataStore.Session currentSession = session;
+    if (currentSession == null || !up) {
+      return;
+    }
+    long brokerEpoch = epoch;
+    currentSession.call(
+        () -> zooKeeper.elect(id, brokerEpoch),
+        elected -> {
+          if (elected > 0 && session == currentSession && up) {
+            controller =
+                new SimulatedController(this, elected, zooKeeper, currentSession, world, brokers);
+            controller.start();
+          }
+        });
+  }
+
+  /**
+   * Kills the process. ZooKeeper removes its registration after a delay, unless it has registered
+   * again by then.
+   */
+  void crash() {
+    if (up) {
+      stopProcess();
+      replicas.values().forEach(replica -> replica.onCrash(world.random));
+    }
+  }
+
+  /**
+   * Returns whether the broker accepts requests, which requires a broker epoch from its
+   * registration.
+   */
+  boolean isListening() {
+    return up && epoch >= 0;
+  }
+
+  /** Returns whether the broker may have lost records that no controller has accounted for. */
+  boolean hasPossibleDataLoss() {
+    return possibleDataLoss;
+  }
+
+  /** Kills the machine, which loses unflushed data. */
+  void losePower() {
+    if (up) {
+      world.trace("broker " + id + " loses power");
+      stopProcess();
+      possibleDataLoss = true;
+      replicas.values().forEach(replica -> replica.onPowerLoss(world.random));
+    }
+  }
+
+  private void stopProcess() {
+    up = false;
+    world.trace("broker " + id + " crashes");
+    stopController();
+    long previousEpoch = epoch;
+    SimulatedZkMetadataStore.Session lost = session;
+    session = null;
+    epoch = -1;
+    if (lost != null) {
+      lost.expire();
+    }
+    world.schedule(0, 200, () -> zooKeeper.unregister(id, previousEpoch));
+  }
+
+  /** Expires the session of the running broker, which notices only after a delay. */
+  void loseSession() {
+    SimulatedZkMetadataStore.Session lost = session;
+    if (!up || lost == null) {
+      return;
+    }
+    world.trace("broker " + id + " loses its session");
+    lost.expire();
+    zooKeeper.unregister(id, epoch);
+    world.schedule(
+        1,
+        300,
+        () -> {
+          if (session == lost && up) {
+            stopController();
+            registerInNewSession();
+          }
+        });
+  }
+
+  private void stopController() {
+    if (controller != null) {
+      controller.stop();
+      controller = null;
+    }
+  }
+
+  /**
+   * Handles a controller request.
+   *
+   * @return the error code of each partition, or null if the whole request was rejected as stale
+   */
+  @Nullable Map<TopicPartition, ErrorCode> receive(
+      int fromId, int fromEpoch, long forEpoch, ControllerToBrokerQueue.QueuedRequest request) {
+    if ((fromEpoch < controllerEpoch || forEpoch < epoch)
+        && world.injectedBug != KafkaClusterSimulationBug.ACCEPTS_STALE_CONTROLLER) {
+      return null;
+    }
+    controllerEpoch = fromEpoch;
+    controllerId = fromId;
+    if (possibleDataLoss && !dataLossReported && forEpoch == epoch) {
+      dataLossReported = true;
+      world.schedule(
+          DATA_LOSS_FLAG_CLEAR_MS, DATA_LOSS_FLAG_CLEAR_MS, () -> clearDataLossFlag(incarnation));
+    }
+    if (!(request instanceof ControllerToBrokerQueue.UpdateMetadataBatch)) {
+      world.trace("broker " + id + " receives from " + fromId + "@" + fromEpoch + ": " + request);
+    }
+    Map<TopicPartition, ErrorCode> errors = new HashMap<>();
+    if (request instanceof ControllerToBrokerQueue.LeaderAndIsrBatch leaderAndIsr) {
+      leaderAndIsr
+          .updates()
+          .forEach(entry -> errors.put(entry.topicPartition(), applyLeaderAndIsr(entry)));
+    } else if (request instanceof ControllerToBrokerQueue.StopReplicaBatch stops) {
+      stops.stops().forEach(entry -> errors.put(entry.topicPartition(), stop(entry)));
+    }
+    return errors;
+  }
+
+  private void clearDataLossFlag(int expectedIncarnation) {
+    SimulatedZkMetadataStore.Session currentSession = session;
+    if (incarnation() == expectedIncarnation) {
+      possibleDataLoss = false;
+      long brokerEpoch = epoch;
+      if (currentSession != null) {
+        currentSession.call(
+            () -> {
+              zooKeeper.clearDataLossFlag(id, brokerEpoch);
+              return brokerEpoch;
+            },
+            done -> {});
+      }
+    }
+  }
+
+  private ErrorCode applyLeaderAndIsr(LeaderAndIsrUpdate update) {
+    SimulatedPartitionReplica replica = replicas.get(update.topicPartition());
+    if (replica == null || !replica.topicId.equals(update.topicId())) {
+      // Also replaces the log of an earlier topic with this name that was reassigned while the
+      // broker was down.
+      replica = new SimulatedPartitionReplica(id, update.topicId());
+      replicas.put(update.topicPartition(), replica);
+    }
+    if (update.state().leaderEpoch() <= replica.leaderEpoch) {
+      return ErrorCode.STALE_CONTROLLER_EPOCH;
+    }
+    boolean truncates = world.injectedBug != KafkaClusterSimulationBug.DOES_NOT_TRUNCATE;
+    replica.applyLeaderAndIsr(update, id, truncates, world.nowMs());
+    return ErrorCode.NONE;
+  }
+
+  private ErrorCode stop(StopReplica stop) {
+    SimulatedPartitionReplica replica = replicas.get(stop.topicPartition());
+    if (replica != null
+        && stop.leaderEpoch() >= 0
+        && (stop.leaderEpoch() < replica.leaderEpoch
+            || (legacy && stop.leaderEpoch() == replica.leaderEpoch))) {
+      return ErrorCode.FENCED_LEADER_EPOCH;
+    }
+    if (replica != null && stop.delete()) {
+      replicas.remove(stop.topicPartition());
+    } else if (replica != null && !(legacy && replica.leader == id)) {
+      replica.stop();
+    }
+    return ErrorCode.NONE;
+  }
+
+  private void tick(int expectedIncarnation) {
+    world.schedule(
+        1,
+        TICK_MS,
+        () -> {
+          if (up && incarnation == expectedIncarnation) {
+            replicas.forEach(this::tickReplica);
+            tick(expectedIncarnation);
+          }
+        });
+  }
+
+  private void tickReplica(TopicPartition partition, SimulatedPartitionReplica replica) {
+    if (world.chance(20)) {
+      replica.flush();
+    }
+    if (replica.leader == id) {
+      if (!world.producersStopped && world.chance(30)) {
+        append(partition, replica, SimulatedIdempotentProducer.unsequencedRecord(id, ++records));
+      }
+      requestIsrChange(
+          partition, replica, replica.replicas.maybeShrinkIsr(replica.log.logEndOffset(), now()));
+      advanceHighWatermark(partition, replica);
+    } else if (replica.sync != null) {
+      follow(partition, replica, replica.sync);
+    }
+  }
+
+  private long now() {
+    return world.nowMs();
+  }
+
+  private void append(TopicPartition partition, SimulatedPartitionReplica replica, long record) {
+    zooKeeper.invariants.onAppend(partitionKey(partition, replica), replica.leaderEpoch, id);
+    replica.log.append(new InMemoryReplicaLog.Entry(replica.leaderEpoch, record));
+  }
+
+  static Object partitionKey(TopicPartition partition, SimulatedPartitionReplica replica) {
+    return replica.topicId + "-" + partition.partition();
+  }
+
+  /**
+   * Handles an idempotent producer's next record, or a retry of its last one.
+   *
+   * @return the offset that the high watermark must pass, or -1 if the record was rejected
+   */
+  long produce(TopicPartition partition, SimulatedPartitionReplica replica, long record) {
+    if (!up
+        || replica.leader != id
+        || !replica.equals(replicas.get(partition))
+        || replica.replicas.isr().size() < SimulatedPartitionReplica.MIN_ISR) {
+      return -1;
+    }
+    List<InMemoryReplicaLog.Entry> entries = replica.log.entries();
+    int lastSequencedIndex = entries.size() - 1;
+    while (lastSequencedIndex >= 0
+        && !SimulatedIdempotentProducer.isSequenced(entries.get(lastSequencedIndex).value())) {
+      lastSequencedIndex--;
+    }
+    long last = lastSequencedIndex < 0 ? 0 : entries.get(lastSequencedIndex).value();
+    if (record == last && world.injectedBug != KafkaClusterSimulationBug.IGNORES_SEQUENCES) {
+      return lastSequencedIndex;
+    }
+    if (record > last + 1 || record < last) {
+      return -1; // A deposed leader lacks the records written since.
+    }
+    append(partition, replica, record);
+    return replica.log.logEndOffset() - 1;
+  }
+
+  private void advanceHighWatermark(TopicPartition partition, SimulatedPartitionReplica replica) {
+    long previousHighWatermark = replica.log.highWatermark();
+    replica.log.highWatermark(
+        replica.replicas.highWatermark(
+            previousHighWatermark,
+            replica.log.logEndOffset(),
+            SimulatedPartitionReplica.MIN_ISR,
+            now()));
+    // Any replica of a topic marked for deletion may already be gone.
+    boolean markedForDeletion = zooKeeper.deleteRequests.contains(partition.topic());
+    for (long offset = previousHighWatermark;
+        offset < replica.log.highWatermark() && !markedForDeletion;
+        offset++) {
+      zooKeeper.invariants.onCommitted(
+          partitionKey(partition, replica),
+          offset,
+          replica.log.entries().get((int) offset).value(),
+          () -> " on " + id + "@" + replica.leaderEpoch);
+    }
+  }
+
+  /**
+   * Sends an ISR change to the controller and retries until it gets a response or the change is
+   * obsolete.
+   */
+  private void requestIsrChange(
+      TopicPartition partition, SimulatedPartitionReplica replica, @Nullable IsrChange change) {
+    if (change == null || !up || !replica.equals(replicas.get(partition))) {
+      return;
+    }
+    SimulatedBroker other = brokers.get(controllerId);
+    SimulatedController remote = other == null ? null : other.controller;
+    int attempt = ++replica.isrChangeAttempts;
+    world.trace(
+        "broker "
+            + id
+            + " requests from controller "
+            + controllerId
+            + " ISR change "
+            + change
+            + " with "
+            + replica);
+    if (remote != null && !world.chance(5)) {
+      long brokerEpoch = epoch;
+      IsrChangeRequest request =
+          new IsrChangeRequest(
+              partition,
+              id,
+              change.isr(),
+              change.brokerEpochs(),
+              change.leaderEpoch(),
+              change.partitionEpoch(),
+              false,
+              legacy);
+      toController.send(
+          () ->
+              remote.alterPartition(
+                  request,
+                  brokerEpoch,
+                  result -> onIsrChangeResponse(partition, replica, change, attempt, result)));
+    }
+    if (world.injectedBug == KafkaClusterSimulationBug.IGNORES_PENDING_ISR) {
+      replica.replicas.onRejected(change, now());
+    }
+    world.schedule(
+        ISR_CHANGE_TIMEOUT_MS,
+        ISR_CHANGE_TIMEOUT_MS,
+        () -> {
+          if (up && attempt == replica.isrChangeAttempts && replica.replicas.isPending(change)) {
+            replica.replicas.onOutcomeUnknown(now());
+            retryIsrChange(partition, replica, change);
+          }
+        });
+  }
+
+  private void retryIsrChange(
+      TopicPartition partition, SimulatedPartitionReplica replica, IsrChange change) {
+    if (replica.replicas.isPending(change)) {
+      requestIsrChange(partition, replica, change);
+    }
+  }
+
+  /**
+   * Handles the controller's response. Responses to earlier attempts are ignored, because a retry
+   * closes the earlier connection.
+   */
+  private void onIsrChangeResponse(
+      TopicPartition partition,
+      SimulatedPartitionReplica replica,
+      IsrChange change,
+      int attempt,
+      IsrChangeResult result) {
+    if (world.chance(5)) {
+      return; // The response is lost.
+    }
+    int expectedIncarnation = incarnation();
+    world.schedule(
+        1,
+        10,
+        () -> {
+          if (incarnation() != expectedIncarnation
+              || expectedIncarnation < 0
+              || attempt != replica.isrChangeAttempts) {
+            return;
+          }
+          world.trace("broker " + id + " got " + result + " for " + change);
+          PartitionStateZnode state = result.state();
+          if (legacy && result.error() != ErrorCode.NONE) {
+            replica.isrChangeAttempts++;
+          } else if (result.error() == ErrorCode.NONE && state != null && state.leader() == id) {
+            replica.replicas.onCommitted(state.leaderEpoch(), state.isr(), result.partitionEpoch());
+          } else if (result.error() == ErrorCode.INELIGIBLE_REPLICA
+              && !replica.replicas.onRejected(change, now())) {
+            // Cancels the timeout. The response is not conclusive, so retry.
+            replica.isrChangeAttempts++;
+            world.schedule(RETRY_MS, RETRY_MS, () -> retryIsrChange(partition, replica, change));
+          } // Otherwise wait for an update from this or a newer controller.
+        });
+  }
+
+  private void follow(
+      TopicPartition partition, SimulatedPartitionReplica replica, FollowerFetchStateMachine sync) {
+    SimulatedBroker leader = brokers.get(replica.leader);
+    if (leader == null || replica.fetchDeadlineMs > now()) {
+      return;
+    }
+    FollowerFetchStateMachine.Step step = sync.next();
+    if (step instanceof FollowerFetchStateMachine.Fetch fetch) {
+      replica.fetchDeadlineMs = now() + FETCH_TIMEOUT_MS;
+      if (!world.chance(3)) {
+        int inEpoch = replica.leaderEpoch;
+        long brokerEpoch = epoch;
+        world.schedule(
+            1,
+            8,
+            () -> leader.serveFetch(partition, replica, sync, fetch, this, inEpoch, brokerEpoch));
+      }
+      return;
+    }
+    if (step instanceof FollowerFetchStateMachine.Truncate truncate) {
+      boolean markedForDeletion = zooKeeper.deleteRequests.contains(partition.topic());
+      KafkaClusterSimulationInvariants.check(
+          truncate.committedRecords() == 0 || markedForDeletion || zooKeeper.invariants.recordsLost,
+          partition + ": " + id + " truncates committed records");
+      replica.log.truncate(truncate.offset());
+    }
+    sync.onTruncated();
+  }
+
+  private void serveFetch(
+      TopicPartition partition,
+      SimulatedPartitionReplica followerReplica,
+      FollowerFetchStateMachine sync,
+      FollowerFetchStateMachine.Fetch fetch,
+      SimulatedBroker follower,
+      int inEpoch,
+      long followerEpoch) {
+    SimulatedPartitionReplica leaderReplica = replicas.get(partition);
+    if (!up
+        || leaderReplica == null
+        || leaderReplica.leader != id
+        || leaderReplica.leaderEpoch != inEpoch
+        || !leaderReplica.topicId.equals(followerReplica.topicId)) {
+      return;
+    }
+    long logEndOffset = leaderReplica.log.logEndOffset();
+    if (fetch.lastEpoch() != LeaderEpochEndOffset.UNDEFINED_EPOCH) {
+      LeaderEpochEndOffset remote = leaderReplica.log.endOffsetForEpoch(fetch.lastEpoch());
+      if (remote.endOffset() == LeaderEpochEndOffset.UNDEFINED_OFFSET
+          || remote.epoch() < fetch.lastEpoch()
+          || remote.endOffset() < fetch.offset()) {
+        follower.deliverFetchResponse(followerReplica, sync, () -> sync.onDiverging(remote));
+        return;
+      }
+    }
+    if (fetch.offset() > logEndOffset) {
+      follower.deliverFetchResponse(
+          followerReplica, sync, () -> sync.onOutOfRange(0, logEndOffset));
+      return;
+    }
+    leaderReplica.replicas.onFetch(
+        follower.id, fetch.offset(), 0, followerEpoch, logEndOffset, now());
+    requestIsrChange(
+        partition,
+        leaderReplica,
+        leaderReplica.replicas.maybeExpandIsr(follower.id, leaderReplica.log.highWatermark()));
+    List<InMemoryReplicaLog.Entry> newEntries =
+        List.copyOf(leaderReplica.log.entries().subList((int) fetch.offset(), (int) logEndOffset));
+    long highWatermark = leaderReplica.log.highWatermark();
+    follower.deliverFetchResponse(
+        followerReplica,
+        sync,
+        () -> {
+          if (followerReplica.log.logEndOffset() == fetch.offset()) {
+            newEntries.forEach(followerReplica.log::append);
+            followerReplica.log.highWatermark(
+                Math.max(followerReplica.log.highWatermark(), highWatermark));
+          }
+        });
+  }
+
+  private void deliverFetchResponse(
+      SimulatedPartitionReplica replica, FollowerFetchStateMachine sync, Runnable response) {
+    world.schedule(
+        1,
+        8,
+        () -> {
+          if (sync.equals(replica.sync)) {
+            replica.fetchDeadlineMs = 0;
+            response.run();
+          }
+        });
+  }
+}

@@ -1,0 +1,123 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
+import io.castellan.server.kafka.replication.core.InMemoryReplicaLog;
+import io.castellan.server.kafka.replication.core.InitialLeaderPartitionState;
+import io.castellan.server.kafka.replication.core.IsrAndHighWatermarkTracker;
+import io.castellan.server.kafka.replication.core.IsrEligibility;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A replica on a simulated broker: the real leader and follower logic over an in-memory log. The
+ * log survives a crash, and its flushed part survives a power loss.
+ */
+final class SimulatedPartitionReplica {
+  /** The {@code min.insync.replicas} of all topics. */
+  static final int MIN_ISR = 2;
+
+  private static final int LAG_LIMIT_MS = 120;
+
+  final Uuid topicId;
+  final InMemoryReplicaLog log = new InMemoryReplicaLog();
+  final IsrAndHighWatermarkTracker replicas;
+  int leader = PartitionImage.NO_LEADER;
+  int leaderEpoch = -1;
+
+  /**
+   * The follower's fetch and truncation state, or null if this replica is not following a leader.
+   */
+  @Nullable FollowerFetchStateMachine sync;
+
+  /** The time at which an outstanding fetch times out. */
+  long fetchDeadlineMs;
+
+  /** The number of ISR change requests sent. */
+  int isrChangeAttempts;
+
+  private long flushedOffset;
+
+  /** The log end offset when this replica became leader. */
+  private long epochStartOffset;
+
+  SimulatedPartitionReplica(int self, Uuid topicId) {
+    this.topicId = topicId;
+    this.replicas = new IsrAndHighWatermarkTracker(self, LAG_LIMIT_MS, IsrEligibility.ALLOW_ALL);
+  }
+
+  void flush() {
+    flushedOffset = log.logEndOffset();
+  }
+
+  /** Simulates a process crash, which keeps the log and an older high watermark. */
+  void onCrash(Random random) {
+    log.highWatermark(random.nextInt((int) log.highWatermark() + 1));
+    stop();
+    leaderEpoch = -1;
+  }
+
+  /** Simulates a power loss, which also drops a random part of the unflushed records. */
+  void onPowerLoss(Random random) {
+    onCrash(random);
+    flushedOffset = Math.min(flushedOffset, log.logEndOffset());
+    log.truncate(flushedOffset + random.nextInt((int) (log.logEndOffset() - flushedOffset) + 1));
+  }
+
+  /** Stops leading or following. */
+  void stop() {
+    leader = PartitionImage.NO_LEADER;
+    sync = null;
+    fetchDeadlineMs = 0;
+    replicas.resign();
+  }
+
+  void applyLeaderAndIsr(LeaderAndIsrUpdate update, int self, boolean truncates, long nowMs) {
+    leader = update.state().leader();
+    leaderEpoch = update.state().leaderEpoch();
+    sync = null;
+    fetchDeadlineMs = 0;
+    if (leader == self) {
+      log.assignEpoch(leaderEpoch);
+      epochStartOffset = log.logEndOffset();
+      replicas.becomeLeader(
+          new InitialLeaderPartitionState(
+              leaderEpoch,
+              update.partitionEpoch(),
+              update.state().isr(),
+              update.replicas(),
+              log.logEndOffset()),
+          log.logEndOffset(),
+          nowMs);
+    } else {
+      replicas.resign();
+      sync = leader < 0 ? null : new FollowerFetchStateMachine(truncates, log);
+    }
+  }
+
+  /**
+   * Returns the end offset that the leader reports, or null while an earlier leader may have
+   * reported a higher one (KIP-207).
+   */
+  @Nullable Long reportedEndOffset(
+      SimulatedConsumerIsolationLevel isolation, KafkaClusterSimulationBug injectedBug) {
+    return log.highWatermark() < epochStartOffset
+            && injectedBug != KafkaClusterSimulationBug.REPORTS_END_OFFSET_TOO_EARLY
+        ? null
+        : isolation.readableEndOffset(log, injectedBug);
+  }
+
+  @Override
+  public String toString() {
+    return String.format(
+        "[leader=%d epoch=%d version=%d isr=%s pendingIsr=%s end=%d hw=%d]",
+        leader,
+        leaderEpoch,
+        replicas.partitionEpoch(),
+        replicas.isr(),
+        replicas.pendingChange(),
+        log.logEndOffset(),
+        log.highWatermark());
+  }
+}

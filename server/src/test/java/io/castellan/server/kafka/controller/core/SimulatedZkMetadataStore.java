@@ -1,0 +1,224 @@
+package io.castellan.server.kafka.controller.core;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.zk.data.TopicZnode;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** A simulated ZooKeeper with the state that brokers and controllers store, and their sessions. */
+final class SimulatedZkMetadataStore {
+  final SimulationEventScheduler world;
+  final KafkaClusterSimulationInvariants invariants;
+  final Map<Integer, BrokerImage> brokers = new TreeMap<>();
+  final Map<String, TopicZkSnapshot> topics = new TreeMap<>();
+  final Map<TopicPartition, TopicZkSnapshot.VersionedState> states = new HashMap<>();
+  final Set<String> deleteRequests = new TreeSet<>();
+  int controllerEpoch;
+  int controller = -1;
+  private long controllerOwner;
+  private long zxid;
+  private final List<Consumer<Object>> watchers = new ArrayList<>();
+
+  SimulatedZkMetadataStore(
+      SimulationEventScheduler world, KafkaClusterSimulationInvariants invariants) {
+    this.world = world;
+    this.invariants = invariants;
+  }
+
+  long nextZxid() {
+    return ++zxid;
+  }
+
+  /**
+   * Notifies all watchers of a change. The event is a topic name or the name of a collection such
+   * as "brokers".
+   */
+  void notifyWatchers(Object event) {
+    List.copyOf(watchers).forEach(watcher -> watcher.accept(event));
+  }
+
+  /**
+   * A client session. Requests and responses stay in order, and requests are dropped once it
+   * expires.
+   */
+  final class Session {
+    private final SimulationEventScheduler.FifoChannel toServer = world.new FifoChannel(8);
+    private final SimulationEventScheduler.FifoChannel toClient = world.new FifoChannel(8);
+    private final Consumer<Object> watcher;
+    private boolean expired;
+
+    Session(Consumer<Object> onEvent) {
+      watcher =
+          event ->
+              toClient.send(
+                  () -> {
+                    if (!expired) {
+                      onEvent.accept(event);
+                    }
+                  });
+      watchers.add(watcher);
+    }
+
+    <T> void call(Supplier<T> operation, Consumer<T> callback) {
+      toServer.send(
+          () -> {
+            if (!expired) {
+              T result = operation.get();
+              toClient.send(
+                  // A response in flight is delivered even after expiry.
+                  () -> callback.accept(result));
+            }
+          });
+    }
+
+    void expire() {
+      expired = true;
+      watchers.remove(watcher);
+    }
+  }
+
+  /** Registers a broker and returns its epoch. */
+  long register(int id, boolean possibleDataLoss) {
+    long epoch = nextZxid();
+    brokers.put(id, new BrokerImage(id, epoch, List.of(), null, possibleDataLoss, 1));
+    notifyWatchers("brokers");
+    return epoch;
+  }
+
+  /** Clears the possible-data-loss flag in a broker's registration. */
+  void clearDataLossFlag(int id, long epoch) {
+    BrokerImage existing = brokers.get(id);
+    if (existing != null && existing.epoch() == epoch) {
+      brokers.put(id, new BrokerImage(id, epoch, List.of(), null));
+      notifyWatchers("brokers");
+    }
+  }
+
+  void unregister(int id, long epoch) {
+    if (controller == id && controllerOwner == epoch) {
+      controller = -1;
+      notifyWatchers("controller");
+    }
+    BrokerImage existing = brokers.get(id);
+    if (existing != null && existing.epoch() == epoch) {
+      brokers.remove(id);
+      notifyWatchers("brokers");
+    }
+  }
+
+  /** Deletes the controller znode, as an operator does to force an election. */
+  void deleteControllerZnode() {
+    controller = -1;
+    notifyWatchers("controller");
+  }
+
+  /** Returns the new controller epoch, or -1 if the broker lost the election. */
+  int elect(int id, long epoch) {
+    BrokerImage existing = brokers.get(id);
+    if (controller >= 0 || existing == null || existing.epoch() != epoch) {
+      return -1;
+    }
+    controller = id;
+    controllerOwner = epoch;
+    world.trace("controller is broker " + id + "@" + (controllerEpoch + 1));
+    return ++controllerEpoch;
+  }
+
+  /**
+   * Applies conditional writes atomically. Returns the new versions, or an empty map on a version
+   * conflict.
+   */
+  Map<TopicPartition, Integer> write(List<ControllerZnodeWrite.SetState> sets) {
+    for (ControllerZnodeWrite.SetState set : sets) {
+      TopicZkSnapshot.VersionedState existing = states.get(set.topicPartition());
+      if (existing == null || existing.version() != set.version()) {
+        return Map.of();
+      }
+    }
+    Map<TopicPartition, Integer> versions = new HashMap<>();
+    for (ControllerZnodeWrite.SetState set : sets) {
+      put(set.topicPartition(), set.state(), set.version() + 1);
+      versions.put(set.topicPartition(), set.version() + 1);
+    }
+    return versions;
+  }
+
+  boolean create(TopicPartition partition, PartitionStateZnode state) {
+    if (states.containsKey(partition) || !topics.containsKey(partition.topic())) {
+      return false;
+    }
+    put(partition, state, 0);
+    return true;
+  }
+
+  private void put(TopicPartition partition, PartitionStateZnode state, int version) {
+    TopicZkSnapshot topic = topics.get(partition.topic());
+    invariants.onState(
+        partition,
+        topic == null ? null : topic.znode().partitions().get(partition.partition()),
+        states.get(partition),
+        state);
+    states.put(partition, new TopicZkSnapshot.VersionedState(state, version));
+    world.trace(partition + " is " + state + " version " + version);
+  }
+
+  int setTopic(String name, TopicZnode znode, int version) {
+    TopicZkSnapshot existing = topics.get(name);
+    if (existing == null || existing.version() != version) {
+      return -1;
+    }
+    topics.put(name, new TopicZkSnapshot(name, znode, version + 1, Map.of()));
+    notifyWatchers(name);
+    return version + 1;
+  }
+
+  /** Creates a topic and returns true, or returns false if it exists. */
+  boolean createTopic(String name, TopicZnode znode) {
+    if (topics.putIfAbsent(name, new TopicZkSnapshot(name, znode, 0, Map.of())) != null) {
+      return false;
+    }
+    world.trace("topic " + name + " is " + znode);
+    notifyWatchers("topics");
+    return true;
+  }
+
+  void deleteTopic(String name) {
+    world.trace("topic " + name + " is deleted");
+    topics.remove(name);
+    states.keySet().removeIf(partition -> partition.topic().equals(name));
+    deleteRequests.remove(name);
+    notifyWatchers("topics");
+  }
+
+  List<TopicZkSnapshot> read(Set<String> names) {
+    List<TopicZkSnapshot> found = new ArrayList<>();
+    for (String name : names) {
+      TopicZkSnapshot topic = topics.get(name);
+      if (topic != null) {
+        Map<Integer, TopicZkSnapshot.VersionedState> read = new HashMap<>();
+        for (int partition : topic.znode().partitions().keySet()) {
+          TopicZkSnapshot.VersionedState state = states.get(new TopicPartition(name, partition));
+          if (state != null) {
+            read.put(partition, state);
+          }
+        }
+        found.add(new TopicZkSnapshot(name, topic.znode(), topic.version(), read));
+      }
+    }
+    return found;
+  }
+
+  Set<String> topicNames() {
+    return new HashSet<>(topics.keySet());
+  }
+}

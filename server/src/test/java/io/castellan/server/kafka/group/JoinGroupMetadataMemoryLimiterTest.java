@@ -1,0 +1,115 @@
+package io.castellan.server.kafka.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
+import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Two shards share a budget of 100,000 bytes, and a member of the first shard holds 60,000 of them.
+ */
+class JoinGroupMetadataMemoryLimiterTest {
+  private static final GroupCoordinatorOptions SETTINGS =
+      new GroupCoordinatorOptions(10, 60_000, 0, 5, 8, 60_000);
+  private static final int SESSION_MS = 100;
+
+  private final JoinGroupMetadataMemoryLimiter budget =
+      new JoinGroupMetadataMemoryLimiter(100_000, new AtomicLong()::addAndGet);
+  private final GroupCoordinatorShard first = shard();
+  private final GroupCoordinatorShard second = shard();
+  private String largeMemberId = "";
+
+  private GroupCoordinatorShard shard() {
+    GroupCoordinatorShard shard =
+        new GroupCoordinatorShard(
+            new ClassicGroupFactory(SETTINGS, () -> "suffix"),
+            60_000,
+            Map.of(),
+            GroupMetricsListener.NOOP,
+            () -> ErrorCode.NONE,
+            budget);
+    shard.onLoaded(0, PendingTransactionalKeys.NONE, 0, new CoordinatorEffects());
+    return shard;
+  }
+
+  private static ClassicJoinGroupResult join(
+      GroupCoordinatorShard shard, String groupId, String memberId, int bytes) {
+    List<JoinGroupProtocol> protocols =
+        List.of(new JoinGroupProtocol("range", Bytes.wrap(new byte[bytes])));
+    ClassicJoinGroupRequest request =
+        new ClassicJoinGroupRequest(
+            memberId,
+            null,
+            "client",
+            "/127.0.0.1",
+            SESSION_MS,
+            300,
+            "other",
+            protocols,
+            false,
+            true);
+    List<ClassicJoinGroupResult> results = new ArrayList<>();
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.classic().join(groupId, request, results::add, 0, out);
+    out.responses().forEach(Runnable::run);
+    return results.get(0);
+  }
+
+  private ErrorCode joinSecond(int bytes) {
+    return join(second, "b", "", bytes).error();
+  }
+
+  @BeforeEach
+  void fillTheBudget() {
+    ClassicJoinGroupResult joined = join(first, "a", "", 60_000);
+    assertEquals(ErrorCode.NONE, joined.error());
+    largeMemberId = joined.memberId();
+    assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, joinSecond(60_000));
+  }
+
+  @Test
+  void fullBudgetAdmitsSmallJoinsAndRejoinsThatDoNotGrow() {
+    assertEquals(ErrorCode.NONE, join(first, "a", largeMemberId, 99_990).error());
+    assertEquals(ErrorCode.NONE, joinSecond(16_000));
+    assertEquals(ErrorCode.NONE, join(first, "a", largeMemberId, 99_990).error());
+    assertEquals(
+        ErrorCode.COORDINATOR_NOT_AVAILABLE, join(first, "a", largeMemberId, 100_001).error());
+  }
+
+  @Test
+  void rejoinWithSmallerMetadataFreesBudget() {
+    assertEquals(ErrorCode.NONE, join(first, "a", largeMemberId, 10).error());
+    assertEquals(ErrorCode.NONE, joinSecond(60_000));
+  }
+
+  @Test
+  void leavingFreesTheBudget() {
+    first.classic().leave("a", largeMemberId, null, error -> {}, 0, new CoordinatorEffects());
+    assertEquals(ErrorCode.NONE, joinSecond(60_000));
+  }
+
+  @Test
+  void sessionExpirationFreesBudget() {
+    first.onTime(SESSION_MS + 1, new CoordinatorEffects());
+    assertEquals(ErrorCode.NONE, joinSecond(60_000));
+  }
+
+  @Test
+  void unloadingTheShardFreesTheBudget() {
+    first.onUnloaded(0, new CoordinatorEffects());
+    assertEquals(ErrorCode.NONE, joinSecond(60_000));
+  }
+}

@@ -1,0 +1,98 @@
+package io.castellan.server.kafka.group.common;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Tests when operations get their responses, depending on the result of the write. */
+class GroupStateWriteQueueTest {
+  private final GroupStateWriteQueue writeQueue =
+      new GroupStateWriteQueue(nowMs -> {}, (nowMs, out) -> {});
+  private final GroupRecordTable<String, String> table =
+      new GroupRecordTable<>(
+          writeQueue,
+          (key, value) -> new CoordinatorRecord(bytes(key), value == null ? null : bytes(value)));
+  private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+  private final List<String> responsesSeen = new ArrayList<>();
+
+  @Test
+  void readOnlyOperationRespondsImmediately() {
+    submit("look", null);
+    assertEquals(List.of("look"), responsesSeen);
+  }
+
+  /** Otherwise the next coordinator could load records that were rolled back in memory. */
+  @Test
+  void delaysResponsesUntilLogIsRepairedAfterTimeout() {
+    submit("put", "1");
+    completeAppend(ErrorCode.REQUEST_TIMED_OUT);
+    submit("look", null);
+    assertEquals(List.of("put: COORDINATOR_NOT_AVAILABLE"), responsesSeen);
+
+    completeAppend(ErrorCode.NONE);
+    assertEquals(List.of("put: COORDINATOR_NOT_AVAILABLE", "look"), responsesSeen);
+    submit("look again", null);
+    assertEquals("look again", responsesSeen.get(2));
+  }
+
+  @Test
+  void servesReadOnlyOperationsAfterNotEnoughReplicas() {
+    submit("put", "1");
+    completeAppend(ErrorCode.NOT_ENOUGH_REPLICAS);
+    submit("look", null);
+    assertEquals(List.of("put: COORDINATOR_NOT_AVAILABLE", "look"), responsesSeen);
+  }
+
+  /**
+   * Submits an operation.
+   *
+   * @param value the value it writes; null for a read-only operation
+   */
+  private void submit(String name, @Nullable String value) {
+    GroupCoordinatorOperation operation =
+        new GroupCoordinatorOperation() {
+          @Override
+          public void apply(long nowMs) {
+            if (value != null) {
+              table.put("key", value);
+            }
+          }
+
+          @Override
+          public void respond(long nowMs, CoordinatorEffects responses) {
+            responses.respond(responsesSeen::add, name);
+          }
+
+          @Override
+          public void reject(ErrorCode error, CoordinatorEffects out) {
+            out.respond(responsesSeen::add, name + ": " + error);
+          }
+        };
+    CoordinatorEffects out = new CoordinatorEffects();
+    writeQueue.submit(operation, 0, out);
+    applyEffects(out);
+  }
+
+  private void completeAppend(ErrorCode outcome) {
+    CoordinatorEffects next = new CoordinatorEffects();
+    appends.remove().whenCommitted().onCommitted(outcome, 0, next);
+    applyEffects(next);
+  }
+
+  private void applyEffects(CoordinatorEffects out) {
+    out.responses().forEach(Runnable::run);
+    appends.addAll(out.appends());
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+}

@@ -1,0 +1,152 @@
+package io.castellan.server.kafka.group.consumer;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.ConsumerProtocol;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
+import io.castellan.server.kafka.group.classic.ClassicSyncGroupRequest;
+import io.castellan.server.kafka.group.classic.ClassicSyncGroupResult;
+import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
+import io.castellan.server.kafka.group.common.GroupKind;
+import io.castellan.server.kafka.group.common.GroupRecordSerde;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Consumers of topic a whose requests are scripted by a test. The log replay is verified after each
+ * request.
+ */
+final class ScriptedConsumerGroupFixture {
+  static final int REBALANCE_MS = 10_000;
+
+  final ConsumerGroupSimulator world =
+      new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
+
+  /** All four partitions of topic a. */
+  final Set<TopicIdPartition> allPartitions =
+      ConsumerProtocolSerde.toTopicIdPartitions(
+          List.of(new ConsumerProtocol.TopicPartitions("a", List.of(0, 1, 2, 3))), world.image());
+
+  private final Bytes subscription =
+      Bytes.wrap(
+          GroupRecordSerde.serialize(
+              1, new ConsumerProtocol.Subscription(List.of("a"), null, List.of(), -1, null)));
+
+  ScriptedConsumerGroupFixture() {
+    world.faultsDisabled = true;
+    world.assignmentIntervalMs = 0;
+  }
+
+  GroupKind kind() {
+    return requireNonNull(world.anyGroup()).kind();
+  }
+
+  ConsumerHeartbeatResult join(String memberId, @Nullable String instanceId) {
+    return heartbeat(memberId, instanceId, 0);
+  }
+
+  ConsumerHeartbeatResult heartbeat(String memberId, @Nullable String instanceId, int epoch) {
+    return heartbeat(memberId, instanceId, epoch, Set.of());
+  }
+
+  ConsumerHeartbeatResult heartbeat(
+      String memberId, @Nullable String instanceId, int epoch, Set<TopicIdPartition> owned) {
+    return awaitSingleResponse(send(memberId, instanceId, epoch, owned));
+  }
+
+  /**
+   * Sends a heartbeat without completing its append, and returns the list that will receive the
+   * response.
+   */
+  List<ConsumerHeartbeatResult> send(
+      String memberId, @Nullable String instanceId, int epoch, Set<TopicIdPartition> owned) {
+    ConsumerHeartbeatRequest request =
+        new ConsumerHeartbeatRequest(
+            memberId,
+            epoch,
+            instanceId,
+            null,
+            "c",
+            "/127.0.0.1",
+            REBALANCE_MS,
+            List.of("a"),
+            null,
+            null,
+            owned,
+            topic -> true);
+    List<ConsumerHeartbeatResult> responses = new ArrayList<>();
+    world.withShard(
+        (shard, out) ->
+            shard.withGroup(
+                ConsumerGroupSimulator.GROUP,
+                GroupKind.CONSUMER,
+                ConsumerGroup.class,
+                epoch == 0,
+                group -> group.heartbeat(request, responses::add, world.nowMs, out),
+                error -> responses.add(ConsumerHeartbeatResult.forError(error, null)),
+                world.nowMs,
+                out));
+    return responses;
+  }
+
+  /** Sends a JoinGroup request. The member id is empty for a new member. */
+  ClassicJoinGroupResult joinClassic(String memberId, @Nullable String instanceId) {
+    ClassicJoinGroupRequest request =
+        new ClassicJoinGroupRequest(
+            memberId,
+            instanceId,
+            "c",
+            "/127.0.0.1",
+            ConsumerGroupSimulator.SESSION_MS,
+            REBALANCE_MS,
+            "consumer",
+            List.of(new JoinGroupProtocol("range", subscription)),
+            false,
+            false);
+    List<ClassicJoinGroupResult> responses = new ArrayList<>();
+    world.withShard(
+        (shard, out) ->
+            shard
+                .classic()
+                .join(ConsumerGroupSimulator.GROUP, request, responses::add, world.nowMs, out));
+    return awaitSingleResponse(responses);
+  }
+
+  /** Creates a classic group whose only member owns all partitions, and returns its member id. */
+  String createClassicGroup(@Nullable String instanceId) {
+    ClassicJoinGroupResult joined = joinClassic("", instanceId);
+    ClassicSyncGroupRequest request =
+        new ClassicSyncGroupRequest(
+            joined.memberId(),
+            instanceId,
+            joined.generation(),
+            null,
+            null,
+            Map.of(
+                joined.memberId(),
+                ConsumerProtocolSerde.assignment(allPartitions, subscription, world.image())));
+    List<ClassicSyncGroupResult> responses = new ArrayList<>();
+    world.withShard(
+        (shard, out) ->
+            shard
+                .classic()
+                .sync(ConsumerGroupSimulator.GROUP, request, responses::add, world.nowMs, out));
+    assertEquals(ErrorCode.NONE, awaitSingleResponse(responses).error());
+    return joined.memberId();
+  }
+
+  private <T> T awaitSingleResponse(List<T> responses) {
+    world.advanceTime(0);
+    world.checkReplay();
+    assertEquals(1, responses.size());
+    return responses.get(0);
+  }
+}

@@ -1,0 +1,186 @@
+package io.castellan.server.kafka.group.consumer;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * A simulated KIP-848 consumer. It sends heartbeats, applies assignments immediately, and stops
+ * consuming if it gets no response for a session timeout. Its requests and responses may be lost.
+ */
+final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
+  private final ConsumerGroupSimulator world;
+  private final String id;
+  private final List<String> topics;
+  private final String regex;
+
+  /**
+   * The partitions that it consumes. They equal the reported partitions unless a bug is injected.
+   */
+  private final Set<TopicIdPartition> ownedPartitions = new HashSet<>();
+
+  private final Set<TopicIdPartition> reportedPartitions = new HashSet<>();
+  private int epoch;
+  private boolean sendFullRequest = true;
+  private long nextMs;
+  private long lastHeartbeatMs;
+  private boolean awaitingResponse;
+  private long requestSentMs;
+  private int requestNumber;
+
+  SimulatedKip848Consumer(
+      ConsumerGroupSimulator world, String id, List<String> topics, String regex) {
+    this.world = world;
+    this.id = id;
+    this.topics = topics;
+    this.regex = regex;
+    this.lastHeartbeatMs = world.nowMs;
+  }
+
+  @Override
+  public Set<TopicIdPartition> ownedPartitions() {
+    return ownedPartitions;
+  }
+
+  @Override
+  public void checkSessionTimeout() {
+    if (world.nowMs - lastHeartbeatMs >= ConsumerGroupSimulator.SESSION_MS) {
+      rejoin();
+      lastHeartbeatMs = world.nowMs;
+    }
+  }
+
+  @Override
+  public void step() {
+    checkSessionTimeout();
+    if (awaitingResponse && world.nowMs - requestSentMs > ConsumerGroupSimulator.HEARTBEAT_MS) {
+      awaitingResponse = false; // the response was lost
+      sendFullRequest = true;
+    }
+    if (!awaitingResponse && world.nowMs >= nextMs) {
+      sendHeartbeat();
+    }
+  }
+
+  private void rejoin() {
+    ownedPartitions.clear();
+    reportedPartitions.clear();
+    epoch = 0;
+    sendFullRequest = true;
+  }
+
+  private void sendHeartbeat() {
+    awaitingResponse = true;
+    requestSentMs = world.nowMs;
+    int number = ++requestNumber;
+    boolean joins = epoch == 0;
+    if (isLost()) {
+      // the connection drops after the request is delivered, and the client retries
+      ConsumerHeartbeatRequest broken = heartbeat(sendFullRequest);
+      world.withGroup((group, out) -> group.heartbeat(broken, lost -> {}, world.nowMs, out), joins);
+      sendFullRequest = true;
+    }
+    ConsumerHeartbeatRequest heartbeat = heartbeat(sendFullRequest);
+    sendFullRequest = false;
+    if (isLost()) {
+      return;
+    }
+    long sentMs = world.nowMs;
+    world.withGroup(
+        (group, out) ->
+            group.heartbeat(
+                heartbeat,
+                response -> {
+                  if (!isLost() && number == requestNumber && awaitingResponse) {
+                    onResponse(response, sentMs);
+                  }
+                },
+                world.nowMs,
+                out),
+        joins);
+  }
+
+  private ConsumerHeartbeatRequest heartbeat(boolean full) {
+    return new ConsumerHeartbeatRequest(
+        id,
+        epoch,
+        null,
+        null,
+        id,
+        "/127.0.0.1",
+        full ? 2 * ConsumerGroupSimulator.SESSION_MS : -1,
+        full ? topics : null,
+        full ? regex : null,
+        null,
+        full ? Set.copyOf(reportedPartitions) : null,
+        topic -> true);
+  }
+
+  private boolean isLost() {
+    return !world.faultsDisabled && world.random.nextInt(20) == 0;
+  }
+
+  private void onResponse(ConsumerHeartbeatResult response, long sentMs) {
+    awaitingResponse = false;
+    if (response.error() == ErrorCode.FENCED_MEMBER_EPOCH
+        || response.error() == ErrorCode.UNKNOWN_MEMBER_ID) {
+      rejoin();
+      nextMs = world.nowMs;
+      return;
+    }
+    if (response.error() != ErrorCode.NONE) {
+      sendFullRequest = true;
+      nextMs = world.nowMs + 100;
+      return;
+    }
+    lastHeartbeatMs = sentMs;
+    epoch = response.epoch();
+    nextMs = world.nowMs + response.heartbeatIntervalMs();
+    Set<TopicIdPartition> assignment = response.assignment();
+    if (assignment != null && !assignment.equals(reportedPartitions)) {
+      if (world.mutation != ConsumerGroupSimulationBug.CONSUME_AFTER_REVOCATION) {
+        ownedPartitions.retainAll(assignment);
+      }
+      ownedPartitions.addAll(assignment);
+      reportedPartitions.clear();
+      reportedPartitions.addAll(assignment);
+      sendFullRequest = true;
+      nextMs = world.nowMs; // acknowledge the assignment immediately
+    }
+  }
+
+  @Override
+  public void commit() {
+    world.commit(id, epoch);
+  }
+
+  @Override
+  public void leave() {
+    ownedPartitions.clear();
+    reportedPartitions.clear();
+    if (!isLost()) {
+      world.withGroup(
+          (group, out) ->
+              group.heartbeat(
+                  new ConsumerHeartbeatRequest(
+                      id, -1, null, null, id, "", -1, null, null, null, null, topic -> true),
+                  response -> {},
+                  world.nowMs,
+                  out),
+          false);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return id
+        + "@"
+        + epoch
+        + ownedPartitions.stream()
+            .sorted()
+            .map(p -> (char) p.topicId().leastSignificantBits() + "" + p.partition())
+            .toList();
+  }
+}

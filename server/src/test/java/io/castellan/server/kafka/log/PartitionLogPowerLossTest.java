@@ -1,0 +1,123 @@
+package io.castellan.server.kafka.log;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.ControlRecord;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.simulation.files.DiskCrashStateReplayer;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests power losses at specific critical points. {@link PartitionLogCrashConsistencyTest} covers
+ * random ones.
+ */
+class PartitionLogPowerLossTest {
+  private final Path root;
+  private FaultyDisk disk;
+
+  PartitionLogPowerLossTest(@TempDir Path root) {
+    this.root = root;
+  }
+
+  @BeforeEach
+  void createDisk() throws IOException {
+    disk = FaultyDisk.over(Files.createDirectory(root.resolve("work")));
+  }
+
+  @Test
+  void truncatedRecordsDoNotReappearAfterRollAndPowerLoss() throws Exception {
+    try (PartitionLogFixture test = PartitionLogFixture.create(disk.root())) {
+      test.appendValues(PartitionLogFixture.NOW, "kept");
+      test.appendValues(PartitionLogFixture.NOW, "cut off");
+      test.log.flush();
+      test.log.truncateTo(1, PartitionLogFixture.NOW);
+      test.log.roll(PartitionLogFixture.NOW);
+      test.appendValues(PartitionLogFixture.NOW, "instead");
+      test.log.flush();
+    }
+    try (PartitionLogFixture after = PartitionLogFixture.create(afterPowerLoss())) {
+      assertEquals(List.of("0:kept", "1:instead"), after.readAll());
+    }
+  }
+
+  @Test
+  void flushedTransactionIndexSurvivesPowerLoss() throws Exception {
+    try (PartitionLogFixture test = PartitionLogFixture.create(disk.root())) {
+      abortTransaction(test);
+    }
+    Path file = Path.of(PartitionLogFixture.PARTITION.toString(), "00000000000000000000.txnindex");
+    assertTrue(Files.exists(afterPowerLoss().resolve(file)));
+  }
+
+  /** A segment's index is missing, and the power fails while recovery rebuilds it. */
+  @Test
+  void abortedTransactionSurvivesPowerLossDuringIndexRebuild() throws Exception {
+    PartitionLogRecovery.CheckpointState checkpoints =
+        new PartitionLogRecovery.CheckpointState(false, true, 3, 0, 3, -1);
+    try (PartitionLogFixture test = PartitionLogFixture.create(disk.root())) {
+      abortTransaction(test);
+      test.log.roll(PartitionLogFixture.NOW);
+      test.appendValues(PartitionLogFixture.NOW, "in the next segment");
+      test.log.flush();
+      Files.delete(test.directory.resolve("00000000000000000000.index"));
+    }
+    int firstCrashPoint = disk.journal().now();
+    PartitionLogFixture.recover(disk.root(), checkpoints).close();
+    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    Random seeds = new Random(1);
+    for (int crashPoint = firstCrashPoint; crashPoint <= replay.end(); crashPoint++) {
+      replay.advanceTo(crashPoint);
+      for (int attempt = 0; attempt < 5; attempt++) {
+        Path crashedDirectory =
+            Files.createDirectory(root.resolve("left-" + crashPoint + "-" + attempt));
+        replay.afterPowerLoss(seeds.nextLong(), crashedDirectory);
+        try (PartitionLogFixture after =
+            PartitionLogFixture.recover(crashedDirectory, checkpoints)) {
+          LogView view = after.log.view();
+          LogSegmentSlice slice = view.read(0, 1 << 20, FetchIsolation.TXN_COMMITTED, true).slice();
+          assertNotNull(slice);
+          assertEquals(1, view.abortedTxns(0, slice).size(), "crash point " + crashPoint);
+          slice.release();
+        }
+      }
+    }
+  }
+
+  private static void abortTransaction(PartitionLogFixture test) {
+    test.append(PartitionLogFixture.producerBatch(7, 0, 0, true, "aborted"));
+    test.log.flush();
+    ByteBuf marker = Unpooled.directBuffer();
+    new RecordBatchBuilder(marker)
+        .producer(7, (short) 0, -1, true)
+        .marker(PartitionLogFixture.NOW, new ControlRecord(ControlRecord.Type.ABORT, 0))
+        .finish();
+    LogAppendResult result =
+        test.log.append(marker, 0, PartitionLogFixture.NOW, AppendOrigin.COORDINATOR);
+    marker.release();
+    assertEquals(ErrorCode.NONE, result.error());
+    test.log.flush();
+  }
+
+  /** Returns a directory with only the fsynced data. */
+  private Path afterPowerLoss() throws IOException {
+    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    replay.advanceTo(replay.end());
+    Path crashedDirectory = Files.createDirectory(root.resolve("left"));
+    replay.afterPowerLoss(crashedDirectory);
+    return crashedDirectory;
+  }
+}

@@ -1,0 +1,183 @@
+package io.castellan.server.kafka.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.HostCrashDetector;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.simulation.files.DiskCrashStateReplayer;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.SimulatedFileOperation;
+import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
+import io.castellan.server.storage.CheckpointFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests when a broker reports possible data loss. Runs only on Linux, which provides a boot id. */
+@EnabledOnOs(OS.LINUX)
+class BrokerDataLossReportingTest {
+  private static final String CLEAN_SHUTDOWN_FILE = ".kafka_cleanshutdown";
+
+  @TempDir Path root;
+
+  @Test
+  void processCrashDoesNotFlagDataLoss() {
+    assertPossibleDataLoss(false);
+    assertPossibleDataLoss(false);
+  }
+
+  @Test
+  void hostCrashFlagsDataLoss() throws Exception {
+    assertPossibleDataLoss(false);
+    simulateHostCrash();
+    assertPossibleDataLoss(true);
+    assertPossibleDataLoss(false);
+
+    simulateHostCrash();
+    Files.createFile(root.resolve(CLEAN_SHUTDOWN_FILE));
+    assertPossibleDataLoss(false);
+  }
+
+  /** For example, ZooKeeper is unreachable during startup. */
+  @Test
+  void failedStartupPreservesCleanShutdown() throws Exception {
+    assertPossibleDataLoss(false);
+    simulateHostCrash();
+    Files.createFile(root.resolve(CLEAN_SHUTDOWN_FILE));
+    try (LogDirectories directories = LogDirectories.open(List.of(root))) {
+      directories.verifyAndWriteMetaProperties(1, "cluster", List.of(), 0);
+    }
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      assertTrue(directory.hadCleanShutdown());
+    }
+    assertPossibleDataLoss(false);
+  }
+
+  @Test
+  void interruptedStartupAfterCleanShutdownIsNotTreatedAsHostCrash() throws Exception {
+    Path work = Files.createDirectory(root.resolve("work"));
+    Files.writeString(work.resolve(HostCrashDetector.FILE), "another start");
+    Files.createFile(work.resolve(CLEAN_SHUTDOWN_FILE));
+    FaultyDisk disk = FaultyDisk.over(work);
+    try (LogDirectories directories = LogDirectories.open(List.of(disk.root()))) {
+      directories.markInUse();
+    }
+    assertFalse(Files.exists(work.resolve(CLEAN_SHUTDOWN_FILE)));
+    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    for (int crashPoint = disk.journal().beginning(); crashPoint <= replay.end(); crashPoint++) {
+      replay.advanceTo(crashPoint);
+      for (int seed = 0; seed < 5; seed++) {
+        Path crashedDirectory =
+            Files.createDirectory(root.resolve("left" + crashPoint + "." + seed));
+        replay.afterPowerLoss(seed, crashedDirectory);
+        try (LogDirectory directory = LogDirectory.open(crashedDirectory)) {
+          assertTrue(
+              directory.hadCleanShutdown() || !directory.hadHostCrash(),
+              "crash point " + crashPoint);
+        }
+      }
+    }
+  }
+
+  @Test
+  void replacedDiskFlagsDataLoss() {
+    restartTwiceWithoutController(List.of(new TopicPartition("t", 0)));
+    assertPossibleDataLoss(true);
+    assertPossibleDataLoss(false);
+  }
+
+  @Test
+  void dataLossFlagPersistsUntilControllerIsNotified() {
+    assertPossibleDataLoss(false);
+    simulateHostCrash();
+    restartTwiceWithoutController(List.of());
+    assertPossibleDataLoss(true);
+    new ReplicaManagerFixture(List.of(root), Map.of()).close();
+    assertTrue(Files.exists(root.resolve(CLEAN_SHUTDOWN_FILE)));
+  }
+
+  /**
+   * Otherwise a slow startup that the operator interrupts would be followed by an equally slow one.
+   */
+  @Test
+  void recoveryIsNotRepeatedWhileDataLossFlagIsPending() throws Exception {
+    assertPossibleDataLoss(false);
+    simulateHostCrash();
+    for (int i = 0; i < 2; i++) {
+      new ReplicaManagerFixture(List.of(root), Map.of()).close();
+      try (LogDirectory directory = LogDirectory.open(root)) {
+        assertTrue(directory.hadCleanShutdown());
+        assertFalse(directory.hadHostCrash());
+      }
+    }
+    assertPossibleDataLoss(true);
+    assertPossibleDataLoss(false);
+  }
+
+  /** The kernel may drop pages that it failed to write, even without a reboot. */
+  @Test
+  void diskFailureFlagsDataLoss() throws Exception {
+    assertPossibleDataLoss(false);
+    FaultyDisk disk = FaultyDisk.over(root);
+    TopicPartition partition = new TopicPartition("t", 0);
+    try (ReplicaManagerFixture broker =
+        new ReplicaManagerFixture(List.of(disk.root()), Map.of("flush.messages", "1"))) {
+      broker.becomeLeader(partition, 1);
+      disk.failNth(1, SimulatedFileOperation.of(Kind.FSYNC, ".log"), FaultyDisk.INPUT_OUTPUT_ERROR);
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.append(partition, "lost").error());
+    }
+    assertPossibleDataLoss(true);
+    assertPossibleDataLoss(false);
+  }
+
+  /** An Apache Kafka broker records no boot id when it runs on the directory. */
+  @Test
+  void crashOfApacheBrokerAfterCleanShutdownDoesNotFlagDataLoss() throws Exception {
+    assertPossibleDataLoss(false);
+    new ReplicaManagerFixture(List.of(root), Map.of()).close();
+    Files.delete(root.resolve(CLEAN_SHUTDOWN_FILE));
+    if (Files.exists(root.resolve(HostCrashDetector.FILE))) {
+      simulateHostCrash();
+    }
+    assertPossibleDataLoss(false);
+  }
+
+  /**
+   * Starts with possible data loss and shuts down cleanly, twice, without notifying a controller.
+   */
+  private void restartTwiceWithoutController(List<TopicPartition> assigned) {
+    for (int i = 0; i < 2; i++) {
+      try (LogDirectories directories = LogDirectories.open(List.of(root))) {
+        directories.verifyAndWriteMetaProperties(1, "cluster", assigned, 0);
+        assertTrue(directories.mayHaveLostRecords(), "start " + i);
+      }
+      new ReplicaManagerFixture(List.of(root), Map.of()).close();
+    }
+  }
+
+  /**
+   * Starts a broker, checks its possible-data-loss flag, clears it as after registration, and
+   * simulates a process crash.
+   */
+  private void assertPossibleDataLoss(boolean expected) {
+    try (LogDirectories directories = LogDirectories.open(List.of(root))) {
+      directories.verifyAndWriteMetaProperties(1, "cluster", List.of(), 0);
+      directories.markInUse();
+      assertEquals(expected, directories.mayHaveLostRecords());
+      assertEquals(expected, directories.clearDataLossFlag());
+    }
+  }
+
+  private void simulateHostCrash() {
+    new CheckpointFile(root.resolve(HostCrashDetector.FILE)).write("another start");
+  }
+}

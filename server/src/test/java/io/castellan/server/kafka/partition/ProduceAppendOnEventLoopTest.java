@@ -1,0 +1,66 @@
+package io.castellan.server.kafka.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests which appends may run inline on an event loop. */
+class ProduceAppendOnEventLoopTest {
+  private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+
+  @TempDir Path root;
+
+  @ParameterizedTest
+  @CsvSource({
+    "GZIP, compression.type, producer",
+    "NONE, compression.type, gzip",
+    "NONE, flush.messages, 1000"
+  })
+  void compressedOrFlushedAppendsRunOnLaneThread(Compression codec, String setting, String value) {
+    try (ReplicaManagerFixture broker =
+        new ReplicaManagerFixture(List.of(root), Map.of(setting, value))) {
+      assertEquals(ErrorCode.NONE, broker.becomeLeader(ORDERS, 1));
+      for (int i = 0; i < 200; i++) {
+        assertFalse(runsOnCallingThread(broker.find(ORDERS), codec));
+      }
+    }
+  }
+
+  @Test
+  void uncompressedAppendRunsOnCallingThread() {
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
+      assertEquals(ErrorCode.NONE, broker.becomeLeader(ORDERS, 1));
+      ReplicaManagerFixture.await(() -> runsOnCallingThread(broker.find(ORDERS), Compression.NONE));
+    }
+  }
+
+  private static boolean runsOnCallingThread(HostedPartitionHandle partition, Compression codec) {
+    ByteBuf records = Unpooled.buffer();
+    new RecordBatchBuilder(records).compression(codec).append(1000, null, new byte[1]).finish();
+    CompletableFuture<Boolean> inline = new CompletableFuture<>();
+    partition.appendInline(
+        new PartitionAppendRequest(
+            records,
+            AppendOrigin.CLIENT,
+            (short) 1,
+            10_000,
+            result -> inline.complete(partition.lane().isRunningInline())));
+    partition.lane().runInline();
+    return ReplicaManagerFixture.await(inline);
+  }
+}

@@ -1,0 +1,47 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.LogConfigFixtures;
+import io.castellan.server.kafka.replication.core.IsrEligibility;
+import io.castellan.server.lane.LaneGroup;
+
+/** Opens a replica manager for a broker that has no cluster. */
+public final class TestReplicaManagerFactory {
+  /** The context of a broker that does not replicate. */
+  static final PartitionReplicationContext STANDALONE =
+      new PartitionReplicationContext(
+          30_000,
+          IsrEligibility.ALLOW_ALL,
+          (topicPartition, topicId, change, callback) ->
+              callback.accept(new AlterPartitionResult.Unknown()),
+          new ReplicaFetcherService() {
+            @Override
+            public boolean truncateOnFetch() {
+              return true;
+            }
+
+            @Override
+            public void addPartition(ReplicaFetcherPartitionHandle follower) {}
+
+            @Override
+            public void onPartitionRemoved(TopicPartition partition, int leader) {}
+          },
+          new PartitionReplicationStats());
+
+  private TestReplicaManagerFactory() {}
+
+  /** Opens the logs; checkpoints are written on the first of the storage lanes. */
+  public static ReplicaManager open(int brokerId, LogDirectories directories, LaneGroup lanes) {
+    return ReplicaManager.open(
+        new ReplicaManager.Config(
+            brokerId,
+            2,
+            LogConfigFixtures.DEFAULTS,
+            (topic, overrides) -> LogConfigFixtures.with(overrides)),
+        new LogManager(directories, lanes, lanes.forHash(0), Runnable::run),
+        new HostedPartitionRegistry(),
+        STANDALONE,
+        new ReplicaManager.Listener() {},
+        () -> {});
+  }
+}

@@ -1,0 +1,398 @@
+package io.castellan.server.kafka.replication.core;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * A seeded simulation of one partition with three replicas. Messages are delayed, reordered and
+ * dropped; brokers crash and restart with their logs; leaders are replaced without noticing. The
+ * controller elects only from the ISR.
+ */
+class PartitionReplicationSimulationTest {
+  private static final int SEEDS = 1_000;
+  private static final int STEPS = 1_500;
+  private static final long MAX_LAG_MS = 300;
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void losesNoAcknowledgedRecordWithCleanElections(boolean truncatesOnFetch) {
+    Coverage coverage = new Coverage();
+    for (long seed = 0; seed < SEEDS; seed++) {
+      new SimulatedCluster(seed, truncatesOnFetch, coverage).run();
+    }
+    assertTrue(
+        coverage.acknowledged > SEEDS * 10L
+            && coverage.truncated > SEEDS
+            && coverage.shrunk > SEEDS
+            && coverage.expanded > SEEDS
+            && coverage.elections > SEEDS,
+        coverage::toString);
+  }
+
+  @Test
+  void replicasConvergeAfterFaultsStop() {
+    for (long seed = 0; seed < SEEDS; seed++) {
+      SimulatedCluster cluster = new SimulatedCluster(seed, true, new Coverage());
+      cluster.run();
+      cluster.healAndVerifyConvergence();
+    }
+  }
+
+  private static final class Coverage {
+    private long acknowledged;
+    private long truncated;
+    private long shrunk;
+    private long expanded;
+    private long elections;
+
+    @Override
+    public String toString() {
+      return "acknowledged="
+          + acknowledged
+          + " truncated="
+          + truncated
+          + " shrunk="
+          + shrunk
+          + " expanded="
+          + expanded
+          + " elections="
+          + elections;
+    }
+  }
+
+  private static final class SimulatedCluster {
+    private final long seed;
+    private final Random random;
+    private final boolean truncatesOnFetch;
+    private final Coverage coverage;
+    private final List<ReplicationSimulationReplica> brokers = new ArrayList<>();
+    private final ReplicationSimulationController controller =
+        new ReplicationSimulationController(List.of(0, 1, 2));
+    private final TreeMap<Long, Runnable> events = new TreeMap<>();
+    private final List<Long> acknowledged = new ArrayList<>();
+    private boolean lossy = true;
+    private long nowMs = 1_000_000;
+    private long nextValue;
+
+    SimulatedCluster(long seed, boolean truncatesOnFetch, Coverage coverage) {
+      this.seed = seed;
+      this.random = new Random(seed);
+      this.truncatesOnFetch = truncatesOnFetch;
+      this.coverage = coverage;
+      for (int id = 0; id < 3; id++) {
+        brokers.add(new ReplicationSimulationReplica(id, MAX_LAG_MS));
+      }
+      sendLeaderAndIsr();
+    }
+
+    void run() {
+      for (int step = 0; step < STEPS; step++) {
+        injectFault();
+        tick();
+      }
+    }
+
+    void healAndVerifyConvergence() {
+      lossy = false;
+      for (ReplicationSimulationReplica broker : brokers) {
+        if (!broker.alive) {
+          broker.alive = true;
+          controller.onBrokerUp(live());
+        }
+      }
+      for (int i = 0; i < 600; i++) {
+        if (controller.state().leader() < 0) {
+          controller.onBrokerUp(live());
+        }
+        sendLeaderAndIsr();
+        tick();
+      }
+      ReplicationSimulationReplica leader = brokers.get(controller.state().leader());
+      for (ReplicationSimulationReplica broker : brokers) {
+        assertTrue(
+            broker.log.entries().equals(leader.log.entries()) && broker.log.highWatermark() > 0,
+            () ->
+                "seed "
+                    + seed
+                    + ": "
+                    + broker.id
+                    + " did not catch up with the leader, "
+                    + controller.state());
+      }
+      assertTrue(
+          controller.state().isr().size() == 3,
+          () -> "seed " + seed + ": not all replicas rejoined the ISR");
+    }
+
+    private void tick() {
+      for (ReplicationSimulationReplica broker : brokers) {
+        runBroker(broker);
+      }
+      nowMs += 1 + random.nextInt(10);
+      while (!events.isEmpty() && events.firstKey() <= nowMs * 1_000) {
+        events.pollFirstEntry().getValue().run();
+        assertIsrHasAcknowledgedRecords();
+      }
+      assertIsrHasAcknowledgedRecords();
+    }
+
+    private void injectFault() {
+      int roll = random.nextInt(1_000);
+      ReplicationSimulationReplica any = brokers.get(random.nextInt(3));
+      if (roll < 6 && any.alive) {
+        any.crash();
+        schedule(5 + random.nextInt(60), () -> expireSession(any));
+      } else if (roll < 14 && !any.alive) {
+        any.alive = true;
+        controller.onBrokerUp(live());
+        sendLeaderAndIsr();
+      } else if (roll < 18) {
+        expireSession(any); // the ZooKeeper session expires although the broker is alive
+      } else if (roll < 22 && controller.state().isr().contains(any.id) && any.alive) {
+        coverage.elections++;
+        controller.elect(any.id);
+        sendLeaderAndIsr();
+      } else if (roll < 40) {
+        sendLeaderAndIsr();
+      }
+    }
+
+    private void expireSession(ReplicationSimulationReplica broker) {
+      List<Integer> live = live();
+      live.remove((Integer) broker.id);
+      coverage.elections++;
+      controller.onBrokerDown(broker.id, live);
+      sendLeaderAndIsr();
+    }
+
+    private void sendLeaderAndIsr() {
+      ReplicationSimulationController.State state = controller.state();
+      for (ReplicationSimulationReplica broker : brokers) {
+        // a LeaderAndIsr request carries the target's broker epoch (KIP-380)
+        int incarnation = broker.incarnation;
+        send(
+            broker,
+            () -> {
+              if (broker.incarnation == incarnation) {
+                broker.onLeaderAndIsr(state, truncatesOnFetch, nowMs);
+              }
+            });
+      }
+    }
+
+    private void runBroker(ReplicationSimulationReplica broker) {
+      if (broker.isLeader()) {
+        if (lossy && random.nextInt(3) == 0) {
+          broker.log.append(new InMemoryReplicaLog.Entry(broker.leaderEpoch, nextValue++));
+        }
+        submitIsrChange(broker, broker.tracker.maybeShrinkIsr(broker.log.logEndOffset(), nowMs));
+        if (random.nextInt(20) == 0) {
+          broker.tracker.onOutcomeUnknown(nowMs);
+          submitIsrChange(broker, broker.tracker.pendingChange());
+        }
+        advanceHighWatermark(broker);
+      } else if (broker.alive && broker.sync != null && !broker.fetching) {
+        follow(broker, broker.sync);
+      }
+    }
+
+    private void follow(ReplicationSimulationReplica follower, FollowerFetchStateMachine sync) {
+      FollowerFetchStateMachine.Step step = sync.next();
+      if (step instanceof FollowerFetchStateMachine.Truncate truncation) {
+        coverage.truncated++;
+        assertTrue(
+            truncation.committedRecords() == 0,
+            () -> "seed " + seed + ": the follower truncated committed records");
+        follower.log.truncate(truncation.offset());
+        sync.onTruncated();
+        return;
+      }
+      ReplicationSimulationReplica leader =
+          brokers.get(follower.leader < 0 ? follower.id : follower.leader);
+      int epoch = follower.leaderEpoch;
+      int incarnation = follower.incarnation;
+      follower.fetching = true;
+      schedule(
+          200,
+          () -> follower.fetching &= follower.incarnation != incarnation || follower.sync != sync);
+      send(
+          leader,
+          () -> {
+            if (!leader.isLeader() || leader.leaderEpoch != epoch) {
+              return;
+            }
+            if (step instanceof FollowerFetchStateMachine.FetchEpochEndOffset lookup) {
+              LeaderEpochEndOffset response = leader.log.endOffsetForEpoch(lookup.epoch());
+              reply(follower, incarnation, sync, () -> sync.onEpochEnd(response));
+            } else if (step instanceof FollowerFetchStateMachine.Fetch fetch) {
+              serve(leader, follower, incarnation, sync, fetch);
+            }
+          });
+    }
+
+    private void serve(
+        ReplicationSimulationReplica leader,
+        ReplicationSimulationReplica follower,
+        int incarnation,
+        FollowerFetchStateMachine sync,
+        FollowerFetchStateMachine.Fetch fetch) {
+      if (fetch.lastEpoch() != LeaderEpochEndOffset.UNDEFINED_EPOCH) {
+        LeaderEpochEndOffset end = leader.log.endOffsetForEpoch(fetch.lastEpoch());
+        if (end.endOffset() == LeaderEpochEndOffset.UNDEFINED_OFFSET
+            || end.epoch() < fetch.lastEpoch()
+            || end.endOffset() < fetch.offset()) {
+          reply(
+              follower,
+              incarnation,
+              sync,
+              () ->
+                  assertTrue(sync.onDiverging(end), "a diverging epoch must lead to a truncation"));
+          return;
+        }
+      }
+      long end = leader.log.logEndOffset();
+      if (fetch.offset() > end) {
+        reply(follower, incarnation, sync, () -> sync.onOutOfRange(0, end));
+        return;
+      }
+      leader.tracker.onFetch(follower.id, fetch.offset(), 0, -1, end, nowMs);
+      submitIsrChange(
+          leader, leader.tracker.maybeExpandIsr(follower.id, leader.log.highWatermark()));
+      advanceHighWatermark(leader);
+      long highWatermark = leader.log.highWatermark();
+      int from = (int) fetch.offset();
+      List<InMemoryReplicaLog.Entry> records =
+          List.copyOf(leader.log.entries().subList(from, (int) Math.min(end, from + 4L)));
+      reply(
+          follower,
+          incarnation,
+          sync,
+          () -> {
+            if (follower.log.logEndOffset() == from) {
+              records.forEach(follower.log::append);
+              follower.log.highWatermark(highWatermark);
+            }
+          });
+    }
+
+    private void reply(
+        ReplicationSimulationReplica follower,
+        int incarnation,
+        FollowerFetchStateMachine sync,
+        Runnable response) {
+      send(
+          follower,
+          () -> {
+            if (follower.incarnation == incarnation && follower.sync == sync && follower.fetching) {
+              follower.fetching = false;
+              response.run();
+            }
+          });
+    }
+
+    private void submitIsrChange(ReplicationSimulationReplica leader, @Nullable IsrChange change) {
+      if (change == null) {
+        return;
+      }
+      int incarnation = leader.incarnation;
+      if (change.isr().size() < leader.tracker.isr().size()) {
+        coverage.shrunk++;
+      } else {
+        coverage.expanded++;
+      }
+      transmit(
+          () -> {
+            boolean written = controller.alterIsr(change, live());
+            ReplicationSimulationController.State now = controller.state();
+            boolean fenced = now.leaderEpoch() != change.leaderEpoch();
+            send(
+                leader,
+                () -> {
+                  if (leader.incarnation != incarnation) {
+                    return;
+                  }
+                  if (written) {
+                    leader.tracker.onCommitted(now.leaderEpoch(), now.isr(), now.version());
+                  } else if (!fenced) {
+                    leader.tracker.onRejected(change, nowMs);
+                  }
+                });
+          });
+    }
+
+    private void advanceHighWatermark(ReplicationSimulationReplica leader) {
+      long before = leader.log.highWatermark();
+      long next = leader.tracker.highWatermark(before, leader.log.logEndOffset(), 1, nowMs);
+      leader.log.highWatermark(next);
+      for (long i = before; i < next; i++) {
+        if (i == acknowledged.size()) {
+          coverage.acknowledged++;
+          acknowledged.add(leader.log.entries().get((int) i).value());
+        }
+      }
+    }
+
+    private void send(ReplicationSimulationReplica to, Runnable message) {
+      transmit(
+          () -> {
+            if (to.alive) {
+              message.run();
+            }
+          });
+    }
+
+    private void transmit(Runnable message) {
+      if (lossy && random.nextInt(20) == 0) {
+        return;
+      }
+      schedule(lossy ? random.nextInt(40) : 1, message);
+    }
+
+    private void schedule(int ms, Runnable event) {
+      long at = (nowMs + ms) * 1_000;
+      while (events.containsKey(at)) {
+        at++;
+      }
+      events.put(at, event);
+    }
+
+    private List<Integer> live() {
+      List<Integer> live = new ArrayList<>();
+      brokers.stream().filter(broker -> broker.alive).forEach(broker -> live.add(broker.id));
+      return live;
+    }
+
+    /**
+     * Asserts that every ISR member has all acknowledged records. Verified offsets are checked
+     * again only after a truncation.
+     */
+    private void assertIsrHasAcknowledgedRecords() {
+      for (int member : controller.state().isr()) {
+        ReplicationSimulationReplica replica = brokers.get(member);
+        List<InMemoryReplicaLog.Entry> entries = replica.log.entries();
+        for (int i = replica.log.firstUnverifiedOffset(); i < acknowledged.size(); i++) {
+          boolean present = i < entries.size() && entries.get(i).value() == acknowledged.get(i);
+          int at = i;
+          assertTrue(
+              present,
+              () ->
+                  "seed "
+                      + seed
+                      + ": replica "
+                      + member
+                      + " is in the ISR but lacks acknowledged offset "
+                      + at);
+        }
+        replica.log.markVerifiedUpTo(acknowledged.size());
+      }
+    }
+  }
+}

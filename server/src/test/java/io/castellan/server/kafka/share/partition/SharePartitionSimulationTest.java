@@ -1,0 +1,107 @@
+package io.castellan.server.kafka.share.partition;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Randomized simulation of share partitions. Leaders and coordinators fail over at any time, state
+ * writes are lost, repeated and delayed, locks expire during acknowledgements, and members come and
+ * go. {@link SharePartitionSimulator} checks that no record is held by two members and that
+ * completed records are not redelivered; every record must be delivered.
+ */
+class SharePartitionSimulationTest {
+  private static final int SEEDS = Integer.getInteger("castellan.seeds", 100);
+  private static final int STEPS = 2_000;
+  private static final int MEMBERS = 3;
+
+  static LongStream seeds() {
+    return LongStream.range(0, SEEDS);
+  }
+
+  /** A simulated member and its acquired records. */
+  private static final class Member {
+    final SharePartitionSimulator world;
+    final String id;
+    final List<AcquiredRecords> acquired = new ArrayList<>();
+
+    Member(SharePartitionSimulator world, String id) {
+      this.world = world;
+      this.id = id;
+    }
+
+    void step() {
+      if (acquired.isEmpty()) {
+        acquired.addAll(world.fetch(id));
+      } else if (!world.faultsDisabled && world.random.nextInt(60) == 0) {
+        acquired.clear();
+        world.leave(id);
+      } else {
+        acknowledge(acquired.remove(world.random.nextInt(acquired.size())));
+      }
+    }
+
+    private void acknowledge(AcquiredRecords records) {
+      long first = records.firstOffset();
+      long last = records.lastOffset();
+      if (world.random.nextBoolean() && first < last) {
+        long middle = first + world.random.nextInt((int) (last - first));
+        acquired.add(new AcquiredRecords(middle + 1, last, records.deliveryCount()));
+        last = middle;
+      }
+      byte type =
+          world.faultsDisabled ? AcknowledgementBatch.ACCEPT : (byte) (1 + world.random.nextInt(4));
+      if (type == AcknowledgementBatch.RENEW) {
+        acquired.add(new AcquiredRecords(first, last, records.deliveryCount()));
+      }
+      if (world.random.nextInt(8) != 0) { // otherwise the member never acknowledges them
+        world.acknowledge(id, first, last, type, error -> {});
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void eachRecordIsHeldByOneMemberAtATimeUntilComplete(long seed) {
+    runSimulation(seed, SharePartitionSimulationBug.NONE);
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void simulationDetectsInjectedBug(SharePartitionSimulationBug mutation) {
+    assertThrows(
+        AssertionError.class,
+        () -> {
+          for (long seed = 0; seed < 200; seed++) {
+            runSimulation(seed, mutation);
+          }
+        });
+  }
+
+  private static void runSimulation(long seed, SharePartitionSimulationBug mutation) {
+    SharePartitionSimulator world = new SharePartitionSimulator(seed, mutation);
+    List<Member> members = new ArrayList<>();
+    for (int i = 0; i < MEMBERS; i++) {
+      members.add(new Member(world, "m" + i));
+    }
+    for (int step = 0; step < STEPS; step++) {
+      members.get(world.random.nextInt(MEMBERS)).step();
+      world.step();
+    }
+    world.faultsDisabled = true;
+    for (int step = 0; step < 20 * STEPS && !world.isFullyConsumed(); step++) {
+      members.get(world.random.nextInt(MEMBERS)).step();
+      world.step();
+    }
+    assertTrue(world.isFullyConsumed(), () -> "the partition was never fully consumed: " + world);
+    assertTrue(
+        world.deliveries.keySet().containsAll(world.log.records),
+        () -> "some records were never delivered: " + world);
+  }
+}

@@ -1,0 +1,110 @@
+package io.castellan.server.kafka.txn.core;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.kafka.txn.core.SimulatedTxnProducer.Outcome;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Randomized simulation of transactions. The coordinator fails over between any two appends,
+ * appends fail or time out after succeeding, and requests and responses are lost, repeated and
+ * delayed. Producers are fenced or exhaust their epochs, transactions time out, and V1 and V2
+ * producers succeed one another.
+ */
+class TxnCoordinatorSimulationTest {
+  private static final int SEEDS = Integer.getInteger("castellan.seeds", 100);
+  private static final int STEPS = 2_000;
+  private static final int IDS = 3;
+
+  static LongStream seeds() {
+    return LongStream.range(0, SEEDS);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void everyTransactionIsAtomic(long seed) {
+    runSimulation(seed, TxnCoordinatorSimulationBug.NONE);
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void simulationDetectsInjectedBug(TxnCoordinatorSimulationBug mutation) {
+    assertThrows(
+        AssertionError.class,
+        () -> {
+          for (long seed = 0; seed < 100; seed++) {
+            runSimulation(seed, mutation);
+          }
+        });
+  }
+
+  private static void runSimulation(long seed, TxnCoordinatorSimulationBug mutation) {
+    List<String> ids = IntStream.range(0, IDS).mapToObj(number -> "id-" + number).toList();
+    TxnCoordinatorSimulator world = new TxnCoordinatorSimulator(seed, 4, ids, mutation);
+    List<SimulatedTxnProducer> all = new ArrayList<>();
+    List<SimulatedTxnProducer> live = new ArrayList<>();
+    for (int step = 0; step < STEPS; step++) {
+      if (live.size() < IDS || world.random.nextInt(200) == 0) {
+        // The previous producer with this id does not know yet that it is a zombie.
+        int number = all.size();
+        SimulatedTxnProducer next =
+            new SimulatedTxnProducer(
+                world, ids.get(number % IDS), "producer-" + number, world.random.nextInt(3) > 0);
+        all.add(next);
+        live.add(next);
+      }
+      live.get(world.random.nextInt(live.size())).step();
+      live.removeIf(SimulatedTxnProducer::isFenced);
+      world.step();
+    }
+    world.faultsDisabled = true;
+    for (int step = 0; step < 10 * STEPS && !isFinished(world, live); step++) {
+      live.forEach(SimulatedTxnProducer::step);
+      world.step();
+    }
+    assertTrue(isFinished(world, live), () -> "transactions did not complete: " + world + live);
+    world.partitions.forEach(
+        (name, partition) -> assertFalse(partition.hasOpenTransaction(), name::toString));
+    world.checkOffsets();
+    int committed = 0;
+    for (SimulatedTxnProducer producer : all) {
+      for (String value : producer.written.keySet()) {
+        committed += check(world, producer, value);
+      }
+    }
+    assertTrue(committed > 0, "no transaction was committed");
+  }
+
+  private static boolean isFinished(
+      TxnCoordinatorSimulator world, List<SimulatedTxnProducer> live) {
+    return world.isIdle() && live.stream().allMatch(SimulatedTxnProducer::isBetweenTransactions);
+  }
+
+  /** Checks that a transaction is atomic; returns 1 if it is visible to consumers, otherwise 0. */
+  private static int check(
+      TxnCoordinatorSimulator world, SimulatedTxnProducer producer, String value) {
+    var written = producer.written.get(value);
+    var visible =
+        world.partitions.entrySet().stream()
+            .flatMap(
+                e -> e.getValue().committed().stream().filter(value::equals).map(v -> e.getKey()))
+            .toList();
+    Outcome outcome = producer.outcomes.get(value);
+    if (outcome == Outcome.COMMITTED || !visible.isEmpty()) {
+      assertEquals(written, visible, value);
+    }
+    if (outcome == Outcome.ABORTED) {
+      assertEquals(List.of(), visible, value);
+    }
+    return visible.isEmpty() ? 0 : 1;
+  }
+}

@@ -1,0 +1,108 @@
+package io.castellan.server.kafka.zk.store;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.controller.BrokerMembershipTestBase;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.security.KafkaAclEntry;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.KafkaAclSnapshot;
+import io.castellan.server.kafka.security.KafkaAclSnapshot.Decision;
+import io.castellan.server.kafka.security.ResourcePattern;
+import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.kafka.zk.data.ResourceAclZnode;
+import io.castellan.server.zkclient.ZkMultiOperation;
+import io.castellan.zk.protocol.CreateMode;
+import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.data.Acl;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** Tests how a broker loads ACLs from ZooKeeper and writes them. */
+class KafkaAclStoreTest extends BrokerMembershipTestBase {
+  private static final int RESOURCES = 1000;
+  private static final int BATCH_SIZE = 500;
+  private static final KafkaAclEntry ENTRY =
+      new KafkaAclEntry("User:eve", "*", KafkaAclOperation.READ, true);
+
+  /** Rebuilding the snapshot per resource would take minutes with tens of thousands of ACLs. */
+  @Test
+  void initialLoadPublishesOneSnapshot() throws Exception {
+    put("/kafka-acl", null);
+    put("/kafka-acl/Topic", null);
+    for (int from = 0; from < RESOURCES; from += BATCH_SIZE) {
+      List<ZkMultiOperation> writes = new ArrayList<>();
+      for (int i = from; i < from + BATCH_SIZE; i++) {
+        writes.add(
+            new ZkMultiOperation.CreateNode(
+                ResourceAclZnode.path(topic(i)),
+                ResourceAclZnode.encode(Set.of(ENTRY)),
+                Acl.OPEN,
+                CreateMode.PERSISTENT));
+      }
+      CompletableFuture<KeeperError> created = new CompletableFuture<>();
+      tool.multi(writes, result -> created.complete(result.error()));
+      assertEquals(KeeperError.OK, created.get(20, TimeUnit.SECONDS));
+    }
+    BrokerLifecycle member = joinedMember("");
+    CompletableFuture<Void> loaded = member.zkStores().aclStore().loadAndWatch();
+    Set<KafkaAclSnapshot> snapshots = Collections.newSetFromMap(new IdentityHashMap<>());
+    while (!loaded.isDone()) {
+      snapshots.add(member.zkStores().aclStore().snapshot());
+    }
+    snapshots.add(member.zkStores().aclStore().snapshot());
+    assertEquals(2, snapshots.size(), "expected the initial empty snapshot and the complete one");
+    assertEquals(RESOURCES, member.zkStores().aclStore().snapshot().acls().size());
+    assertEquals(Decision.ALLOWED, decision(member, topic(7)));
+  }
+
+  /**
+   * Models a write that was applied but retried after a lost response, so no notification has been
+   * sent yet.
+   */
+  @Test
+  void publishesAclsWhenConflictingWriteHasSameContent() throws Exception {
+    BrokerLifecycle member = joinedMember("");
+    member.zkStores().aclStore().loadAndWatch().get(20, TimeUnit.SECONDS);
+    CompletableFuture<ErrorCode> done = new CompletableFuture<>();
+    member
+        .zkStores()
+        .aclStore()
+        .update(
+            topic(1),
+            list -> {
+              list.add(ENTRY);
+              try {
+                put(
+                    ResourceAclZnode.path(topic(1)),
+                    new String(ResourceAclZnode.encode(list), StandardCharsets.UTF_8));
+              } catch (Exception e) {
+                throw new AssertionError(e);
+              }
+              return list;
+            },
+            done::complete);
+    assertEquals(ErrorCode.NONE, done.get(20, TimeUnit.SECONDS));
+    assertEquals(Decision.ALLOWED, decision(member, topic(1)));
+  }
+
+  private static Decision decision(BrokerLifecycle member, ResourcePattern topic) {
+    return member
+        .zkStores()
+        .aclStore()
+        .snapshot()
+        .decide("User:eve", "10.0.0.1", KafkaAclOperation.READ, ResourceType.TOPIC, topic.name());
+  }
+
+  private static ResourcePattern topic(int number) {
+    return new ResourcePattern(ResourceType.TOPIC, "topic-" + number, false);
+  }
+}

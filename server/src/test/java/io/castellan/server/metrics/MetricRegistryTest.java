@@ -1,0 +1,149 @@
+package io.castellan.server.metrics;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.Arrays;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class MetricRegistryTest {
+  private final MetricRegistry registry = new MetricRegistry();
+
+  @Test
+  void summaryReportsCountSumExtremesAndPercentiles() {
+    SummaryMetric summary = registry.summary("latency", SummaryMetric.Detail.ADVANCED);
+    assertEquals(SummaryMetricSnapshot.NONE, summary.read());
+    for (int value = 1; value <= 10; value++) {
+      summary.add(value);
+    }
+    summary.add(1, 4);
+    SummaryMetricSnapshot reading = summary.read();
+    assertEquals(14, reading.count());
+    assertEquals(59, reading.sum());
+    assertEquals(1, reading.min());
+    assertEquals(10, reading.max());
+    assertEquals(4.2143, reading.mean());
+    assertEquals(3, reading.percentile(0.5));
+    assertEquals(10, reading.percentile(0.999));
+  }
+
+  @Test
+  void percentileErrorIsAtMostOneSixteenth() {
+    long seed = System.nanoTime();
+    Random random = new Random(seed);
+    SummaryMetric summary = registry.summary("sizes", SummaryMetric.Detail.ADVANCED);
+    long[] values = new long[10_000];
+    for (int i = 0; i < values.length; i++) {
+      values[i] = random.nextLong() >>> (24 + random.nextInt(40));
+      summary.add(values[i]);
+    }
+    Arrays.sort(values);
+    SummaryMetricSnapshot reading = summary.read();
+    assertEquals(values[0], reading.min());
+    assertEquals(values[values.length - 1], reading.max());
+    for (double quantile : new double[] {0.01, 0.5, 0.9, 0.95, 0.99, 0.999}) {
+      long exact = values[(int) Math.ceil(values.length * quantile) - 1];
+      long reported = reading.percentile(quantile);
+      assertTrue(
+          reported >= exact && reported <= exact + exact / 16,
+          "seed=" + seed + " quantile=" + quantile + " exact=" + exact + " reported=" + reported);
+    }
+  }
+
+  @Test
+  void bucketsAreContiguous() {
+    for (int i = 0; i < HistogramBuckets.COUNT; i++) {
+      assertEquals(i, HistogramBuckets.indexOf(HistogramBuckets.upperBound(i)));
+      if (i + 1 < HistogramBuckets.COUNT) {
+        assertEquals(i + 1, HistogramBuckets.indexOf(HistogramBuckets.upperBound(i) + 1));
+      }
+    }
+    assertEquals(0, HistogramBuckets.indexOf(-5));
+    assertEquals(HistogramBuckets.COUNT - 1, HistogramBuckets.indexOf(Long.MAX_VALUE));
+  }
+
+  @Test
+  void metricsRestartFromZeroAfterReset() {
+    SingleWriterCounter counter = registry.counter("counted");
+    ConcurrentCounter shared = registry.sharedCounter("shared");
+    SummaryMetric summary = registry.summary("summed", SummaryMetric.Detail.BASIC);
+    long[] elsewhere = {7};
+    registry.counter("derived", () -> elsewhere[0]);
+    counter.add(3);
+    shared.add(4);
+    summary.add(100);
+    registry.reset();
+    assertEquals(0, counter.value());
+    assertEquals(0, shared.value());
+    assertEquals(0, summary.read().count());
+    counter.increment();
+    shared.increment();
+    elsewhere[0]++;
+    summary.add(2);
+    assertEquals(1, counter.value());
+    assertEquals(1, shared.value());
+    assertEquals(2, summary.read().max());
+    assertTrue(registry.read().values().contains(new MetricsSnapshot.CounterValue("derived", 1)));
+  }
+
+  @Test
+  void summarySetLimitsNumberOfKeys() {
+    KeyedSummaryMetrics set = registry.summarySet("per_key", SummaryMetric.Detail.BASIC, 2);
+    for (String key : new String[] {"a", "b", "c", "a"}) {
+      SummaryMetric summary = set.of(key);
+      if (summary != null) {
+        summary.add(1);
+      }
+    }
+    assertEquals(2, set.read().size());
+    SummaryMetricSnapshot first = set.read().get("a");
+    assertTrue(first != null && first.count() == 2);
+  }
+
+  @Test
+  void rejectsDuplicateMetricName() {
+    registry.counter("name");
+    assertThrows(IllegalStateException.class, () -> registry.gauge("name", () -> 1));
+  }
+
+  @Test
+  void prometheusOutputMatchesApacheZooKeeperFormat() {
+    registry.gauge("znode_count", () -> 5);
+    registry.counter("bytes_received_count").add(48);
+    registry.summary("fsynctime", SummaryMetric.Detail.BASIC);
+    registry.summary("readlatency", SummaryMetric.Detail.ADVANCED).add(2);
+    SummaryMetric namespace =
+        registry.summarySet("read_per_namespace", SummaryMetric.Detail.BASIC, 10).of("a\"b");
+    assertTrue(namespace != null);
+    namespace.add(9);
+    assertEquals(
+        """
+        # HELP znode_count znode_count
+        # TYPE znode_count gauge
+        znode_count 5.0
+        # HELP bytes_received_count bytes_received_count
+        # TYPE bytes_received_count counter
+        bytes_received_count 48.0
+        # HELP fsynctime fsynctime
+        # TYPE fsynctime summary
+        fsynctime{quantile="0.5",} NaN
+        fsynctime_count 0.0
+        fsynctime_sum 0.0
+        # HELP read_per_namespace read_per_namespace
+        # TYPE read_per_namespace summary
+        read_per_namespace{key="a\\"b",quantile="0.5",} 9.0
+        read_per_namespace_count{key="a\\"b",} 1.0
+        read_per_namespace_sum{key="a\\"b",} 9.0
+        # HELP readlatency readlatency
+        # TYPE readlatency summary
+        readlatency{quantile="0.5",} 2.0
+        readlatency{quantile="0.9",} 2.0
+        readlatency{quantile="0.99",} 2.0
+        readlatency_count 1.0
+        readlatency_sum 2.0
+        """,
+        new PrometheusTextWriter().add(registry.read()).toString());
+  }
+}

@@ -1,0 +1,314 @@
+package io.castellan.server.scripts;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.scripts.ShellScriptRunner.ScriptResult;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the scripts in a mock installation: a copy of the scripts, an empty jar, and a fake java
+ * that records its arguments. As a daemon, the fake java creates the ready file and keeps running.
+ */
+@EnabledOnOs({OS.LINUX, OS.MAC})
+class InstalledShellScriptsTest {
+  private static final String JAVA =
+      """
+      #!/usr/bin/env bash
+      printf '%s\\n' "$@" >"$JAVA_HOME/arguments"
+      for word; do
+        case $word in
+          -Dcastellan.readyFile=*)
+            echo $$ >"$JAVA_HOME/pid"
+            touch "${word#*=}"
+            exec -a "java $*" sleep 100
+            ;;
+        esac
+      done
+      """;
+
+  @TempDir Path dir;
+  private Path home;
+  private Path java;
+
+  @BeforeEach
+  void install() throws IOException {
+    home = dir.resolve("castellan");
+    java = dir.resolve("java");
+    Path project = ShellScriptRunner.projectBin().resolveSibling("");
+    for (String name : List.of("bin", "config")) {
+      Files.createDirectories(home.resolve(name));
+      try (Stream<Path> files = Files.list(project.resolve(name))) {
+        for (Path file : files.toList()) {
+          Files.copy(file, home.resolve(name).resolve(file.getFileName()));
+        }
+      }
+    }
+    write(home.resolve("pom.xml"), "");
+    Path build = home.resolve("server/target/dist/one");
+    write(build.resolve("castellan-server.jar"), "");
+    write(build.resolve("version"), "1.0-abcdef\n");
+    write(build.resolve("classes-17.0.9.jsa.failed"), "");
+    write(build.resolveSibling("current"), "one\n");
+    write(java.resolve("release"), "JAVA_VERSION=\"17.0.9\"\n");
+    assertTrue(write(java.resolve("bin/java"), JAVA).toFile().setExecutable(true));
+  }
+
+  @AfterEach
+  void killDaemon() throws IOException {
+    Path pid = java.resolve("pid");
+    if (Files.exists(pid)) {
+      ProcessHandle.of(Long.parseLong(Files.readString(pid).strip()))
+          .ifPresent(ProcessHandle::destroyForcibly);
+    }
+  }
+
+  /**
+   * As a drop-in for ZooKeeper's script, falling back to the sample would serve an empty tree to an
+   * ensemble's clients.
+   */
+  @Test
+  void zkScriptsDoNotFallBackToSampleConfig() throws Exception {
+    for (List<String> args :
+        List.of(
+            List.of("zkServer.sh", "start"),
+            List.of("zkServer.sh", "start-foreground"),
+            List.of("zkServer.sh", "status"),
+            List.of("zkCleanup.sh", "-n", "3"))) {
+      ScriptResult outcome = run(Map.of(), args.toArray(new String[0]));
+
+      assertEquals(2, outcome.exitCode(), args.toString());
+      assertTrue(
+          outcome.err().contains("/conf/zoo.cfg is missing or not readable. Specify a zoo.cfg"));
+    }
+    assertFalse(Files.exists(home.resolve("data")));
+    assertFalse(Files.exists(java.resolve("arguments")));
+
+    Path conf = write(home.resolve("conf/zoo.cfg"), "dataDir=" + dir + "\n");
+    assertEquals(0, run(Map.of(), "zkServer.sh", "start-foreground").exitCode());
+    assertTrue(arguments().endsWith(" " + conf.toRealPath()), arguments());
+  }
+
+  @Test
+  void readsJavaEnvNextToZooCfg() throws Exception {
+    Path cfg = write(dir.resolve("etc/zoo.cfg"), "dataDir=" + dir + "\n");
+    write(dir.resolve("etc/java.env"), "JVMFLAGS=\"-Xmx3g $JVMFLAGS\"\n");
+
+    assertEquals(0, run(Map.of(), "zkServer.sh", "start-foreground", cfg.toString()).exitCode());
+
+    assertTrue(arguments().contains(" -Xmx3g "), arguments());
+    assertFalse(arguments().contains(" -Xmx1000m "), arguments());
+  }
+
+  /** A restart must neither need Maven nor upgrade the server. */
+  @Test
+  void runsExistingBuildWhenSourcesAreNewer() throws Exception {
+    write(home.resolve("server/target/castellan-server.jar"), "");
+    Files.createDirectories(home.resolve("server/target/lib"));
+    Files.setLastModifiedTime(
+        home.resolve("pom.xml"), FileTime.from(Instant.now().plusSeconds(3600)));
+
+    ScriptResult outcome = run(Map.of(), "castellan", "run");
+
+    assertEquals(0, outcome.exitCode(), outcome.err());
+    assertEquals(
+        "castellan: the sources are newer than this build. Run bin/castellan build to rebuild\n",
+        outcome.err());
+    assertTrue(arguments().contains("/dist/one/castellan-server.jar run "), arguments());
+    assertTrue(arguments().contains(" -Dcastellan.version=1.0-abcdef "), arguments());
+  }
+
+  @Test
+  void buildRunsMavenOnlyWhenSourcesChanged() throws Exception {
+    Path target = home.resolve("server/target");
+    Path tools = dir.resolve("tools");
+    Path mvn =
+        write(
+            tools.resolve("mvn"),
+            """
+            #!/bin/sh
+            cd server/target && mkdir -p lib && touch castellan-server.jar lib/a.jar && echo >>built
+            """);
+    assertTrue(mvn.toFile().setExecutable(true));
+    Map<String, String> environment = Map.of("PATH", tools + ":/usr/bin:/bin");
+    Path source = write(home.resolve("server/src/main/java/A.java"), "");
+
+    assertEquals(0, run(environment, "castellan", "build").exitCode());
+    String first = Files.readString(target.resolve("dist/current"));
+    assertEquals(0, run(environment, "castellan", "build").exitCode());
+    assertEquals(1, Files.size(target.resolve("built")));
+    assertEquals(first, Files.readString(target.resolve("dist/current")));
+
+    Files.setLastModifiedTime(source, FileTime.from(Instant.now().plusSeconds(3600)));
+    assertEquals(0, run(environment, "castellan", "build").exitCode());
+    assertEquals(2, Files.size(target.resolve("built")));
+    assertNotEquals(first, Files.readString(target.resolve("dist/current")));
+    assertTrue(
+        Files.exists(target.resolve("dist").resolve(first.strip())),
+        "running servers still use the old build");
+  }
+
+  @Test
+  void ignoresPidFileWhosePidWasReused() throws Exception {
+    Path cfg = write(dir.resolve("zoo.cfg"), "dataDir=" + dir + "\n");
+    Path daemon = dir.resolve("castellan.pid");
+    Map<String, String> environment = Map.of("CASTELLAN_PID_FILE", daemon.toString());
+    Process unrelatedProcess = new ProcessBuilder("sleep", "100").start();
+    try {
+      for (Path file : List.of(daemon, dir.resolve("zookeeper_server.pid"))) {
+        write(file, unrelatedProcess.pid() + "\n");
+      }
+      assertEquals(1, run(environment, "castellan", "status").exitCode());
+      assertEquals(0, run(environment, "castellan", "stop").exitCode());
+      assertEquals(0, run(Map.of(), "zkServer.sh", "stop", cfg.toString()).exitCode());
+      assertTrue(unrelatedProcess.isAlive());
+
+      write(dir.resolve("zookeeper_server.pid"), unrelatedProcess.pid() + "\n");
+      ScriptResult start = run(Map.of(), "zkServer.sh", "start", cfg.toString());
+      ScriptResult again = run(Map.of(), "zkServer.sh", "start", cfg.toString());
+
+      assertEquals("Starting zookeeper ... STARTED\n", start.out(), start.err());
+      assertTrue(again.out().contains(" already running as process "), again.out());
+      assertTrue(unrelatedProcess.isAlive());
+    } finally {
+      unrelatedProcess.destroyForcibly();
+    }
+  }
+
+  /** A JVM with two collectors does not start, and -Xmx overrides a percentage. */
+  @Test
+  void operatorHeapAndGcFlagsReplaceDefaults() throws Exception {
+    String file = home.resolve("config/server.properties").toString();
+    String[] broker = {"kafka-server-start.sh", file};
+    String[] both = {"castellan", "run"};
+    String[] tool = {"zkCleanup.sh", "--config", home.resolve("config").toString(), "-n", "3"};
+    String[] lag = {"castellan", "lag"};
+    String percent = "-XX:MaxRAMPercentage=70";
+    String g1 = "-XX:+UseG1GC";
+    String serial = "-XX:+UseSerialGC";
+
+    assertEquals(List.of(serial, "-Xmx1g"), memoryFlags(Map.of(), both));
+    assertEquals(List.of(g1, "-Xmx4g"), memoryFlags(Map.of("CASTELLAN_OPTS", "-Xmx4g"), both));
+    assertEquals(List.of(percent), memoryFlags(Map.of("CASTELLAN_OPTS", percent), both));
+    assertEquals(List.of(), memoryFlags(Map.of("JAVA_TOOL_OPTIONS", percent), both));
+    assertEquals(List.of("-Xmx1g"), memoryFlags(Map.of("JDK_JAVA_OPTIONS", g1), both));
+    assertEquals(List.of(serial, "-Xmx1g"), memoryFlags(Map.of(), broker));
+    assertEquals(List.of(percent), memoryFlags(Map.of("KAFKA_HEAP_OPTS", percent), broker));
+    assertEquals(List.of("-Xmx256m", g1), memoryFlags(Map.of("JVMFLAGS", g1), tool));
+    assertEquals(List.of("-Xmx256m", g1), memoryFlags(Map.of("CASTELLAN_OPTS", g1), lag));
+  }
+
+  @Test
+  void commandLineNamesTheRunningServers() throws Exception {
+    Path file = home.resolve("config/server.properties");
+
+    assertEquals(0, run(Map.of(), "castellan", "run").exitCode());
+    assertTrue(arguments().contains(".QuorumPeerMain "), arguments());
+    assertTrue(arguments().contains(" kafka.Kafka "), arguments());
+
+    run(Map.of(), "castellan", "run", "--server-properties", file.toString());
+    assertFalse(arguments().contains("QuorumPeerMain"), arguments());
+    assertTrue(arguments().contains(" kafka.Kafka "), arguments());
+  }
+
+  @Test
+  void foregroundBrokerAlsoLogsToLogDir() throws Exception {
+    String file = home.resolve("config/server.properties").toString();
+    Map<String, String> environment = new HashMap<>();
+    environment.put("KAFKA_GC_LOG_OPTS", "-Xlog:gc:file=/x");
+
+    run(environment, "kafka-server-start.sh", file);
+    assertFalse(arguments().contains("-Dcastellan.log."), arguments());
+    assertTrue(arguments().contains(" -Xlog:gc:file=/x "), arguments());
+
+    environment.put("LOG_DIR", dir + "/log");
+    run(environment, "kafka-server-start.sh", file);
+    assertTrue(
+        arguments()
+            .contains(
+                " -Dcastellan.log.file=" + dir + "/log/server.log -Dcastellan.log.console=true "),
+        arguments());
+  }
+
+  /** In a container, the data directory may be the only writable place. */
+  @Test
+  void foregroundBrokerStartsWithUnusableLogDir() throws Exception {
+    String file = home.resolve("config/server.properties").toString();
+    Path notDirectory = write(dir.resolve("file"), "");
+    Map<String, String> environment = Map.of("LOG_DIR", notDirectory + "/log");
+
+    ScriptResult foreground = run(environment, "kafka-server-start.sh", "-loggc", file);
+    assertEquals(0, foreground.exitCode(), foreground.err());
+    assertTrue(
+        foreground
+            .err()
+            .contains("castellan: cannot create the log directory " + notDirectory + "/log"));
+    assertFalse(arguments().contains(notDirectory.toString()), arguments());
+    assertFalse(arguments().contains("-Dcastellan.log."), arguments());
+
+    assertEquals(1, run(environment, "kafka-server-start.sh", "-daemon", file).exitCode());
+  }
+
+  @Test
+  void zookeeperServerStartScriptStartsZooKeeper() throws Exception {
+    Path file = write(dir.resolve("zookeeper.properties"), "dataDir=" + dir + "\n");
+    Map<String, String> environment = Map.of("LOG_DIR", dir + "/log");
+
+    ScriptResult outcome =
+        run(environment, "zookeeper-server-start.sh", "-daemon", "-loggc", file.toString());
+
+    assertEquals(0, outcome.exitCode(), outcome.err());
+    assertTrue(
+        arguments()
+            .endsWith(
+                "io.castellan.server.main.QuorumPeerMain"
+                    + " org.apache.zookeeper.server.quorum.QuorumPeerMain "
+                    + file),
+        arguments());
+    assertTrue(arguments().contains(" -Dcastellan.log.file=" + dir + "/log/zookeeper.log "));
+    assertTrue(arguments().contains(":file=" + dir + "/log/zookeeper-gc.log:"), arguments());
+    assertTrue(arguments().contains(" -Xmx512m "), arguments());
+  }
+
+  private ScriptResult run(Map<String, String> environment, String... args) throws Exception {
+    Map<String, String> all = new HashMap<>(environment);
+    all.put("JAVA_HOME", java.toString());
+    all.putIfAbsent("PATH", "/usr/bin:/bin"); // a PATH that may lack Maven
+    return new ShellScriptRunner(home.resolve("bin"), dir).run(all, args);
+  }
+
+  /** Returns the arguments that the script passed to java, on one line as in the process table. */
+  private String arguments() throws IOException {
+    return " " + String.join(" ", Files.readAllLines(java.resolve("arguments")));
+  }
+
+  /** Runs a script and returns the heap limit and collector flags that it passed to java. */
+  private List<String> memoryFlags(Map<String, String> environment, String... args)
+      throws Exception {
+    assertEquals(0, run(environment, args).exitCode());
+    return Files.readAllLines(java.resolve("arguments")).stream()
+        .filter(word -> word.matches("-Xmx.*|-XX:(\\+Use.*GC|MaxRAM.*)"))
+        .toList();
+  }
+
+  private static Path write(Path file, String text) throws IOException {
+    Files.createDirectories(file.getParent());
+    return Files.writeString(file, text);
+  }
+}

@@ -1,0 +1,66 @@
+package io.castellan.server.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that admin commands describe the ensemble in the format of Apache ZooKeeper 3.9.6. */
+class EnsembleAdminCommandsTest {
+  @Test
+  void adminCommandsReportEnsembleState(@TempDir Path directory) throws Exception {
+    try (TestEnsemble ensemble =
+        new TestEnsemble(directory, 3, 1)
+            .with("admin.enableServer", "true")
+            .with("admin.serverAddress", "127.0.0.1")
+            .with("admin.serverPort", "0")) {
+      ensemble.startAll();
+      long leader = ensemble.awaitLeader();
+      long follower = leader == 1 ? 2 : 1;
+      assertCommandContains(
+          ensemble, leader, "leader", "\"is_leader\" : true", "\"leader_id\" : " + leader);
+      assertCommandContains(
+          ensemble, follower, "lead", "\"is_leader\" : false", "\"leader_ip\" : \"127.0.0.1\"");
+      assertCommandContains(
+          ensemble, leader, "observers", "\"synced_observers\" : 1", "\"sid\" : 4");
+      assertCommandContains(ensemble, follower, "observers", "\"synced_observers\" : 0");
+      assertCommandContains(
+          ensemble,
+          4,
+          "voting_view",
+          "\"server_addresses\" : [ \"127.0.0.1:" + ensemble.quorumPort(3) + "\" ]",
+          "\"learner_type\" : \"participant\"");
+      assertCommandContains(
+          ensemble, 4, "zabstate", "\"voting\" : false", "\"zabstate\" : \"broadcast\"");
+      assertCommandContains(
+          ensemble, follower, "zabstate", "\"voting\" : true", "\"myid\" : " + follower);
+      assertContains(
+          ensemble.fourLetterWord(follower, "mntr"), "zk_peer_state\tfollowing - broadcast\n");
+      assertEquals(1, ensemble.metric(follower, "cnt_follower_sync_time"));
+      assertEquals(1, ensemble.metric(4, "cnt_observer_sync_time"));
+      assertEquals(
+          ensemble.metric(leader, "diff_count") + ensemble.metric(leader, "snap_count"),
+          ensemble.metric(leader, "cnt_inflight_diff_count")
+              + ensemble.metric(leader, "cnt_inflight_snap_count"));
+      assertContains(
+          ensemble.fourLetterWord(follower, "conf"),
+          "\nelectionPort=" + ensemble.electionPort(follower) + "\n",
+          "\npeerType=0\nmembership: \nserver.1=127.0.0.1:",
+          "\nversion=0");
+    }
+  }
+
+  private static void assertCommandContains(
+      TestEnsemble ensemble, long id, String command, String... parts) throws IOException {
+    assertContains(ensemble.adminCommand(id, command), parts);
+  }
+
+  private static void assertContains(String text, String... parts) {
+    for (String part : parts) {
+      assertTrue(text.contains(part), () -> part + " is not in " + text);
+    }
+  }
+}

@@ -1,0 +1,68 @@
+package io.castellan.server.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.message.Exists;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests that monitoring output reflects the server's role and that clients cannot inject lines into
+ * it.
+ */
+class ZkMonitoringOutputTest {
+  @TempDir Path directory;
+
+  @Test
+  void prometheusGaugesDependOnServerRole() throws Exception {
+    try (TestEnsemble ensemble =
+        new TestEnsemble(directory, 2, 0)
+            .with(
+                "metricsProvider.className",
+                "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider")
+            .with("metricsProvider.httpHost", "127.0.0.1")
+            .with("metricsProvider.httpPort", "0")) {
+      ensemble.startAll();
+      long leader = ensemble.awaitLeader();
+      long follower = 3 - leader;
+      assertTrue(ensemble.prometheus(leader).contains("\nsynced_followers "));
+      assertFalse(ensemble.prometheus(follower).contains("synced_followers"));
+      assertTrue(ensemble.prometheus(follower).contains("\nznode_count "));
+
+      ensemble.stop(follower);
+      ensemble.await("the leader to lose its quorum", () -> ensemble.mode(leader).isEmpty());
+      String withoutQuorum = ensemble.prometheus(leader);
+      assertFalse(withoutQuorum.contains("synced_followers"));
+      assertFalse(withoutQuorum.contains("znode_count"));
+      assertTrue(withoutQuorum.contains("looking_count"));
+    }
+  }
+
+  @Test
+  void watchPathCannotInjectLinesIntoWchcOrWchp() throws Exception {
+    try (TestZkServer server = TestZkServer.start(directory);
+        RawZkClient client = server.rawClient()) {
+      client.connect(0, new byte[16], 4_000);
+      client.send(1, OpCode.EXISTS, new Exists.Request("/real\n/forged", true)::write);
+      client.receive();
+      for (String word : List.of("wchc", "wchp")) {
+        try (RawZkClient admin = server.rawClient()) {
+          admin.sendBytes(word.getBytes(StandardCharsets.UTF_8));
+          String text = new String(admin.receiveAll(), StandardCharsets.UTF_8);
+          assertEquals(
+              1,
+              text.lines()
+                  .filter(line -> line.contains("/real") && line.contains("/forged"))
+                  .count(),
+              text);
+        }
+      }
+    }
+  }
+}

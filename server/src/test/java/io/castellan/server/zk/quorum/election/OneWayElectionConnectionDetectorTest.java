@@ -1,0 +1,37 @@
+package io.castellan.server.zk.quorum.election;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import org.junit.jupiter.api.Test;
+
+class OneWayElectionConnectionDetectorTest {
+  private final OneWayElectionConnectionDetector detector = new OneWayElectionConnectionDetector(1);
+
+  @Test
+  void reportsMissingConnectBackOncePerMinute() {
+    String expected =
+        "Server 3 accepts election connections but does not connect back. Check that server.1 in"
+            + " its config resolves to this host, and that no other server has myid 1";
+    assertNull(detector.onConnectBackRequested(3, 0));
+    assertNull(detector.onConnectBackRequested(3, OneWayElectionConnectionDetector.TIMEOUT_MS - 1));
+    assertEquals(
+        expected, detector.onConnectBackRequested(3, OneWayElectionConnectionDetector.TIMEOUT_MS));
+    assertNull(
+        detector.onConnectBackRequested(3, OneWayElectionConnectionDetector.REPORT_INTERVAL_MS));
+    long againMs =
+        OneWayElectionConnectionDetector.TIMEOUT_MS
+            + OneWayElectionConnectionDetector.REPORT_INTERVAL_MS;
+    assertEquals(expected, detector.onConnectBackRequested(3, againMs));
+  }
+
+  @Test
+  void stopsReportingOnceServerConnects() {
+    assertNull(detector.onConnectBackRequested(3, 0));
+    detector.clear(3);
+    assertNull(detector.onConnectBackRequested(3, OneWayElectionConnectionDetector.TIMEOUT_MS));
+    assertNull(
+        detector.onConnectBackRequested(2, OneWayElectionConnectionDetector.TIMEOUT_MS),
+        "each server is tracked separately");
+  }
+}

@@ -1,0 +1,38 @@
+package io.castellan.server.zk.store;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.ZnodeTree;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CorruptZkSnapshotTest {
+  private static final String SNAPPY_HEADER = "82534e41505059000000000100000001";
+
+  @TempDir Path directory;
+
+  /** A negative and a huge compressed length, and a huge and a negative expanded length. */
+  @ParameterizedTest
+  @ValueSource(strings = {"8000000000", "7f00000000", "00000005f0ffffff07", "00000005ffffffff0f"})
+  void recoverySkipsSnappySnapshotWithBadBlockLength(String block) throws IOException {
+    ZkDataDirLayout layout = new ZkDataDirLayout(directory, directory);
+    Path older =
+        ZkSnapshotFileWriter.write(
+            layout, TxnLogFixtures.rootOnlyTree(1), ZkSnapshotConfig.DEFAULT);
+    Files.write(
+        layout.snapshot(2, ZkSnapshotCompression.SNAPPY),
+        HexFormat.of().parseHex(SNAPPY_HEADER + block));
+
+    ZkDataRecovery.Result recovered =
+        new ZkDataRecovery(layout, ZkRecoveryConfig.DEFAULT, () -> 0)
+            .recover(new DigestVerifyingDataTreeLoader(new ZnodeTree(DataTreeOptions.DEFAULT)));
+
+    assertEquals(older, recovered.snapshot());
+  }
+}

@@ -1,0 +1,185 @@
+package io.castellan.server.zk.zab;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.server.config.Membership;
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.txn.CreateTxn;
+import io.castellan.zk.protocol.txn.LoggedTxn;
+import io.castellan.zk.protocol.txn.TxnDigest;
+import io.castellan.zk.protocol.txn.TxnHeader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ZabFollowerRoleTest {
+  private static final long FIRST = Zxid.first(1);
+
+  private static final Membership MEMBERS =
+      Membership.of(Map.of("server.1", "a:2888:3888", "server.2", "b:2888:3888"));
+
+  private static final DataTreeOptions RULES = new DataTreeOptions(true, false, false);
+
+  private final ZabFollowerRole follower =
+      new ZabFollowerRole(
+          new LearnerSyncReceiver(
+              new PeerEpochAndZxidState(1, 0, 0, 0, 0, false),
+              new CommittedProposalCache(500),
+              RULES,
+              new LearnerReconfigHandler(new QuorumConfigState(MEMBERS, MEMBERS, false), 1, 2)),
+          new QuorumTimeouts(2000, 10, 5),
+          Map::of,
+          0);
+
+  private static LoggedTxn txn(long zxid) {
+    return new LoggedTxn(
+        new TxnHeader(7, 1, zxid, 0, OpCode.CREATE.code()),
+        new CreateTxn("/n" + zxid, null, Acl.OPEN, false, 1),
+        null);
+  }
+
+  private List<ZabAction> receive(ZabMessage... messages) {
+    List<ZabAction> steps = new ArrayList<>();
+    for (ZabMessage message : messages) {
+      steps.addAll(follower.onMessage(ZabRole.LEADER_CONNECTION, message, 0, 0));
+    }
+    return steps;
+  }
+
+  private static List<Long> acknowledged(List<ZabAction> steps) {
+    List<Long> zxids = new ArrayList<>();
+    for (ZabAction step : steps) {
+      if (step instanceof ZabAction.Send send && send.message() instanceof ZabMessage.Ack ack) {
+        zxids.add(ack.zxid());
+      }
+    }
+    return zxids;
+  }
+
+  /**
+   * An Apache ZooKeeper leader expects an ACK for every proposal and eventually drops a follower
+   * that omits one.
+   */
+  @Test
+  void acksProposalsCommittedBeforeLocalFsync() {
+    receive(
+        new ZabMessage.LeaderInfo(1),
+        new ZabMessage.Diff(0),
+        new ZabMessage.NewLeader(1, ""),
+        new ZabMessage.Proposal(txn(FIRST + 1)),
+        new ZabMessage.Commit(FIRST + 1),
+        new ZabMessage.Proposal(txn(FIRST + 2)),
+        new ZabMessage.UpToDate());
+    assertEquals(List.of(FIRST + 1), acknowledged(follower.onFsynced(FIRST + 1)));
+    receive(
+        new ZabMessage.Commit(FIRST + 2),
+        new ZabMessage.Proposal(txn(FIRST + 3)),
+        new ZabMessage.Commit(FIRST + 3),
+        new ZabMessage.Proposal(txn(FIRST + 4)));
+    assertEquals(
+        List.of(FIRST + 2, FIRST + 3, FIRST + 4), acknowledged(follower.onFsynced(FIRST + 4)));
+    assertEquals(List.of(), acknowledged(follower.onFsynced(FIRST + 4)));
+  }
+
+  /**
+   * An Apache ZooKeeper leader keeps applying transactions after it has queued a learner's
+   * proposals.
+   */
+  @Test
+  void skipsProposalsAlreadyContainedInSnapshot() {
+    ZkSnapshotState state = new ZkSnapshotState(FIRST + 2, Map.of(), new ZnodeTree(RULES).image());
+    List<ZabAction> steps =
+        receive(
+            new ZabMessage.LeaderInfo(1),
+            new ZabMessage.Snap(state),
+            new ZabMessage.Proposal(txnWithDigest(FIRST + 1)),
+            new ZabMessage.Commit(FIRST + 1),
+            new ZabMessage.Proposal(txnWithDigest(FIRST + 2)),
+            new ZabMessage.Proposal(txnWithDigest(FIRST + 3)),
+            new ZabMessage.Commit(FIRST + 2),
+            new ZabMessage.Commit(FIRST + 3),
+            new ZabMessage.NewLeader(1, ""),
+            new ZabMessage.UpToDate());
+
+    assertEquals(List.of(), steps.stream().filter(ZabAction.LeaveRole.class::isInstance).toList());
+    assertEquals(
+        List.of(txn(FIRST + 3)), // the digest is dropped because the snapshot may be fuzzy
+        steps.stream()
+            .filter(ZabAction.Log.class::isInstance)
+            .map(step -> ((ZabAction.Log) step).txn())
+            .toList());
+  }
+
+  /** A snapshot transfer may take longer than {@code initLimit}. */
+  @Test
+  void doesNotTimeOutWhileSnapshotTransferMakesProgress() {
+    receive(new ZabMessage.LeaderInfo(1));
+    for (long nowMs = 15_000; nowMs < 100_000; nowMs += 15_000) {
+      follower.onTransferProgress(ZabRole.LEADER_CONNECTION, nowMs);
+      assertEquals(List.of(), follower.onTick(nowMs + 10_000));
+    }
+    assertEquals(1, follower.onTick(200_000).size());
+  }
+
+  /** The config sent with NEWLEADER turns this follower into an observer. */
+  @Test
+  void leavesRoleWithoutServingWhenConfigMakesItAnObserver() {
+    QuorumConfigState quorumConfig = new QuorumConfigState(MEMBERS, MEMBERS, true);
+    ZabFollowerRole learner =
+        new ZabFollowerRole(
+            new LearnerSyncReceiver(
+                new PeerEpochAndZxidState(1, 0, 0, 0, 0, false),
+                new CommittedProposalCache(500),
+                RULES,
+                new LearnerReconfigHandler(quorumConfig, 1, 2)),
+            new QuorumTimeouts(2000, 10, 5),
+            Map::of,
+            0);
+    List<ZabAction> steps = new ArrayList<>();
+    for (ZabMessage message :
+        List.of(
+            new ZabMessage.LeaderInfo(1),
+            new ZabMessage.Diff(0),
+            new ZabMessage.NewLeader(1, "server.1=a:1:2:observer\nserver.2=b:1:2\nversion=1"),
+            new ZabMessage.UpToDate())) {
+      steps.addAll(learner.onMessage(ZabRole.LEADER_CONNECTION, message, 0, 0));
+    }
+
+    assertEquals(
+        new ZabAction.LeaveRole("a new config changed the leader or this server's role"),
+        steps.get(steps.size() - 1));
+    assertEquals(
+        List.of(), steps.stream().filter(ZabAction.StartServing.class::isInstance).toList());
+  }
+
+  /** ZOOKEEPER-4925: the missing transaction would never be resent. */
+  @Test
+  void leavesLeaderOnZxidGapInProposals() {
+    receive(
+        new ZabMessage.LeaderInfo(1),
+        new ZabMessage.Diff(0),
+        new ZabMessage.NewLeader(1, ""),
+        new ZabMessage.Proposal(txn(FIRST + 1)),
+        new ZabMessage.Commit(FIRST + 1),
+        new ZabMessage.UpToDate());
+    assertEquals(
+        List.of(new ZabAction.Log(txn(FIRST + 2))),
+        receive(new ZabMessage.Proposal(txn(FIRST + 2))));
+    assertEquals(
+        List.of(
+            new ZabAction.LeaveRole(
+                "zxid out of sequence: transaction 0x100000004 was proposed after 0x100000002")),
+        receive(new ZabMessage.Proposal(txn(FIRST + 4))));
+  }
+
+  private static LoggedTxn txnWithDigest(long zxid) {
+    LoggedTxn txn = txn(zxid);
+    return new LoggedTxn(txn.header(), txn.txn(), new TxnDigest(TxnDigest.VERSION, zxid));
+  }
+}

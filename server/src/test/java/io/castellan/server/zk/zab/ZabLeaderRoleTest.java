@@ -1,0 +1,211 @@
+package io.castellan.server.zk.zab;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.Membership;
+import io.castellan.server.config.ZkRequestLimits;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.zk.auth.ZkAclChecker;
+import io.castellan.server.zk.auth.ZkAuthSchemeRegistry;
+import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
+import io.castellan.server.zk.session.SessionTracker;
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.txn.ZkTxnPreparer;
+import io.castellan.server.zk.txn.ZkTxnPreparerConfig;
+import io.castellan.server.zk.txn.ZkWriteRequest;
+import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.message.CreateSession;
+import io.castellan.zk.protocol.message.Reconfig;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ZabLeaderRoleTest {
+  private static final QuorumTimeouts TIMES = new QuorumTimeouts(200, 10, 5);
+  private static final long LEARNER = 7;
+  private static final long LATE = 8;
+  private static final long CLIENT = 9;
+  private static final long FIRST = Zxid.first(1);
+
+  private static final Membership MEMBERS =
+      Membership.of(Map.of("server.1", "a:1:2", "server.2", "b:1:2", "server.3", "c:1:2"));
+
+  private CommittedProposalCache committedLog = new CommittedProposalCache(500);
+
+  private ZabLeaderRole newLeader(long epochLimitMs) {
+    return newLeader(epochLimitMs, new ZnodeTree(new DataTreeOptions(true, false, false)), false);
+  }
+
+  private ZabLeaderRole newLeader(long epochLimitMs, ZnodeTree tree, boolean forceSnapshotSync) {
+    SessionTracker sessions = new SessionTracker(TIMES.tickMs());
+    sessions.add(CLIENT, 1000, 0);
+    ZabLeaderRole leader =
+        new ZabLeaderRole(
+            new PeerEpochAndZxidState(3, 0, 0, 0, 0, false),
+            new ZabLeaderConfig(
+                TIMES, forceSnapshotSync, true, false, epochLimitMs, ObserverSyncLimits.DEFAULT),
+            new QuorumConfigState(MEMBERS, MEMBERS, true),
+            tree,
+            committedLog,
+            new LeaderSessionTrackerAdapter(sessions, Clock.SYSTEM),
+            check ->
+                new ZkTxnPreparer(
+                    new ZkAclChecker(true, ZkAuthSchemeRegistry.DEFAULT),
+                    check,
+                    new ZkTxnPreparerConfig(true, true, false, ZkRequestLimits.DEFAULT)));
+    leader.begin(0, 0);
+    return leader;
+  }
+
+  private static boolean leavesRole(List<ZabAction> steps) {
+    return steps.stream().anyMatch(ZabAction.LeaveRole.class::isInstance);
+  }
+
+  /** The timeout is {@code leader.maxTimeToWaitForEpoch}, capped at {@code initLimit}. */
+  @ParameterizedTest
+  @CsvSource({"500, 500", "-1, 2000", "9000, 2000"})
+  void stepsDownWhenQuorumDoesNotAckEpochInTime(long epochLimitMs, long limitMs) {
+    ZabLeaderRole leader = newLeader(epochLimitMs);
+
+    assertEquals(List.of(), leader.onTick(limitMs));
+    assertTrue(leavesRole(leader.onTick(limitMs + 1)));
+  }
+
+  /**
+   * Otherwise a leader with a large state to send to its only follower could never be established.
+   */
+  @Test
+  void doesNotTimeOutWhileFollowerSyncMakesProgress() {
+    ZabLeaderRole leader = newLeader(-1);
+    leader.onMessage(LEARNER, new ZabMessage.LearnerInfo(2, false, 0, 0), 0, 0);
+    leader.onMessage(LEARNER, new ZabMessage.AckEpoch(0, 0), 0, 0);
+    for (long nowMs = 1500; nowMs < 30_000; nowMs += 1500) {
+      leader.onTransferProgress(LEARNER, nowMs);
+      assertTrue(!leavesRole(leader.onTick(nowMs + 1499)));
+    }
+    assertTrue(leavesRole(leader.onTick(40_000)));
+  }
+
+  private static List<ZabAction> receive(
+      ZabLeaderRole leader, long connection, ZabMessage message) {
+    return leader.onMessage(connection, message, 0, 0);
+  }
+
+  private static ZkWriteRequest session(long id) {
+    return new ZkWriteRequest(
+        id, 0, OpCode.CREATE_SESSION, new CreateSession.Request(1000), List.of());
+  }
+
+  /**
+   * Returns a leader with one synced follower and one uncommitted proposal, which creates session
+   * 7.
+   */
+  private ZabLeaderRole establishedLeader(ZnodeTree tree, boolean forceSnapshotSync) {
+    ZabLeaderRole leader = newLeader(-1, tree, forceSnapshotSync);
+    receive(leader, LEARNER, new ZabMessage.LearnerInfo(2, false, 0, 0));
+    receive(leader, LEARNER, new ZabMessage.AckEpoch(0, 0));
+    receive(leader, LEARNER, new ZabMessage.Ack(FIRST));
+    tree.beginEpoch(FIRST);
+    leader.onRequest(session(7), 0);
+    return leader;
+  }
+
+  private static List<ZabAction> commit(ZabLeaderRole leader, long zxid) {
+    List<ZabAction> steps = new ArrayList<>(leader.onFsynced(zxid));
+    steps.addAll(receive(leader, LEARNER, new ZabMessage.Ack(zxid)));
+    return steps;
+  }
+
+  /** Applying a commit may wait for the disk after the other learners have already received it. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void syncIncludesCommitsNotYetAppliedToTree(boolean forceSnapshotSync) {
+    ZnodeTree tree = new ZnodeTree(new DataTreeOptions(true, false, false));
+    ZabLeaderRole leader = establishedLeader(tree, forceSnapshotSync);
+    commit(leader, FIRST + 1);
+    assertEquals(FIRST, tree.lastZxid());
+
+    receive(leader, LATE, new ZabMessage.LearnerInfo(1, false, 0, 0));
+    List<ZabMessage> sent = new ArrayList<>();
+    for (ZabAction step : receive(leader, LATE, new ZabMessage.AckEpoch(0, 0))) {
+      sent.add(((ZabAction.Send) step).message());
+    }
+    assertEquals(4, sent.size());
+    assertEquals(FIRST + 1, ((ZabMessage.Proposal) sent.get(1)).zxid());
+    assertEquals(new ZabMessage.Commit(FIRST + 1), sent.get(2));
+  }
+
+  /** The tree catches up shortly, so the learner only has to reconnect. */
+  @Test
+  void dropsLearnerWhenUnappliedCommitsAreNotInCommittedLog() {
+    committedLog = new CommittedProposalCache(0);
+    ZabLeaderRole leader =
+        establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
+    commit(leader, FIRST + 1);
+    receive(leader, LATE, new ZabMessage.LearnerInfo(1, false, 0, 0));
+    List<ZabAction> steps = receive(leader, LATE, new ZabMessage.AckEpoch(0, 0));
+    assertEquals(1, steps.size());
+    assertEquals(LATE, ((ZabAction.DropLearner) steps.get(0)).connection());
+  }
+
+  /** A follower's client may write as soon as the follower has applied its createSession. */
+  @Test
+  void appliesEarlierCommitsBeforePersistingNewConfig() {
+    ZabLeaderRole leader =
+        establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
+    Reconfig.Request removeServer = new Reconfig.Request(null, "1", null, -1);
+    leader.onRequest(new ZkWriteRequest(CLIENT, 1, OpCode.RECONFIG, removeServer, List.of()), 0);
+    List<ZabAction> steps = commit(leader, FIRST + 2);
+
+    List<Class<?>> kinds = new ArrayList<>();
+    steps.forEach(step -> kinds.add(step.getClass()));
+    assertEquals(
+        List.of(
+            ZabAction.Send.class,
+            ZabAction.Commit.class,
+            ZabAction.ActivateConfig.class,
+            ZabAction.Send.class,
+            ZabAction.Commit.class),
+        kinds);
+  }
+
+  /**
+   * A voter that accepted a later epoch during a partition could never follow in the current one.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void stepsDownForLookingVoterWithHigherAcceptedEpoch(boolean looked) {
+    ZabLeaderRole leader =
+        establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
+    leader.setElectionView(id -> 0, (id, sinceMs) -> looked && id == 1);
+    assertEquals(
+        looked, leavesRole(receive(leader, LATE, new ZabMessage.LearnerInfo(1, false, 5, 0))));
+  }
+
+  /** The next epoch would overflow and be persisted as a negative number on every server. */
+  @Test
+  void dropsLearnerWithImplausibleAcceptedEpoch() {
+    ZabLeaderRole leader = newLeader(-1);
+    for (long epoch : new long[] {Integer.MAX_VALUE, 1 << 30}) {
+      List<ZabAction> steps = receive(leader, LATE, new ZabMessage.LearnerInfo(1, false, epoch, 0));
+      assertEquals(
+          List.of(
+              new ZabAction.DropLearner(
+                  LATE,
+                  "the learner's acceptedEpoch "
+                      + epoch
+                      + " is implausibly high (expected: <= "
+                      + (1 << 20)
+                      + ")")),
+          steps);
+    }
+    assertEquals(0, leader.epoch());
+  }
+}

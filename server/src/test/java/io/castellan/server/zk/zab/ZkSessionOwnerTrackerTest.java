@@ -1,0 +1,53 @@
+package io.castellan.server.zk.zab;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.zk.protocol.KeeperError;
+import java.util.HashSet;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+final class ZkSessionOwnerTrackerTest {
+  private static final long ENDED = 7;
+  private static final long FOLLOWER = 3;
+
+  private final Set<Long> global = new HashSet<>();
+
+  /** With local sessions enabled, an unknown session is assumed to be local to another server. */
+  private final ZkSessionOwnerTracker owners =
+      new ZkSessionOwnerTracker(
+          new LeaderSessionTracker() {
+            @Override
+            public KeeperError check(long sessionId) {
+              return KeeperError.OK;
+            }
+
+            @Override
+            public boolean isGlobal(long sessionId) {
+              return global.contains(sessionId);
+            }
+
+            @Override
+            public boolean touch(long sessionId, int timeoutMs) {
+              return true;
+            }
+
+            @Override
+            public void setClosing(long sessionId) {}
+          });
+
+  @Test
+  void noEphemeralNodeOutlivesItsSession() {
+    owners.setOwner(ENDED, FOLLOWER);
+    owners.setRequestConnection(FOLLOWER);
+    // The createSession is proposed but not yet committed.
+    assertEquals(KeeperError.OK, owners.checkGlobal(ENDED));
+    global.add(ENDED);
+    assertEquals(KeeperError.OK, owners.checkGlobal(ENDED));
+    global.remove(ENDED);
+    owners.remove(ENDED);
+    // A write that was in flight when the session closed.
+    assertEquals(KeeperError.OK, owners.check(ENDED));
+    assertEquals(KeeperError.SESSION_EXPIRED, owners.checkGlobal(ENDED));
+  }
+}
