@@ -21,7 +21,7 @@ public record ZooListener(String host, int port, int backlog, boolean tcpKeepAli
           address == null
               ? "clientPort is not set. Add a line such as clientPort=2181"
               : "clientPortAddress is set, but clientPort is not. Add a line such as"
-                    + " clientPort=2181");
+                  + " clientPort=2181");
     }
     int port =
         !given
