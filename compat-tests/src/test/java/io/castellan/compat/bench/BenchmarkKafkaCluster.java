@@ -90,7 +90,8 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    brokers.forEach(ServerProcess::kill); // a clean shutdown with many partitions is slow
+    // Kill the brokers, because a clean shutdown with many partitions is slow.
+    brokers.forEach(ServerProcess::kill);
     zooKeeper.close();
     workspace.close();
   }

@@ -77,7 +77,8 @@ public final class BenchmarkMain {
       phases.addAll(BenchmarkPhase.all());
     }
     buildAndUseScript();
-    // some servers need a long time to load or shut down
+    // Extend the test harness's timeouts, because some servers need a long time to load or shut
+    // down.
     System.setProperty("castellan.patience", "10");
     try (BenchmarkLoadGenerator loadGenerator = new BenchmarkLoadGenerator()) {
       new BenchmarkMain(loadGenerator).run(phases);
@@ -85,8 +86,9 @@ public final class BenchmarkMain {
   }
 
   /**
-   * Runs the script's build step first, so that building the server and its class archive is not
-   * timed.
+   * Runs {@code bin/castellan build} before any measurement, so that building the server and its
+   * class archive is not timed, and makes the harness start Castellan with that script. Does
+   * nothing if {@code castellan.command} is already set.
    */
   private static void buildAndUseScript() {
     if (System.getProperty("castellan.command") != null) {
@@ -191,7 +193,7 @@ public final class BenchmarkMain {
       for (BenchmarkPhase phase : phases) {
         switch (phase) {
           case START -> {
-            // Already measured, on separate servers.
+            // Startup time has already been measured, on separate servers.
           }
           case MEMORY -> memory(apache, castellan);
           case GET -> {
@@ -205,16 +207,16 @@ public final class BenchmarkMain {
           case SET -> cpu(apache, castellan, "set", WARM_UP_CREATES, CREATES, CREATE_RATE, 0.45);
           case ALONE -> sequentialGetLatency(apache, castellan);
           case PRODUCE, SMALL, ACKSALL, CONSUME, IDLE -> {
-            // Measured later, by the single-broker benchmark.
+            // SingleBrokerBenchmark runs these phases later.
           }
           case LATENCY, REPLICATE, QUIET, GAP, FAILOVER, PARTITIONS, RESTART, MANY, COLD -> {
-            // Measured later, on separate servers.
+            // These phases run later, on separate servers.
           }
           case COMMITS, TRANSACTIONS, REBALANCE, OFFSETS -> {
-            // Measured later, on separate servers.
+            // These phases run later, on separate servers.
           }
           case SNAPSHOT, TREE, WATCH, ENSEMBLE, ELECTION -> {
-            // Measured later, on separate servers.
+            // These phases run later, on separate servers.
           }
         }
       }

@@ -63,7 +63,10 @@ enum BenchmarkPhase {
   /** Measures the time to elect a new leader in a three-server ZooKeeper ensemble. */
   ELECTION;
 
-  /** Returns whether this phase measures one running broker against two Apache Kafka releases. */
+  /**
+   * Returns whether this phase compares a single running Castellan broker with two Apache Kafka
+   * releases.
+   */
   boolean isSingleBrokerPhase() {
     return switch (this) {
       case PRODUCE, SMALL, ACKSALL, CONSUME, IDLE -> true;
@@ -96,8 +99,8 @@ enum BenchmarkPhase {
   }
 
   /**
-   * Returns whether this phase runs on servers that it shares with the other ZooKeeper and memory
-   * phases.
+   * Returns whether this phase runs on the Apache and Castellan servers that the memory phase and
+   * the basic ZooKeeper phases share.
    */
   boolean usesSharedServers() {
     return switch (this) {
@@ -110,7 +113,8 @@ enum BenchmarkPhase {
   }
 
   /**
-   * Returns whether this phase measures a running broker's coordinators against Apache Kafka 3.4.1.
+   * Returns whether this phase compares a running broker's group or transaction coordinator with
+   * that of Apache Kafka 3.4.1.
    */
   boolean isCoordinatorPhase() {
     return this == COMMITS || this == TRANSACTIONS || this == REBALANCE;

@@ -26,7 +26,10 @@ record BenchmarkTarget(String name, ZkAndBrokerProcesses servers) {
         });
   }
 
-  /** Returns the CPU seconds used during a load that reports failure by throwing. */
+  /**
+   * Returns the CPU seconds that the server processes used while {@code load} ran. The load reports
+   * failure by throwing an exception.
+   */
   double cpuSecondsOf(Runnable load) {
     Duration before = cpu();
     load.run();

@@ -159,7 +159,8 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
   @Override
   public void close() {
     for (ServerProcess server : servers) {
-      server.kill(); // stopping them gracefully one by one would trigger elections
+      // Kill the servers, because stopping them gracefully one by one would trigger elections.
+      server.kill();
     }
   }
 }

@@ -22,7 +22,7 @@ import java.util.List;
 final class ClassicGroupLoadGenerator implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** About the size of a consumer's subscription to a few topics. */
+  /** A dummy subscription, about the size of a consumer's subscription to a few topics. */
   private static final Bytes SUBSCRIPTION = Bytes.wrap(new byte[60]);
 
   private static final Bytes ASSIGNMENT = Bytes.wrap(new byte[40]);
@@ -69,8 +69,8 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
   }
 
   /**
-   * Triggers a rebalance by rejoining the leader; the other members rejoin once a heartbeat reports
-   * it. Returns the seconds until the last member has its assignment.
+   * Triggers a rebalance by making the group leader rejoin. The other members rejoin once a
+   * heartbeat reports the rebalance. Returns the seconds until the last member has its assignment.
    */
   double rebalance() throws IOException {
     int count = members.size();

@@ -24,13 +24,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Measures how a consumer that reads an uncached log from the beginning, at full speed, affects the
- * latency of a consumer at the log end.
+ * Measures how a consumer that reads an uncached log from the beginning at full speed (the cold
+ * reader) affects the latency of a consumer at the log end.
  *
  * <p>One client produces and consumes at the log end throughout. Each round evicts the log from the
- * page cache, measures that client alone for a few seconds, and then measures it for the same time
- * while the cold reader runs. The medians over the rounds are compared, and the worst round is also
- * reported.
+ * page cache, measures that client alone for a few seconds, and then measures it for the same
+ * duration while the cold reader runs. The medians over the rounds are compared, and the worst
+ * round is also reported.
  *
  * <p>In production the cold reader would run on another machine. For the rounds that count toward
  * the goal it is therefore pinned to its own CPU, and the server and the other client use the rest.
@@ -98,7 +98,7 @@ final class ColdReadBenchmark {
     rows.accept(
         BenchmarkResult.castellanAtMost(
             SLOWDOWN_LABEL, apache.slowdown(), castellan.slowdown(), 2));
-    // shows the cost to the cold reader
+    // Also report the cold reader's throughput, to show whether low latency comes at its expense.
     rows.accept(
         BenchmarkResult.withoutGoal(
             READER_THROUGHPUT_LABEL, apache.readMegabytes, castellan.readMegabytes));
@@ -132,7 +132,8 @@ final class ColdReadBenchmark {
         BenchmarkMain.requireSuccess(loadGenerator.createTopic(target, TOPIC));
         BenchmarkMain.requireSuccess(
             loadGenerator.produce(target, TOPIC, RECORDS, BenchmarkLoadGenerator.RECORD_SIZE, "1"));
-        // the first eviction is slow, because all data must be flushed
+        // Evict once before measuring: the first eviction is slow, because all data must be
+        // flushed.
         LinuxBenchmarkUtils.evictFromPageCache(files(directory));
         List<RoundLatency> rounds = measure(servers, tail, reader, directory);
         rounds.forEach(round -> System.err.println(name + " " + round));

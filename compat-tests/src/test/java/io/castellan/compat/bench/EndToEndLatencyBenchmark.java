@@ -18,7 +18,8 @@ final class EndToEndLatencyBenchmark {
   private static final int SECONDS = 40;
 
   /**
-   * During this time the client's JIT compilation takes CPU from both the client and the server.
+   * The unmeasured start of each round, during which the client's JIT compilation takes CPU from
+   * both the client and the server.
    */
   private static final int WARM_UP_SECONDS = 28;
 
@@ -56,8 +57,8 @@ final class EndToEndLatencyBenchmark {
   }
 
   /**
-   * Returns the machine's baseline latency at the time of each measurement, which no server can
-   * beat.
+   * Returns a result row with the machine's loopback latency at the time of each measurement, which
+   * is a lower bound for any server.
    */
   static BenchmarkResult baselineResult(TailLatency apache, TailLatency castellan) {
     return BenchmarkResult.withoutGoal(
@@ -74,7 +75,7 @@ final class EndToEndLatencyBenchmark {
   /** Measures the cluster at the bootstrap address, using a new topic. */
   TailLatency measure(String bootstrap, String acks) {
     BenchmarkMain.requireSuccess(loadGenerator.createTopic(bootstrap, "latency", 1));
-    round(bootstrap, acks); // warm-up round
+    round(bootstrap, acks); // Run one unmeasured round to warm up the servers.
     double[][] rounds = new double[ROUNDS][];
     Arrays.setAll(rounds, round -> round(bootstrap, acks));
     return new TailLatency(

@@ -23,7 +23,10 @@ final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
   private static final int MEMBERS = 300;
   private static final int REBALANCES = 100;
 
-  /** JIT compilation affects the first few rounds on both sides. */
+  /**
+   * The number of measured rebalance rounds. It is high because JIT compilation in both brokers
+   * affects the first few.
+   */
   private static final int REBALANCE_ROUNDS = 12;
 
   private final BenchmarkLoadGenerator loadGenerator;
@@ -31,7 +34,10 @@ final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
   private final BenchmarkTarget apache;
   private final BenchmarkTarget castellan;
 
-  /** Starts both sets of servers, and creates a test topic and the offsets topic on each. */
+  /**
+   * Starts the Apache and Castellan servers, and creates a test topic and the offsets topic on
+   * each.
+   */
   GroupAndTxnCoordinatorBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
     this.apache = new BenchmarkTarget("apache", BenchmarkMain.startApache(workspace));
@@ -102,10 +108,7 @@ final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
             Integer.toString(RECORDS)));
   }
 
-  /**
-   * Runs many rebalances and returns the duration of the fastest in milliseconds, since each is
-   * short.
-   */
+  /** Runs many rebalances of one group and returns the duration of the fastest, in milliseconds. */
   private static double rebalance(BenchmarkTarget target) {
     String group = "crowd-" + System.nanoTime();
     try (ClassicGroupLoadGenerator members =

@@ -10,8 +10,8 @@ final class IdleClusterBenchmark {
   private static final int PARTITIONS = 3_000;
 
   /**
-   * The time allowed for all replicas to take their roles and for the resulting background work to
-   * finish.
+   * The time allowed for all replicas to become leaders or followers and for the resulting
+   * background work to finish.
    */
   private static final Duration SETTLE_TIME = Duration.ofSeconds(90);
 

@@ -48,7 +48,7 @@ final class IdleKafkaConnectionHolder implements AutoCloseable {
       try {
         socket.close();
       } catch (IOException ignored) {
-        // The socket is unusable either way.
+        // Ignore a failure to close, because the socket is no longer used.
       }
     }
   }

@@ -25,7 +25,10 @@ final class LargeDataTreeBenchmark {
   private static final List<String> HEAP = List.of("-Xmx3g");
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(2);
 
-  /** A size between that of an empty server's snapshot and that of the large tree's snapshot. */
+  /**
+   * The file size above which a snapshot is assumed to contain the large data tree. An empty
+   * server's snapshot is smaller.
+   */
   private static final long MIN_LARGE_SNAPSHOT_BYTES = 50_000_000;
 
   private static final int NODES = 2_000_000;
@@ -36,7 +39,10 @@ final class LargeDataTreeBenchmark {
   private static final int WRITES = 15_000;
   private static final int WATCHES = 1_000_000;
 
-  /** Makes both servers take a snapshot every 3,000 to 6,000 transactions. */
+  /**
+   * The zoo.cfg line that makes Apache ZooKeeper and Castellan take a snapshot every 3,000 to 6,000
+   * transactions.
+   */
   private static final String SNAP_COUNT = "snapCount=6000";
 
   private final BenchmarkLoadGenerator loadGenerator;
@@ -136,7 +142,8 @@ final class LargeDataTreeBenchmark {
   private static double bytesPerWatch(boolean castellan) {
     try (TempWorkspace workspace = new TempWorkspace("bench-watch")) {
       int port = PortAllocator.free();
-      // Use a dedicated runner, because the session lasts as long as the runner's JVM.
+      // Run the client in its own JVM, because its ZooKeeper session and watches last as long as
+      // that JVM.
       try (ServerProcess server = start(castellan, workspace.directory("server"), port);
           ApacheCliToolRunner client = ApacheCliToolRunner.forLoad(ApacheRelease.ZOOKEEPER_3_9_6)) {
         long before = LiveHeapMeter.bytes(server);

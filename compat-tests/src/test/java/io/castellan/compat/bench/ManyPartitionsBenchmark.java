@@ -34,7 +34,10 @@ final class ManyPartitionsBenchmark {
   private static final int MAX_APACHE_PARTITIONS =
       Math.min(MAX_PARTITIONS, openFiles() * 3 / 4 / 1_000 * 1_000);
 
-  /** Slightly longer than {@code zookeeper.session.timeout.ms}. */
+  /**
+   * The time to wait for a killed broker's ZooKeeper session to expire: slightly longer than {@code
+   * zookeeper.session.timeout.ms}.
+   */
   private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(22);
 
   private final BenchmarkLoadGenerator loadGenerator;

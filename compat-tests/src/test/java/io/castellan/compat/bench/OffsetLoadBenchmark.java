@@ -29,8 +29,9 @@ final class OffsetLoadBenchmark {
   private static final List<String> CLEANER_DISABLED = List.of("log.cleaner.enable=false");
 
   /**
-   * Allows for Castellan's checkpoint of coordinator state, which is written a minute after the
-   * state has grown. Real commits would not accumulate this quickly.
+   * The time to wait before killing the broker, so that Castellan writes its checkpoint of
+   * coordinator state, which it does a minute after the state has grown. In production, commits
+   * would not accumulate as quickly as they do here.
    */
   private static final Duration IDLE_PERIOD = Duration.ofSeconds(90);
 
@@ -41,8 +42,9 @@ final class OffsetLoadBenchmark {
   }
 
   /**
-   * Runs both cases. The time for the same groups with minimal offsets is subtracted, to exclude
-   * startup and the offset requests themselves.
+   * Measures loading a million distinct offsets, and loading millions of commits to a few offsets.
+   * Each result excludes startup and the offset requests themselves, by subtracting the restart
+   * time for the same groups with few committed offsets.
    */
   void run(Consumer<BenchmarkResult> rows) {
     rows.accept(

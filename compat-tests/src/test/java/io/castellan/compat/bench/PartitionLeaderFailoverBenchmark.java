@@ -32,7 +32,8 @@ final class PartitionLeaderFailoverBenchmark {
   }
 
   /**
-   * Returns the time from the kill to the next acknowledgement. No record may fail in the meantime.
+   * Returns the seconds from killing the partition leader to the producer's next acknowledgement.
+   * No record may fail in the meantime.
    */
   private double gapSeconds(boolean apache) {
     try (BenchmarkKafkaCluster cluster =

@@ -11,7 +11,10 @@ final class ReplicationBenchmark {
   private static final int WARM_UP_RECORDS = 200_000;
   private static final int RECORDS = 300_000;
 
-  /** JIT compilation in all three brokers affects the first few rounds. */
+  /**
+   * The number of measured produce rounds. It is high because JIT compilation in all three brokers
+   * affects the first few.
+   */
   private static final int ROUNDS = 5;
 
   private static final Duration IDLE_PERIOD = Duration.ofSeconds(8);

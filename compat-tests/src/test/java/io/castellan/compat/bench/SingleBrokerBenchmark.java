@@ -20,10 +20,16 @@ import java.util.function.ToDoubleFunction;
 final class SingleBrokerBenchmark implements AutoCloseable {
   private static final int ROUNDS = 2;
 
-  /** Enough rounds for JIT compilation to finish, so that the steady-state cost is measured. */
+  /**
+   * The number of produce rounds: enough for JIT compilation to finish, so that the steady-state
+   * cost is measured.
+   */
   private static final int PRODUCE_ROUNDS = 3;
 
-  /** Each round is only about 600 fetches, so JIT compilation takes more rounds. */
+  /**
+   * The number of consume rounds. Each has only about 600 fetches, so JIT compilation takes more
+   * rounds than for produce.
+   */
   private static final int CONSUME_ROUNDS = 10;
 
   private static final int WARM_UP_RECORDS = 300_000;
@@ -49,7 +55,7 @@ final class SingleBrokerBenchmark implements AutoCloseable {
 
   void run(Set<BenchmarkPhase> phases) {
     if (phases.contains(BenchmarkPhase.IDLE)) {
-      // runs first, because memory freed after a load would hide the connections' cost
+      // Measure idle connections first, because memory freed after a load would hide their cost.
       idle();
     }
     if (phases.contains(BenchmarkPhase.PRODUCE) || phases.contains(BenchmarkPhase.CONSUME)) {

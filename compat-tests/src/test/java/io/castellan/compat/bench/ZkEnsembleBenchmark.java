@@ -13,24 +13,36 @@ import java.util.stream.DoubleStream;
  * spread over all three servers, with at least two of every four on followers.
  */
 final class ZkEnsembleBenchmark {
-  /** Enough rounds for JIT compilation to finish, so that peak throughput is measured. */
+  /**
+   * The number of throughput rounds: enough for JIT compilation to finish, so that peak throughput
+   * is measured.
+   */
   private static final int ROUNDS = 5;
 
   private static final int WRITES = 40_000;
   private static final int READS = 200_000;
   private static final int WRITE_RATE = 2_000;
 
-  /** A rate at which the servers are nearly idle, so that disk latency dominates on both sides. */
+  /**
+   * A rate, in writes per second, at which the servers are nearly idle, so that disk latency
+   * dominates in both ensembles.
+   */
   private static final int LOW_RATE = 1_000;
 
   private static final int TIMED_SECONDS = 10;
 
-  /** A single disk stall decides the p99.9, so one round is not enough. */
+  /**
+   * The number of latency rounds. One is not enough, because a single disk stall decides a round's
+   * p99.9.
+   */
   private static final int TIMED_ROUNDS = 3;
 
   private static final int ELECTIONS = 7;
 
-  /** Makes each server take about seven snapshots of the existing data during the timed writes. */
+  /**
+   * The zoo.cfg line that makes each server take about seven snapshots of the existing data during
+   * the timed writes.
+   */
   private static final String FREQUENT_SNAPSHOTS = "snapCount=3000";
 
   private final BenchmarkLoadGenerator loadGenerator;

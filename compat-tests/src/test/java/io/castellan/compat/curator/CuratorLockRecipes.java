@@ -112,7 +112,7 @@ final class CuratorLockRecipes implements CuratorRecipeRunner.RecipeSuite {
     }
   }
 
-  // the distributed lock provides the atomicity
+  // The distributed lock makes the counter increment atomic.
   @SuppressWarnings("NonAtomicOperationOnVolatileField")
   private boolean incrementUnderLock(InterProcessMutex lock) throws Exception {
     for (int i = 0; i < ROUNDS; i++) {

@@ -22,7 +22,10 @@ public final class CuratorRecipeRunner {
     void run(CuratorFramework client1, CuratorFramework client2, String root) throws Exception;
   }
 
-  /** Exits with status 0 if all checks pass. */
+  /**
+   * Runs the recipe suite named in the arguments, and exits with status 0 if all of its checks
+   * pass.
+   */
   public static void main(String[] args) throws Exception {
     try (CuratorFramework client1 = client(args[0]);
         CuratorFramework client2 = client(args[0])) {

@@ -23,8 +23,8 @@ public enum ApacheRelease {
   KAFKA_0_8_2_2("kafka", "0.8.2.2"),
   KAFKA_0_9_0_1("kafka", "0.9.0.1"),
   /**
-   * This release queries the broker's API versions but can only use its own latest version of each
-   * API.
+   * Kafka 0.10.0.1, whose clients query the broker's API versions but can only use their own latest
+   * version of each API.
    */
   KAFKA_0_10_0_1("kafka", "0.10.0.1"),
   KAFKA_0_10_2_2("kafka", "0.10.2.2"),
@@ -35,7 +35,10 @@ public enum ApacheRelease {
   KAFKA_2_7_2("kafka", "2.7.2"),
   KAFKA_3_4_1("kafka", "3.4.1"),
   KAFKA_3_9_2("kafka", "3.9.2"),
-  /** The latest clients and broker. The tools are from 4.3.1, the latest that were published. */
+  /**
+   * Kafka 4.4.0, the latest clients and broker. The command-line tools are from 4.3.1, the latest
+   * that were published.
+   */
   KAFKA_4_4_0("kafka", "4.4.0"),
   /** Kafka Streams, with the client library of the same release. */
   STREAMS_2_7_2("streams", "2.7.2"),
@@ -61,8 +64,8 @@ public enum ApacheRelease {
   }
 
   /**
-   * Returns the ZooKeeper releases to test, oldest first. 3.8 is similar to 3.9 and is only in the
-   * full matrix.
+   * Returns the ZooKeeper releases to test, oldest first. 3.8 is similar to 3.9, so it is tested
+   * only with {@code mvn -Pfull-matrix}.
    */
   public static List<ApacheRelease> zookeeper() {
     return CompatibilityMatrix.isFull()
@@ -77,8 +80,8 @@ public enum ApacheRelease {
   }
 
   /**
-   * Returns the releases whose zkCli is tested: the last of each release line still in use, plus
-   * two more in the full matrix.
+   * Returns the ZooKeeper releases whose zkCli is tested: the last of each release line still in
+   * use, plus 3.5.7 and 3.6.3 with {@code mvn -Pfull-matrix}.
    */
   public static List<ApacheRelease> zooKeeperShells() {
     List<ApacheRelease> releases =
@@ -96,8 +99,8 @@ public enum ApacheRelease {
   }
 
   /**
-   * Returns the Kafka releases whose clients are tested, oldest first. Outside the full matrix this
-   * is a sample.
+   * Returns the Kafka releases whose clients are tested, oldest first: all of them with {@code mvn
+   * -Pfull-matrix}, otherwise a sample.
    */
   public static List<ApacheRelease> kafkaClients() {
     return CompatibilityMatrix.isFull()
@@ -118,7 +121,7 @@ public enum ApacheRelease {
 
   /**
    * Returns the Kafka releases whose tools are run against both Castellan and Apache Kafka, oldest
-   * first: five in the full matrix, otherwise three.
+   * first: five with {@code mvn -Pfull-matrix}, otherwise three.
    */
   public static List<ApacheRelease> kafka() {
     return CompatibilityMatrix.isFull()

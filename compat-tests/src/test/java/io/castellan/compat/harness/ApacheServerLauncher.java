@@ -15,7 +15,10 @@ import java.util.Map;
  * directories and ports.
  */
 public final class ApacheServerLauncher {
-  /** An Apache Kafka broker can take a minute to start on a heavily loaded machine. */
+  /**
+   * The server startup timeout. It is long because an Apache Kafka broker can take a minute to
+   * start on a heavily loaded machine.
+   */
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   /** An arbitrary KRaft cluster id. */

@@ -140,7 +140,7 @@ public final class BlackholeProxy implements AutoCloseable {
         }
       }
     } catch (IOException reset) {
-      // Handled below like end of stream.
+      // A connection reset is handled like the end of the stream.
     }
     if (!dropRequests && !dropResponses) {
       close(from);

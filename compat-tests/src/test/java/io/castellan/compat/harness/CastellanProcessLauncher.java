@@ -152,7 +152,8 @@ public final class CastellanProcessLauncher {
       List<String> arguments) {
     List<String> flags = new ArrayList<>(jvm);
     if (jvm.equals(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
-      flags.add("-Dio.netty.leakDetection.level=paranoid"); // tracks every buffer
+      // Make Netty's leak detector track every buffer.
+      flags.add("-Dio.netty.leakDetection.level=paranoid");
     }
     List<String> command = JavaCommandBuilder.command(flags, classPath, MAIN_CLASS, arguments);
     return ServerProcess.start("castellan", command, directory, Map.of(), ready, START_TIMEOUT)

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Routes standard output and standard error to the tool that the writing thread belongs to.
  *
- * <p>Output from threads that a finished tool left running is discarded. Output from the host's own
- * threads goes to the host's standard error.
+ * <p>Output from threads that a finished tool left running is discarded. Output from threads that
+ * belong to no tool goes to the JVM's original standard error.
  */
 final class CliToolOutputRouter extends OutputStream {
   private final boolean error;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CompatHarnessTest {
 
   @Test
-  void isolatesToolsThatShareOneJvm(@TempDir Path directory) {
+  void toolsThatShareOneJvmDoNotReceiveEachOthersOutput(@TempDir Path directory) {
     int port = PortAllocator.free();
     try (ServerProcess server =
             ApacheServerLauncher.zooKeeper(ApacheRelease.ZOOKEEPER_3_6_3, directory, port);

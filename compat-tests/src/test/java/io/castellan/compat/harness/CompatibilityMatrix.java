@@ -1,13 +1,16 @@
 package io.castellan.compat.harness;
 
 /**
- * Selects how much of the matrix of releases, tools and rounds is tested: a sample by default, or
- * all of it with {@code mvn -Pfull-matrix verify}.
+ * Selects how many combinations of releases, tools and rounds the compatibility tests run: a sample
+ * by default, or all of them with {@code mvn -Pfull-matrix verify}.
  */
 public final class CompatibilityMatrix {
   private CompatibilityMatrix() {}
 
-  /** Returns whether the full matrix was requested. */
+  /**
+   * Returns whether all combinations of releases, tools and rounds are to be tested ({@code mvn
+   * -Pfull-matrix}).
+   */
   public static boolean isFull() {
     return System.getProperty("castellan.matrix", "").equals("full");
   }

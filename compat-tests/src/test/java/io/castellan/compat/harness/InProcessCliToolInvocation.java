@@ -47,7 +47,8 @@ final class InProcessCliToolInvocation {
   }
 
   /**
-   * Returns the invocation that the calling thread belongs to, or null for the host's own threads.
+   * Returns the tool invocation that the calling thread belongs to, or null if the thread belongs
+   * to no tool.
    */
   static @Nullable InProcessCliToolInvocation current() {
     for (ThreadGroup g = Thread.currentThread().getThreadGroup(); g != null; g = g.getParent()) {
@@ -184,7 +185,8 @@ final class InProcessCliToolInvocation {
    * Returns the JVM's internal map of shutdown hooks. The host JVM is started with {@code
    * --add-opens} to allow this.
    */
-  @SuppressWarnings("unchecked") // This is the field's declared type.
+  // The cast is safe: the field is declared as a map from Thread to Thread.
+  @SuppressWarnings("unchecked")
   private static Map<Thread, Thread> hooks() {
     try {
       var field = Class.forName("java.lang.ApplicationShutdownHooks").getDeclaredField("hooks");

@@ -39,7 +39,8 @@ public final class JmxClient implements AutoCloseable {
    *
    * @param namePattern an object name pattern, such as {@code kafka.*:*}
    */
-  @SuppressWarnings("BanJNDI") // the address comes from the attached process itself
+  // The JMX address is trusted, because it comes from the attached process itself.
+  @SuppressWarnings("BanJNDI")
   public static JmxClient attach(long pid, String namePattern) throws IOException {
     try {
       VirtualMachine process = VirtualMachine.attach(Long.toString(pid));

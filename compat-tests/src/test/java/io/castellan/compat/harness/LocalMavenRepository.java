@@ -59,7 +59,10 @@ final class LocalMavenRepository {
     }
   }
 
-  /** Downloads under a file lock, because two test JVMs may need the same jars at the same time. */
+  /**
+   * Downloads the missing jars under a file lock, because two test JVMs may need the same jars at
+   * the same time.
+   */
   private void fetchUnderLock(List<MavenCoordinates> missing) {
     Path lock = Path.of(System.getProperty("java.io.tmpdir"), "castellan-fetch.lock");
     try (FileChannel file =
@@ -76,8 +79,8 @@ final class LocalMavenRepository {
   }
 
   /**
-   * Downloads individual jars without resolving their POMs. The lists are already complete, and the
-   * parent POM of ZooKeeper 3.9.6 is missing from some mirrors.
+   * Downloads individual jars without resolving their POMs. Each release's jar list already
+   * includes all dependencies, and the parent POM of ZooKeeper 3.9.6 is missing from some mirrors.
    */
   private void fetch(List<MavenCoordinates> missing) {
     System.err.println("Downloading " + missing.size() + " Apache release jars into " + root);

@@ -21,7 +21,10 @@ public interface ReadinessProbe {
   /** The timeout for connecting and for each read. */
   int TIMEOUT_MS = 2_000;
 
-  /** A limit well above the response size of a broker without topics. */
+  /**
+   * The maximum size of a Kafka response that the probe reads, well above what a broker without
+   * topics sends.
+   */
   int MAX_RESPONSE_BYTES = 1 << 20;
 
   /** Returns whether the server is ready. An exception means that it is not ready yet. */

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * clone), except in CI, where it fails.
  */
 public record ReleasedCastellanBuild(String commit) {
-  /** The first release; it writes format version 1. */
+  /** Castellan's first release, which writes on-disk format version 1. */
   public static final ReleasedCastellanBuild FIRST =
       new ReleasedCastellanBuild("0ef48f01904b1c17661393866d0f538ee2dda5a3");
 
@@ -59,8 +59,8 @@ public record ReleasedCastellanBuild(String commit) {
   }
 
   /**
-   * Starts the release on the same files that {@link ZkAndBrokerProcesses#castellan} uses in this
-   * directory.
+   * Starts this released version in {@code directory}, with the same config files and data
+   * directories that {@link ZkAndBrokerProcesses#castellan} uses for the version under test.
    */
   public ZkAndBrokerProcesses start(Path directory, List<String> brokerLines) {
     int zooKeeperPort = PortAllocator.free();
@@ -148,7 +148,7 @@ public record ReleasedCastellanBuild(String commit) {
     assertEquals(0, run(directory, log, command), () -> ServerOutputTailReader.of(log, 40));
   }
 
-  /** Returns the exit code, or 127 if the program does not exist. */
+  /** Runs a command and returns its exit code, or 127 if the program does not exist. */
   private static int run(Path directory, Path log, List<String> command) {
     try {
       return new ProcessBuilder(command)

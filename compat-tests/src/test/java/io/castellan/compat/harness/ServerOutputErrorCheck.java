@@ -24,7 +24,7 @@ record ServerOutputErrorCheck(List<Pattern> allowed) {
   }
 
   /**
-   * Scans a server's output.
+   * Scans a server's output for errors, uncaught exceptions and buffer leaks.
    *
    * @throws IllegalStateException if it contains unexpected errors; the message lists up to five
    */

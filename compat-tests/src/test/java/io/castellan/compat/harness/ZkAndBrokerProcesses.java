@@ -101,8 +101,9 @@ public record ZkAndBrokerProcesses(
   }
 
   /**
-   * Starts Castellan with the same files and directories as the Apache servers. Starts the Apache
-   * servers instead if {@link CastellanProcessLauncher} is configured to.
+   * Starts Castellan with the same config files and directories that the Apache servers would use.
+   * With {@code castellan.subject=stock}, starts the Apache servers instead; see {@link
+   * CastellanProcessLauncher}.
    */
   public static ZkAndBrokerProcesses castellan(Path directory, List<String> brokerLines) {
     return castellan(directory, brokerLines, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);

@@ -73,7 +73,7 @@ final class HistoryRecordingZkClient implements Runnable {
       session.call(RawZkRequestFactory.closeSession());
       session.close();
     } catch (IOException unreachable) {
-      // The session will expire instead.
+      // No server is reachable, so the session is left to expire.
     }
   }
 
@@ -101,7 +101,8 @@ final class HistoryRecordingZkClient implements Runnable {
                 ? RawZkRequestFactory.setData(path, RawZkRequestFactory.utf8(value), -1)
                 : RawZkRequestFactory.create(path, value));
     if (response.error() != 0) {
-      session.close(); // the session expired or moved, so the write's outcome stays unknown
+      // The session expired or moved, so the write's outcome stays unknown.
+      session.close();
       return;
     }
     acknowledged.incrementAndGet();

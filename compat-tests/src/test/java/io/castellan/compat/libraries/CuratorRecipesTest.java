@@ -56,7 +56,7 @@ class CuratorRecipesTest {
         "nodes",
         "discovery"
       })
-  void curatorRecipesWork(String kind) {
+  void curatorRecipeSuitePassesAgainstCastellan(String kind) {
     CliToolResult run =
         CLIENT.run(
             CuratorRecipeRunner.class.getName(),

@@ -49,7 +49,8 @@ class LibrdkafkaBrokerRestartTest {
                 ExternalProgramRunner.script("queued_producer.py"),
                 "127.0.0.1:" + kafkaPort,
                 "queued")
-            .redirectError(ProcessBuilder.Redirect.DISCARD) // librdkafka logs the restart there
+            // Discard standard error, where librdkafka logs the broker restart.
+            .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
     try (BufferedReader producerOutput = producer.inputReader()) {
       Writer producerInput = producer.outputWriter();

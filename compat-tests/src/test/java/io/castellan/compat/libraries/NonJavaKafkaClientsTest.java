@@ -109,12 +109,13 @@ class NonJavaKafkaClientsTest {
   }
 
   /**
-   * Sarama chooses request versions from its configured Kafka version, regardless of what the
-   * broker supports.
+   * The Sarama client for Go chooses request versions from its configured Kafka version, regardless
+   * of what the broker supports, so each configured version is tested.
    */
   @Test
   void saramaProducesAndConsumesAtEachConfiguredVersion() throws Exception {
-    Assumptions.assumeTrue(CompatibilityMatrix.isFull()); // building the Go program is slow
+    // Run only with -Pfull-matrix, because building the Go program is slow.
+    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     String program =
         ExternalProgramRunner.buildGo("sarama.go", WORKSPACE.directory("sarama")).orElse("");
     ExternalProgramRunner.assumeInstalled(
@@ -185,7 +186,8 @@ class NonJavaKafkaClientsTest {
   }
 
   /**
-   * Runs a client program and checks the records that it and the Java client read back.
+   * Runs a client program that produces and consumes records, and checks the records that both it
+   * and Apache Kafka's Java client read back.
    *
    * @param headers the expected headers of every record, as printed
    */

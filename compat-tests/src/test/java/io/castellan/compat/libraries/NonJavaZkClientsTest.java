@@ -40,7 +40,7 @@ class NonJavaZkClientsTest {
   }
 
   @Test
-  void kazooRecipesWork() throws Exception {
+  void kazooRecipesPassAgainstCastellan() throws Exception {
     String python =
         ExternalProgramRunner.firstThatRuns("python3", "/usr/bin/python3", "-c", "import kazoo")
             .orElse("");
@@ -54,7 +54,7 @@ class NonJavaZkClientsTest {
   }
 
   @Test
-  void nodeZooKeeperClientWorks() throws Exception {
+  void nodeJsZooKeeperClientScriptPassesAgainstCastellan() throws Exception {
     String library = ExternalProgramRunner.nodeLibrary("node-zookeeper-client");
     ExternalProgramRunner.assumeInstalled(
         !library.isEmpty(), "node-zookeeper-client for Node.js is not installed (npm -g)");
@@ -66,7 +66,7 @@ class NonJavaZkClientsTest {
   }
 
   @Test
-  void cClientLibraryWorks() throws Exception {
+  void zooKeeperCClientProgramPassesAgainstCastellan() throws Exception {
     String program = WORKSPACE.directory("c").resolve("c_client").toString();
     ExternalProgramRunner.ProgramResult built =
         ExternalProgramRunner.run(
@@ -89,7 +89,7 @@ class NonJavaZkClientsTest {
    * Drives the C client's cli_mt shell, sending each command after the previous one has completed.
    */
   @Test
-  void cClientShellWorks() throws Exception {
+  void zooKeeperCClientShellCommandsGiveExpectedOutput() throws Exception {
     Path cli = Path.of("/usr/lib/zookeeper/bin/cli_mt");
     ExternalProgramRunner.assumeInstalled(
         Files.isExecutable(cli), "The ZooKeeper C client is not installed (Debian: zookeeper-bin)");

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the public API of a build: its entry points and every type that their members expose. */
 final class PublicApiScanner {
-  /** Keep in sync with "Public API" in docs/architecture.md. */
+  /**
+   * Matches the class names of the public API's entry points. Keep in sync with "Public API" in
+   * docs/architecture.md.
+   */
   private static final Pattern ENTRY_POINTS =
       Pattern.compile(
           "io\\.castellan\\.((zk|kafka)\\.protocol\\..*|server\\.(Castellan|Node|StartException"

@@ -34,7 +34,9 @@ class PublicApiTest {
     Path released = ReleasedCastellanBuild.FIRST.classes();
     Set<String> api = PublicApiScanner.of(released, ReleasedCastellanBuild.libraries());
     assertTrue(api.contains("io.castellan.kafka.protocol.message.Produce$Request"));
-    assertTrue(api.contains("io.castellan.server.config.ZooDisk"), "exposed by ZooCfg.disk()");
+    assertTrue(
+        api.contains("io.castellan.server.config.ZooDisk"),
+        "ZooDisk is public API because ZooCfg.disk() returns it");
     assertFalse(api.contains("io.castellan.server.lane.Lane"), "internal");
 
     JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
@@ -77,7 +79,10 @@ class PublicApiTest {
     return all.stream().map(Path::toString).toList();
   }
 
-  /** japicmp reads jars only, so directories of classes are packed first. */
+  /**
+   * Returns class path entries as japicmp archives. japicmp reads only jars, so directories of
+   * classes are packed first.
+   */
   private List<JApiCmpArchive> archives(List<Path> entries) throws IOException {
     List<JApiCmpArchive> archives = new ArrayList<>();
     for (Path entry : entries) {

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class UpgradeTest {
-  /** TopicTestDataWriter uses a different compression codec for each topic. */
+  /** The test topics, named after the compression codec that TopicTestDataWriter uses for each. */
   private static final List<String> TOPICS = List.of("none", "gzip", "lz4", "zstd", "snappy");
 
   private static final String TRANSACTIONAL_TOPIC = "transactional";
@@ -93,8 +93,8 @@ class UpgradeTest {
   }
 
   /**
-   * Writes records, transactions and znodes. One transaction is left open, and the next call aborts
-   * it.
+   * Writes records, transactions and znodes. One transaction is left open, and the next call to
+   * this method aborts it.
    */
   private static void write(ZkAndBrokerProcesses server, String name) {
     run(

@@ -146,7 +146,7 @@ public enum ErrorCode {
   STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED(135, Retry.NO),
   CONTROLLER_ID_NOT_REGISTERED(136, Retry.NO);
 
-  /** How the Java client automatically retries after an error. */
+  /** The Java client's automatic retry behavior after an error. */
   public enum Retry {
     /** The client does not retry; the error reaches the application. */
     NO,

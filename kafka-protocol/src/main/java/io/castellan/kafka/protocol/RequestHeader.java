@@ -99,7 +99,7 @@ public record RequestHeader(
     }
     for (int i = 0; i < length; i++) {
       if (in.getByte(start + i) != text.charAt(i)) {
-        // a non-ASCII byte is negative and never matches
+        // A non-ASCII byte is negative, so it never equals a char.
         return false;
       }
     }

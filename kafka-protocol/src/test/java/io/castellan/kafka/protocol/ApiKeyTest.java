@@ -16,7 +16,8 @@ class ApiKeyTest {
     for (ApiKey key : ApiKey.values()) {
       ApiMessageType apache = ApiMessageType.fromApiKey(key.id());
       if (apache.highestSupportedVersion(false) < 0) {
-        continue; // removed in Kafka 4.0: the name remains but has no versions
+        // Kafka 4.0 removed this API: its enum constant remains but has no versions.
+        continue;
       }
       assertEquals(
           apache.name(),

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class RequestResponseHeaderTest {
 
   @Test
-  void requestHeaderHasOneLayoutPerVersion() {
+  void requestHeaderLayoutDependsOnHeaderVersion() {
     assertEquals(
         "0007000000000009",
         toHex(new RequestHeader(ApiKey.CONTROLLED_SHUTDOWN, (short) 0, 9, "c")));
@@ -36,7 +36,7 @@ class RequestResponseHeaderTest {
   }
 
   @Test
-  void readsCorrectClientIdWhenGivenPreviousClientId() {
+  void decodesClientIdCorrectlyWhetherOrNotItMatchesPreviousRequest() {
     for (String name : new String[] {"app-1", "app-2", "app", "", "café", "cafe"}) {
       for (String last : new String[] {"app-1", "", "café", "caf\u00c3\u00a9", "cafe"}) {
         RequestHeader header = new RequestHeader(ApiKey.METADATA, (short) 12, 5, name);

@@ -361,7 +361,8 @@ class ApacheJuteConformanceTest {
       // form or with a default value.
       try {
         byte[] reserialized = reserialize(recordMapping, truncated);
-        // If a create is truncated inside its last field, up to three bytes are ignored.
+        // A CreateTxn that is truncated inside its last field still parses, and up to three of its
+        // bytes are ignored.
         int compared = Math.max(0, size - 3);
         assertArrayEquals(
             Arrays.copyOf(truncated, compared),

@@ -28,14 +28,14 @@ public final class AlterUserScramCredentials {
     /**
      * A SCRAM credential to delete.
      *
-     * @param mechanism 1 SCRAM-SHA-256, 2 SCRAM-SHA-512
+     * @param mechanism 1 for SCRAM-SHA-256, 2 for SCRAM-SHA-512
      */
     public record ScramCredentialDeletion(String name, byte mechanism) {}
 
     /**
      * A SCRAM credential to add or replace.
      *
-     * @param mechanism 1 SCRAM-SHA-256, 2 SCRAM-SHA-512
+     * @param mechanism 1 for SCRAM-SHA-256, 2 for SCRAM-SHA-512
      * @param iterations the SCRAM iteration count
      * @param salt the random salt used to hash the password
      * @param saltedPassword the hashed password; the password itself is never sent

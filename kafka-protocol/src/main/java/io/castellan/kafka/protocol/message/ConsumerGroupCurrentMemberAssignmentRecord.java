@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
 public final class ConsumerGroupCurrentMemberAssignmentRecord {
   private ConsumerGroupCurrentMemberAssignmentRecord() {}
 
-  /** The record key. */
+  /** The key of the record that stores a consumer group member's current assignment. */
   @Versions(first = 8, last = 8)
   public record Key(String groupId, String memberId) {}
 
   /**
-   * The record value.
+   * The value of the record that stores a consumer group member's current assignment.
    *
    * @param memberEpoch the epoch expected in the member's next heartbeat
    * @param previousMemberEpoch the previous epoch, also accepted in case the last heartbeat
    *     response was lost
-   * @param state 0 stable, 1 has partitions to revoke, 2 is waiting for other members to release
-   *     partitions
+   * @param state 0 if the member is stable, 1 if it has partitions to revoke, 2 if it is waiting
+   *     for other members to release partitions
    */
   @Versions(last = 0, flexibleSince = 0)
   public record Value(

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConsumerGroupMemberMetadataRecord {
   private ConsumerGroupMemberMetadataRecord() {}
 
-  /** The record key. */
+  /** The key of the record that stores a consumer group member's metadata. */
   @Versions(first = 5, last = 5)
   public record Key(String groupId, String memberId) {}
 

@@ -11,7 +11,7 @@ import io.castellan.kafka.protocol.schema.Versions;
 public final class ConsumerGroupMetadataRecord {
   private ConsumerGroupMetadataRecord() {}
 
-  /** The record key. */
+  /** The key of the record that stores a consumer group's epoch. */
   @Versions(first = 3, last = 3)
   public record Key(String groupId) {}
 

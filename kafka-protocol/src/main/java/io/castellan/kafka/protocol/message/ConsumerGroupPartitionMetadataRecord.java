@@ -12,11 +12,11 @@ import java.util.List;
 public final class ConsumerGroupPartitionMetadataRecord {
   private ConsumerGroupPartitionMetadataRecord() {}
 
-  /** The record key. */
+  /** The key of the record that stores a consumer group's subscribed topics. */
   @Versions(first = 4, last = 4)
   public record Key(String groupId) {}
 
-  /** The record value. */
+  /** The value of the record that stores a consumer group's subscribed topics. */
   @Versions(last = 0, flexibleSince = 0)
   public record Value(List<TopicMetadata> topics) {
 

@@ -11,7 +11,7 @@ import java.util.List;
 public final class ConsumerGroupRegularExpressionRecord {
   private ConsumerGroupRegularExpressionRecord() {}
 
-  /** The record key. */
+  /** The key of the record that stores a resolved subscription regex. */
   @Versions(first = 16, last = 16)
   public record Key(String groupId, String regularExpression) {}
 

@@ -11,11 +11,11 @@ import java.util.List;
 public final class ConsumerGroupTargetAssignmentMemberRecord {
   private ConsumerGroupTargetAssignmentMemberRecord() {}
 
-  /** The record key. */
+  /** The key of the record that stores a consumer group member's target assignment. */
   @Versions(first = 7, last = 7)
   public record Key(String groupId, String memberId) {}
 
-  /** The record value. */
+  /** The value of the record that stores a consumer group member's target assignment. */
   @Versions(last = 0, flexibleSince = 0)
   public record Value(List<TopicPartition> topicPartitions) {
 

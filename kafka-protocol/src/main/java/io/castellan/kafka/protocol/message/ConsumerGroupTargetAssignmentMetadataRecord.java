@@ -13,7 +13,7 @@ import io.castellan.kafka.protocol.schema.Versions;
 public final class ConsumerGroupTargetAssignmentMetadataRecord {
   private ConsumerGroupTargetAssignmentMetadataRecord() {}
 
-  /** The record key. */
+  /** The key of the record that stores the epoch of a consumer group's target assignment. */
   @Versions(first = 6, last = 6)
   public record Key(String groupId) {}
 

@@ -55,7 +55,7 @@ public final class DescribeUserScramCredentials {
     /**
      * The mechanism and iteration count of one SCRAM credential.
      *
-     * @param mechanism 1 SCRAM-SHA-256, 2 SCRAM-SHA-512
+     * @param mechanism 1 for SCRAM-SHA-256, 2 for SCRAM-SHA-512
      * @param iterations the SCRAM iteration count
      */
     public record CredentialInfo(byte mechanism, int iterations) {}

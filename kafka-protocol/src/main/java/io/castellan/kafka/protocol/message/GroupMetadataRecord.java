@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupMetadataRecord {
   private GroupMetadataRecord() {}
 
-  /** The record key. */
+  /** The key of the record that stores a classic group. */
   @Versions(first = 2, last = 2)
   public record Key(String group) {}
 

@@ -94,7 +94,8 @@ public final class Metadata {
      * @param topicAuthorizedOperations a bit field of the client's authorized topic operations, or
      *     {@code Integer.MIN_VALUE} if not requested
      */
-    // the Metadata response's versions, because a topic is also serialized on its own
+    // Declares the Metadata response's versions again, because a topic is also serialized on its
+    // own.
     @Versions(last = 13, flexibleSince = 9)
     public record Topic(
         short errorCode,

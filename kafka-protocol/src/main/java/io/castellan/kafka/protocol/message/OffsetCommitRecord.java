@@ -15,7 +15,10 @@ import io.castellan.kafka.protocol.schema.Versions;
 public final class OffsetCommitRecord {
   private OffsetCommitRecord() {}
 
-  /** The record key, which has the same layout in versions 0 and 1. */
+  /**
+   * The key of the record that stores a committed offset. It has the same layout in versions 0 and
+   * 1.
+   */
   @Versions(last = 1)
   public record Key(String group, String topic, int partition) {}
 

@@ -36,7 +36,7 @@ public final class OffsetFetch {
       @Since(7) boolean requireStable) {
 
     /**
-     * The per-topic data of the OffsetFetch request.
+     * The per-topic data of the OffsetFetch request before version 8.
      *
      * @param partitionIndexes the partition indexes
      */
@@ -56,7 +56,7 @@ public final class OffsetFetch {
         @Nullable List<Topics> topics) {}
 
     /**
-     * The per-topic data of the OffsetFetch request.
+     * The per-topic data of one group in the OffsetFetch request, since version 8.
      *
      * @param topicId the topic id, or zero if there is none
      * @param partitionIndexes the partition indexes
@@ -81,7 +81,7 @@ public final class OffsetFetch {
       @Since(2) @Until(8) @Ignorable short errorCode,
       @Since(8) List<Group> groups) {
 
-    /** The per-topic data of the OffsetFetch response. */
+    /** The per-topic data of the OffsetFetch response before version 8. */
     public record Topic(String name, List<Partition> partitions) {}
 
     /**
@@ -107,7 +107,7 @@ public final class OffsetFetch {
         short errorCode) {}
 
     /**
-     * The per-topic data of the OffsetFetch response.
+     * The per-topic data of one group in the OffsetFetch response, since version 8.
      *
      * @param topicId the topic id, or zero if there is none
      */

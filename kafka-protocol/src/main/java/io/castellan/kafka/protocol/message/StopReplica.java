@@ -38,17 +38,17 @@ public final class StopReplica {
       @Since(1) @Until(3) List<TopicV1> topics,
       @Since(3) List<TopicState> topicStates) {
 
-    /** The per-partition data of the StopReplica request. */
+    /** The per-partition data of the StopReplica request in version 0. */
     public record PartitionV0(String topicName, int partitionIndex) {}
 
     /**
-     * The per-topic data of the StopReplica request.
+     * The per-topic data of the StopReplica request in versions 1 and 2.
      *
      * @param partitionIndexes the partition indexes
      */
     public record TopicV1(String name, List<Integer> partitionIndexes) {}
 
-    /** The per-topic data of the StopReplica request. */
+    /** The per-topic data of the StopReplica request since version 3. */
     public record TopicState(String topicName, List<PartitionState> partitionStates) {}
 
     /**

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class TransactionLogRecord {
   private TransactionLogRecord() {}
 
-  /** The record key. */
+  /** The key of the record that stores a transactional id's state. */
   @Versions(last = 0)
   public record Key(String transactionalId) {}
 

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the connection's event loop.
  */
 final class ChunkedRecordsResponseWriter extends ChannelDuplexHandler {
-  /** The index of the user-defined writability flag that this handler uses. */
+  /**
+   * The index of the Netty user-defined writability flag that marks the channel unwritable while a
+   * stream is being sent.
+   */
   private static final int WRITABILITY_FLAG = 1;
 
   private record PendingWrite(Object message, ChannelPromise promise) {}
@@ -138,7 +141,8 @@ final class ChunkedRecordsResponseWriter extends ChannelDuplexHandler {
   private void releaseAll() {
     closed = true;
     if (stream != null && !awaitingPart) {
-      stream.release(); // otherwise onPart releases it when the pending part arrives
+      // If a part is still awaited, onPart releases the stream when that part arrives.
+      stream.release();
     }
     stream = null;
     PendingWrite next;

@@ -30,7 +30,10 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   private final IntSupplier maxFrameBytes;
   private final UnfinishedFrames unfinished;
 
-  /** The capacity of {@link #partial}; read by any thread. */
+  /**
+   * The capacity in bytes of the buffer that holds the partially received frame. May be read from
+   * any thread.
+   */
   private volatile int heldBytes;
 
   private @Nullable ChannelHandlerContext context;

@@ -71,8 +71,8 @@ public final class UnfinishedFrames {
   }
 
   /**
-   * Checks the limit again on the selected connection's event loop, since its frame may have
-   * completed in the meantime.
+   * Checks the memory limit again on the event loop of the connection that was selected for
+   * closing, since its frame may have completed in the meantime.
    *
    * @throws DecodeException if the connection must be closed
    */

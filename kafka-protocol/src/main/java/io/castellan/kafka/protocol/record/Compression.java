@@ -19,16 +19,16 @@ import org.jspecify.annotations.Nullable;
 public enum Compression {
   /** No compression. */
   NONE(0, "none"),
-  /** One gzip member (RFC 1952), or several concatenated. */
+  /** Gzip compression: one gzip member (RFC 1952), or several concatenated members. */
   GZIP(1, "gzip"),
   /**
    * Snappy blocks in snappy-java's framing. A single unframed block, which non-Java clients send,
    * can also be read.
    */
   SNAPPY(2, "snappy"),
-  /** An LZ4 frame of independent blocks. */
+  /** Compression as an LZ4 frame of independent blocks. */
   LZ4(3, "lz4"),
-  /** A Zstandard frame (RFC 8878), KIP-110. */
+  /** Compression as a Zstandard frame (RFC 8878, KIP-110). */
   ZSTD(4, "zstd");
 
   private static final Compression[] BY_ID = values();

@@ -27,7 +27,10 @@ public record ControlRecord(Type type, int coordinatorEpoch) {
   private static final int KEY_BYTES = 4;
   private static final int VALUE_BYTES = 6;
 
-  /** A size limit far above that of any valid control record. */
+  /**
+   * The maximum size in bytes of a control record that is read, far above the size of any valid
+   * one.
+   */
   private static final int MAX_RECORD_BYTES = 1 << 20;
 
   /**

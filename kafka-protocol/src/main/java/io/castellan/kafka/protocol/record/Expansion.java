@@ -10,15 +10,16 @@ public final class Expansion {
   private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
   /**
-   * The overall limit in bytes. It applies to a snappy block, and to a record that is read to
+   * The maximum decompressed size in bytes of a snappy block, or of a record that is read to
    * compact or search a log or to load a coordinator. It is capped at 1 GiB so that doubling a read
-   * window cannot overflow.
+   * buffer cannot overflow.
    */
   public static final int MAX_BYTES = (int) Math.min(HEAP_BYTES / 8, 1 << 30);
 
   /**
-   * A lower limit for request handling, where every storage lane and reader thread may hold a
-   * record, and copies of it, at the same time.
+   * The maximum decompressed size in bytes of a record that is read to serve a request. It is lower
+   * than {@link #MAX_BYTES} because every storage lane and reader thread may hold a record, and
+   * copies of it, at the same time.
    */
   private static final int MAX_REQUEST_BYTES = (int) Math.min(HEAP_BYTES / 32, MAX_BYTES);
 

@@ -12,7 +12,10 @@ final class GzipCodec {
   /** The size of the gzip streams' internal buffer. */
   private static final int IN_BYTES = 8 * 1024;
 
-  /** Buffers small record writes so that the deflater is called with larger chunks. */
+  /**
+   * The size of the output buffer, which collects small record writes so that the deflater is
+   * called with larger chunks.
+   */
   private static final int OUT_BYTES = 16 * 1024;
 
   private GzipCodec() {}

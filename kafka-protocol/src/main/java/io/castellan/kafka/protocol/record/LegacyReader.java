@@ -168,7 +168,7 @@ public final class LegacyReader implements Closeable {
   }
 
   /**
-   * Closes the decompression stream and drops the reference to the entry. The reader can be opened
+   * Closes the decompression stream and invalidates the current record. The reader can be opened
    * again.
    */
   @Override
@@ -202,7 +202,10 @@ public final class LegacyReader implements Closeable {
     record.headerCount = 0;
   }
 
-  /** Reads the next inner message into the start of the window. Returns false if there is none. */
+  /**
+   * Reads the next inner message into the start of the decompression buffer. Returns false if there
+   * is none.
+   */
   private boolean readMessage() throws InvalidRecordException {
     try {
       if (!read(0, RecordBatch.LOG_OVERHEAD)) {
@@ -243,8 +246,8 @@ public final class LegacyReader implements Closeable {
   }
 
   /**
-   * Reads {@code count} bytes into the window at index {@code at}. The window grows only as the
-   * codec produces data.
+   * Reads {@code count} decompressed bytes into the decompression buffer at index {@code at}, or
+   * returns false if the stream ends first. The buffer grows only as the codec produces data.
    */
   private boolean read(int at, int count) throws IOException, InvalidRecordException {
     InputStream from = in;

@@ -10,8 +10,8 @@ final class Lz4OutputStream extends BlockCompressionOutputStream {
   private static final int BLOCK_SIZE_CODE = 4;
 
   /**
-   * The level that selects the fast compressor, as in Apache Kafka's clients. All other levels use
-   * the high compressor.
+   * The compression level that selects LZ4's fast compressor, as in Apache Kafka's clients. All
+   * other levels use the high-compression compressor.
    */
   private static final int DEFAULT_LEVEL = 9;
 

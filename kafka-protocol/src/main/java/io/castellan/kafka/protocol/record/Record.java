@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * | headerCount varint, each: keyLength varint, key UTF-8, valueLength varint (-1 null), value
  * </pre>
  */
-@SuppressWarnings("JavaLangClash") // Kafka's term; unrelated to java.lang.Record.
+// "Record" is Kafka's term; this class is unrelated to java.lang.Record.
+@SuppressWarnings("JavaLangClash")
 public final class Record {
   ByteBuf window = Unpooled.EMPTY_BUFFER;
   int offsetDelta;

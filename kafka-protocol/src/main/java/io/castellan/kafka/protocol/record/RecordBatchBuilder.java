@@ -120,7 +120,7 @@ public final class RecordBatchBuilder {
     return append(timestampMs, key, value, List.of());
   }
 
-  /** Appends a record at the next offset. */
+  /** Appends a record with headers at the next offset. */
   public RecordBatchBuilder append(
       long timestampMs,
       byte @Nullable [] key,

@@ -35,7 +35,7 @@ public final class RecordReader implements Closeable {
     WHOLE,
     /**
      * Exposes only offsets, timestamps and sizes. Keys, values and headers are skipped, so a record
-     * of any size needs only the minimum window.
+     * of any size can be read with the smallest decompression buffer.
      */
     SHAPE
   }
@@ -294,8 +294,8 @@ public final class RecordReader implements Closeable {
   }
 
   /**
-   * Makes {@code size} bytes available in the window, starting at {@link #position}. Returns false
-   * if the batch has fewer bytes left.
+   * Makes {@code size} bytes of record data available in the read window, starting at {@link
+   * #position}. Returns false if the batch has fewer bytes left.
    */
   private boolean ensureAvailable(int size) throws InvalidRecordException {
     if (end - position >= size) {

@@ -40,7 +40,7 @@ public final class Records {
    */
   public static boolean beginsCompressed(ByteBuf buffer) {
     if (buffer.readableBytes() < RecordBatch.ATTRIBUTES_OFFSET + Short.BYTES) {
-      return false; // shorter than the smallest entry of any magic
+      return false; // The buffer is shorter than the smallest entry of any magic.
     }
     int at = buffer.readerIndex();
     int attributes =

@@ -49,7 +49,7 @@ public final class Codecs {
    * @param type a record annotated with {@link Api} or {@link Versions}
    * @throws IllegalArgumentException if the message has no such version
    */
-  // each array contains only codecs for the type that it is keyed by
+  // The cast is safe: each array contains only codecs for the type that it is keyed by.
   @SuppressWarnings("unchecked")
   public <T extends Record> Codec<T> of(Class<T> type, int version) {
     @Nullable Codec<?>[] versions = byType.get(type);

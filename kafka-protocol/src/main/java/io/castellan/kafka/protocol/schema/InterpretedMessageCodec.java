@@ -228,7 +228,8 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
         schema + ": " + field.name() + ": null value in a non-nullable field");
   }
 
-  @SuppressWarnings("NullAway") // writeField rejects null for non-nullable fields
+  // writeField has already rejected null for a non-nullable field.
+  @SuppressWarnings("NullAway")
   private static void writeValue(
       FieldType type, boolean nullable, boolean compact, @Nullable Object value, WireWriter out) {
     if (type instanceof FieldType.ArrayOf array) {
@@ -245,7 +246,8 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
     }
   }
 
-  @SuppressWarnings("NullAway") // only STRING, BYTES and RECORDS values can be null
+  // Only STRING, BYTES and RECORDS values can be null, and their write methods accept null.
+  @SuppressWarnings("NullAway")
   private static void writeScalar(
       FieldType.Scalar type, boolean compact, @Nullable Object value, WireWriter out) {
     switch (type) {

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class LazilyCompiledMessageCodec<T extends Record> implements Codec<T> {
 
-  /** Allowance for the frame's length prefix and a header with a few tagged fields. */
+  /**
+   * The bytes added to a message's size estimate for the frame's length prefix and a header with a
+   * few tagged fields.
+   */
   private static final int FRAME_OVERHEAD = 16;
 
   private static final int MAX_EXPECTED_BYTES = 1 << 20;

@@ -272,7 +272,8 @@ final class MessageCodecCompiler {
       MethodHandle set = supportMethod("set", int.class, Object.class, Object.class);
       set = MethodHandles.insertArguments(set, 0, field.defaultValue());
       set = MethodHandles.filterArguments(set, 0, boxedAccessor(field));
-      // sum has type (int, Object)int; the running count is folded in as its first argument.
+      // The sum handle has type (int, Object)int. The running count of tagged fields is folded in
+      // as its first argument.
       MethodHandle sum =
           MethodHandles.filterArguments(
               supportMethod("sum", int.class, int.class, int.class), 1, set);

@@ -8,8 +8,8 @@ package io.castellan.kafka.protocol.schema;
  * @param maxEntries the maximum total number of array elements and tagged fields in the message
  * @param maxCopiedBytes the maximum total size of strings and byte fields; record batches are not
  *     copied and do not count
- * @param countsIntegers whether elements of int32 arrays count as entries. They should when they
- *     are partition indexes, each of which causes work, and need not when they are replica lists
+ * @param countsIntegers whether elements of int32 arrays count as entries. Partition indexes should
+ *     count, because each one causes work for the broker; replica lists need not
  */
 public record MessageDecodeLimits(int maxEntries, int maxCopiedBytes, boolean countsIntegers) {
   /** No limits other than {@link WireReader#MAX_ELEMENTS}, which always applies. */

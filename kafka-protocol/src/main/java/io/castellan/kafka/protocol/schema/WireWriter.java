@@ -24,7 +24,10 @@ public final class WireWriter {
    */
   private static final int MIN_SHARED_BYTES = 4096;
 
-  /** Above this size Netty grows a buffer in fixed steps, which takes quadratic time. */
+  /**
+   * The buffer size above which Netty grows a buffer in fixed steps instead of doubling it. Fixed
+   * steps take quadratic time, so {@link #checkSize} grows larger buffers itself.
+   */
   private static final int GROWTH_STEP_BYTES = 4 << 20;
 
   private final ByteBuf out;

@@ -83,7 +83,7 @@ class KafkaFrameDecoderTest {
     for (int i = 0; i < 500; i++) {
       EmbeddedChannel channel = new EmbeddedChannel(new KafkaFrameDecoder(Integer.MAX_VALUE));
       channel.config().setAllocator(allocator);
-      // half of the length prefix
+      // Send only the first half of the length prefix.
       channel.writeInbound(Unpooled.buffer().writeShort(Short.MAX_VALUE));
       channels.add(channel);
     }

@@ -148,7 +148,7 @@ class ApacheRecordConformanceTest {
   }
 
   @Test
-  void setsOffsetEpochAndTimestampInPlace() throws InvalidRecordException {
+  void setsBaseOffsetLeaderEpochAndMaxTimestampInPlace() throws InvalidRecordException {
     ByteBuf buf =
         ApacheRecordBatchFixtures.magic2(
             0, Compression.NONE, ApacheRecordBatchFixtures.random(new Random(4), 5));

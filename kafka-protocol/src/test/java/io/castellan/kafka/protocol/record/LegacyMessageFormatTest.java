@@ -149,9 +149,10 @@ class LegacyMessageFormatTest {
   void innerOffsetsAreResolvedRelativeToWrapperOffset() throws InvalidRecordException {
     SimpleRecord[] records = withoutHeaders(new Random(6), 4);
     ByteBuf set = ApacheRecordBatchFixtures.legacy(1, Compression.GZIP, records);
-    set.setLong(0, 1003); // as the leader does on append; the inner offsets stay 0 to 3
+    // Overwrite the wrapper's offset, as the leader does on append. The inner offsets stay 0 to 3.
+    set.setLong(0, 1003);
     assertRecords(records, 1, 1000, set, "wrapper offset assigned by the leader");
-    set.setLong(0, 0); // as some librdkafka releases send it
+    set.setLong(0, 0); // Some librdkafka releases send a wrapper offset of 0.
     assertRecords(records, 1, 0, set, "wrapper offset of 0");
     set.setLong(0, 2);
     assertThrows(InvalidRecordException.class, () -> read(set, record -> {}));

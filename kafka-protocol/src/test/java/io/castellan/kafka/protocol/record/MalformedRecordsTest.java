@@ -179,13 +179,14 @@ class MalformedRecordsTest {
   }
 
   @Test
-  void rejectsSnappyBlockAboveHeapLimit() {
+  void rejectsSnappyBlockThatDeclaresTooLargeShareOfHeap() {
     int claimed = (int) (Runtime.getRuntime().maxMemory() / 7);
     ByteBuf body = Unpooled.buffer();
     for (int rest = claimed; rest > 0; rest >>= 7) {
       body.writeByte(rest > 0x7f ? rest | 0x80 : rest);
     }
-    body.writeZero(claimed / 20); // enough input for the compression ratio to be plausible
+    // Pad the block so that its declared compression ratio is plausible.
+    body.writeZero(claimed / 20);
     IOException error =
         assertThrows(
             IOException.class,

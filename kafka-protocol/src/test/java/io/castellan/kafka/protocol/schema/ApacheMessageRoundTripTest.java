@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that random messages round-trip unchanged through the generated classes of both Apache
- * Kafka releases.
+ * Kafka 3.9 and the latest release.
  */
 class ApacheMessageRoundTripTest {
 

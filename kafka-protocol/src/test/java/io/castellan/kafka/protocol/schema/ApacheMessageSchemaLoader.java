@@ -22,12 +22,15 @@ import org.jspecify.annotations.Nullable;
 /** Provides the JSON message schemas and generated classes of one Apache Kafka release. */
 final class ApacheMessageSchemaLoader {
 
-  /** The latest release, loaded from the test class path. */
+  /**
+   * The schemas and classes of the latest Apache Kafka release, loaded from the test class path.
+   */
   static final ApacheMessageSchemaLoader NEWEST =
       new ApacheMessageSchemaLoader(ApacheMessageSchemaLoader.class.getClassLoader());
 
   /**
-   * The last release that has the versions removed in Kafka 4.0, loaded in a separate class loader.
+   * The schemas and classes of Apache Kafka 3.9, the last release that has the message versions
+   * removed in 4.0. They are loaded in a separate class loader.
    */
   static final ApacheMessageSchemaLoader OLD = loadOldRelease();
 
@@ -91,7 +94,8 @@ final class ApacheMessageSchemaLoader {
       try (JsonParser parser = new JsonFactory().createParser(in)) {
         parser.enable(JsonParser.Feature.ALLOW_COMMENTS);
         parser.nextToken();
-        @SuppressWarnings("unchecked") // the root of a schema is a JSON object
+        // The cast is safe: the root of a schema is a JSON object.
+        @SuppressWarnings("unchecked")
         Map<String, Object> schema = (Map<String, Object>) Objects.requireNonNull(value(parser));
         return "none".equals(schema.get("validVersions")) ? null : schema;
       }
@@ -107,7 +111,7 @@ final class ApacheMessageSchemaLoader {
       while (parser.nextToken() != JsonToken.END_OBJECT) {
         String name = parser.currentName();
         if (parser.nextToken() != JsonToken.VALUE_NULL) {
-          // Apache Kafka's generator also ignores null values
+          // Skip JSON null values, as Apache Kafka's message generator does.
           object.put(name, Objects.requireNonNull(value(parser)));
         }
       }

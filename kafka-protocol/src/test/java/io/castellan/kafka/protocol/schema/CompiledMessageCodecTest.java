@@ -21,7 +21,7 @@ class CompiledMessageCodecTest {
   private static final long SEED = Long.getLong("castellan.seed", 20260103);
 
   @Test
-  void matchesInterpretedCodecForEveryMessage() {
+  void compiledCodecMatchesInterpretedCodecForEveryMessage() {
     for (ApiKey key : ApiKey.values()) {
       TreeSet<Integer> versions = new TreeSet<>();
       versions.add((int) key.minVersion());
@@ -44,7 +44,7 @@ class CompiledMessageCodecTest {
   }
 
   @Test
-  void compilesOnlyAfterUsageThreshold() {
+  void compilesCodecOnlyAfterUsageThreshold() {
     Queue<Runnable> work = new ArrayDeque<>();
     Codec<Metadata.Request> codec = Codecs.compiling(work::add, 3).of(Metadata.Request.class, 12);
     Metadata.Request message = new Metadata.Request(List.of(), true, false, false);

@@ -31,9 +31,10 @@ class CoordinatorRecordSchemaConformanceTest {
   /**
    * A Castellan message type and its Apache Kafka name.
    *
-   * @param comparedVersions the expected number of schema comparisons, summed over both releases
-   * @param roundTripVersions the expected number of versions that round-trip, summed over both
-   *     releases
+   * @param comparedVersions the expected number of schema comparisons, summed over Kafka 3.9 and
+   *     the latest release
+   * @param roundTripVersions the expected number of versions that round-trip, summed over Kafka 3.9
+   *     and the latest release
    */
   record Message(
       String name, Class<? extends Record> type, int comparedVersions, int roundTripVersions) {
@@ -45,8 +46,8 @@ class CoordinatorRecordSchemaConformanceTest {
 
   static List<Message> messages() {
     return List.of(
-        // In the latest release, key versions are called record types and each key schema starts at
-        // version 0.
+        // In the latest Apache Kafka release, key versions are called record types and each key
+        // schema starts at version 0.
         new Message("OffsetCommitKey", OffsetCommitRecord.Key.class, 3, 3),
         new Message("OffsetCommitValue", OffsetCommitRecord.Value.class, 9, 10),
         new Message("GroupMetadataKey", GroupMetadataRecord.Key.class, 1, 1),
@@ -133,7 +134,8 @@ class CoordinatorRecordSchemaConformanceTest {
               message.name(),
               schema,
               message.type(),
-              // A later release may add tagged fields to a flexible version.
+              // Compare flexible versions only with the latest release, which may have added tagged
+              // fields to them.
               version ->
                   isSupported(message, version)
                       && (apache == ApacheMessageSchemaLoader.NEWEST
@@ -163,8 +165,8 @@ class CoordinatorRecordSchemaConformanceTest {
   }
 
   /**
-   * Returns the releases that define the message. The latest defines all messages, and the old one
-   * most of them.
+   * Returns the Apache Kafka releases that define the message. The latest release defines every
+   * message, and Kafka 3.9 defines most of them.
    */
   private static List<ApacheMessageSchemaLoader> releases(Message message) {
     return ApacheMessageSchemaLoader.OLD.schema(message.name()) == null

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Compares every field of every message version with Apache Kafka's JSON schemas. */
 class KafkaApiSchemaConformanceTest {
 
-  /** Fields that were renamed in the latest release. */
+  /** Maps each field that the latest Apache Kafka release renamed to its new name. */
   private static final Map<String, String> RENAMED =
       Map.of("TxnOffsetCommitRequest.generationId", "generationIdOrMemberEpoch");
 
@@ -95,7 +95,10 @@ class KafkaApiSchemaConformanceTest {
         compareIgnorable);
   }
 
-  /** Compares the versions that both sides define, and returns how many were compared. */
+  /**
+   * Compares a message's fields in each version that both Castellan and the Apache Kafka schema
+   * define, and returns the number of versions compared.
+   */
   static int compare(
       String message,
       Map<String, Object> schema,
@@ -244,7 +247,8 @@ class KafkaApiSchemaConformanceTest {
     };
   }
 
-  @SuppressWarnings("unchecked") // the schema format guarantees an array of objects
+  // The cast is safe: the schema format guarantees an array of objects.
+  @SuppressWarnings("unchecked")
   private static List<Map<String, Object>> objects(@Nullable Object array) {
     return array == null ? List.of() : (List<Map<String, Object>>) array;
   }

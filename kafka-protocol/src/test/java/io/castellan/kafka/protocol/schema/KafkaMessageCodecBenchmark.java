@@ -88,7 +88,8 @@ final class KafkaMessageCodecBenchmark {
         OffsetCommitRequestData::new,
         OffsetCommit.Request.class);
     if (benchmark.sink == 42 || benchmark.lastDecoded == null) {
-      System.out.println(); // keeps the JIT from eliminating the measured code
+      // Using the results keeps the JIT from eliminating the measured code.
+      System.out.println();
     }
   }
 

@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Tests that malformed messages cause only a DecodeException and no large allocation. */
+/**
+ * Tests that decoding a malformed message throws only DecodeException and makes no large
+ * allocation.
+ */
 class MalformedKafkaMessageDecodingTest {
 
   private static final long SEED = Long.getLong("castellan.seed", 20260102);
@@ -28,7 +31,7 @@ class MalformedKafkaMessageDecodingTest {
 
   /**
    * An allocation limit well above what a small message and its exceptions need, and well below
-   * what a false length would request.
+   * what a corrupt length field would request.
    */
   private static final long MAX_ALLOCATED_BYTES = 1 << 22;
 
@@ -48,7 +51,7 @@ class MalformedKafkaMessageDecodingTest {
   }
 
   @Test
-  void falseLengthsDoNotCauseLargeAllocations() {
+  void corruptLengthFieldsDoNotCauseLargeAllocations() {
     byte[][] badLengths = {
       {(byte) 0xff},
       {0x7f},
@@ -149,7 +152,7 @@ class MalformedKafkaMessageDecodingTest {
     try {
       codec.read(in);
     } catch (DecodeException expected) {
-      // Expected in most cases. Corrupting a field that is not a length just yields a different
+      // Most corruptions throw. Corrupting a field that is not a length only yields a different
       // value.
     }
     long allocated = THREADS.getCurrentThreadAllocatedBytes() - before;

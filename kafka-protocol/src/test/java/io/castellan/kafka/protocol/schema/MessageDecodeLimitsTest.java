@@ -26,7 +26,7 @@ class MessageDecodeLimitsTest {
     Codec<DescribeProducers.Request> codec =
         (compiled ? Codecs.compiling(Runnable::run, 0) : Codecs.interpreted())
             .of(DescribeProducers.Request.class, 0);
-    codec.read(encoded(codec)); // the first read triggers compilation
+    codec.read(encoded(codec)); // The first read triggers compilation of the codec.
     return codec;
   }
 
@@ -71,7 +71,7 @@ class MessageDecodeLimitsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void writingStopsAtSizeLimit(boolean compiled) {
+  void writingResponseAboveSizeLimitThrowsAndReleasesBuffer(boolean compiled) {
     Codec<DescribeProducers.Response> codec =
         (compiled ? Codecs.compiling(Runnable::run, 0) : Codecs.interpreted())
             .of(DescribeProducers.Response.class, 0);

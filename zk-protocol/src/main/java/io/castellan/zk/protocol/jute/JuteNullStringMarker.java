@@ -10,8 +10,9 @@ package io.castellan.zk.protocol.jute;
  */
 public final class JuteNullStringMarker {
   /**
-   * The marker. It starts with an unpaired surrogate, which UTF-8 decoding never produces, so no
-   * string on the wire is equal to it. It is not a valid znode path.
+   * The marker that stands for a null Jute string. It starts with an unpaired surrogate, which
+   * UTF-8 decoding never produces, so no string on the wire is equal to it. It is not a valid znode
+   * path.
    */
   public static final String MARKER = (char) 0xdc00 + "null";
 

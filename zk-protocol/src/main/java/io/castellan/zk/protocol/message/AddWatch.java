@@ -10,7 +10,7 @@ public final class AddWatch {
   /**
    * The addWatch request.
    *
-   * @param mode 0 persistent, 1 persistent recursive
+   * @param mode 0 for a persistent watch, 1 for a persistent recursive watch
    */
   public record Request(String path, int mode) {
     public static Request read(JuteReader reader) {

@@ -82,7 +82,10 @@ public final class Multi {
     throw JuteException.of("multi type", type, "1, 2, 5, 13, 15, 19 or 21");
   }
 
-  /** In a multi, Apache ZooKeeper cannot decode a create with a null ACL, except a createTTL. */
+  /**
+   * Reads a create request inside a multi. A null ACL is rejected, because Apache ZooKeeper cannot
+   * decode one in a multi except in a createTTL.
+   */
   private static Create.Request readCreate(JuteReader reader) {
     String path = reader.readStringOrMarker("path");
     byte @Nullable [] data = reader.readBuffer("data");
@@ -94,8 +97,9 @@ public final class Multi {
   }
 
   /**
-   * Inside a multi, the container flag makes any create opcode a createContainer. Outside a multi,
-   * only the opcode does.
+   * Returns the multi part for a create request. Inside a multi, the container flag turns any
+   * create opcode into createContainer; outside a multi, only the createContainer opcode creates a
+   * container.
    */
   private static Part create(OpCode type, Create.Request create) {
     CreateMode mode = CreateMode.fromFlags(create.flags());

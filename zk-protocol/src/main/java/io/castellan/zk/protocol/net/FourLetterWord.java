@@ -44,7 +44,7 @@ public enum FourLetterWord {
   WCHP("wchp"),
   /** Prints a summary of the watches. */
   WCHS("wchs"),
-  /** The bytes that telnet sends for Ctrl-C. They close the connection. */
+  /** The bytes that telnet sends for Ctrl-C, which make the server close the connection. */
   TELNET_INTERRUPT("\u00ff\u00f4\u00ff\u00fd");
 
   private static final FourLetterWord[] WORDS = values();

@@ -25,9 +25,15 @@ public record ElectionHello(@Nullable Version version, long serverId, List<Strin
 
   /** The protocol versions of the initial message that include addresses. */
   public enum Version {
-    /** Carries one address. Supported since ZooKeeper 3.4.6 (ZOOKEEPER-107). */
+    /**
+     * An initial message with one election address. Supported since ZooKeeper 3.4.6
+     * (ZOOKEEPER-107).
+     */
     V1(-65536),
-    /** Carries any number of addresses. Supported since ZooKeeper 3.6 (ZOOKEEPER-3188). */
+    /**
+     * An initial message with any number of election addresses. Supported since ZooKeeper 3.6
+     * (ZOOKEEPER-3188).
+     */
     V2(-65535);
 
     private final long code;

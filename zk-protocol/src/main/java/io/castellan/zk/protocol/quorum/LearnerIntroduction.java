@@ -22,7 +22,9 @@ public record LearnerIntroduction(
    */
   public static final int ZAB_1_0 = 0x10000;
 
-  /** Reads the payload in any of its formats. */
+  /**
+   * Reads a LearnerInfo payload, with or without the fields that later ZooKeeper releases appended.
+   */
   public static LearnerIntroduction read(JuteReader reader) {
     return new LearnerIntroduction(
         reader.readLong("serverid"),

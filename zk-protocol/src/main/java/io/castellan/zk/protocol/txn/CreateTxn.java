@@ -20,7 +20,10 @@ public record CreateTxn(
   /** The {@code parentCversion} value that means "increment the parent's current cversion". */
   public static final int ONE_MORE = -1;
 
-  /** Reads the transaction body. Before ZooKeeper 3.4 it has no parent cversion. */
+  /**
+   * Reads the body of a create transaction. A body written before ZooKeeper 3.4 has no parent
+   * cversion.
+   */
   public static CreateTxn read(JuteReader reader) {
     return new CreateTxn(
         reader.readString("path"),

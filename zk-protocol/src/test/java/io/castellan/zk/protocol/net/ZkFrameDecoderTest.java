@@ -53,7 +53,7 @@ class ZkFrameDecoderTest {
   }
 
   @Test
-  void rejectsInvalidFrameLengthAndReportsIt() {
+  void rejectsInvalidFrameLengthAndIncludesItInErrorMessage() {
     for (int length : new int[] {1001, -1, Integer.MIN_VALUE, Integer.MAX_VALUE}) {
       EmbeddedChannel channel = new EmbeddedChannel(ZkFrameDecoder.forServer(1000));
       CorruptedFrameException e =
