@@ -58,7 +58,8 @@ final class BrokerCoordinators implements AutoCloseable {
       BrokerRuntime runtime) {
     MetadataCache metadataCache = lifecycle.metadataCache();
     this.host = new CoordinatorHost(runtime, metadataCache, storage);
-    // A separate lane, so that new producers never wait for a disk.
+    // Producer IDs are allocated on a separate lane, so that new producers never wait behind disk
+    // I/O.
     Lane producerIdLane = runtime.startLane("producer-ids");
     this.producerIds =
         new ProducerIdManager(
@@ -200,7 +201,7 @@ final class BrokerCoordinators implements AutoCloseable {
   }
 
   /**
-   * Wraps the partition host so that coordinators load and unload shards when leadership of their
+   * Wraps {@code replicas} so that the coordinators load and unload shards when leadership of their
    * partitions changes.
    */
   ReplicaStateChangeApplier withCoordinatorLeadership(

@@ -81,8 +81,9 @@ final class BrokerListenerManager implements AutoCloseable {
    * Rebinds the listeners to match the config. New ports are bound before old ones are released,
    * and their connections wait until {@link #accept} is called. Existing connections stay open.
    *
-   * @return the listeners to pass to {@link #closeRemoved}, because their name was removed or their
-   *     protocol changed; the name may be in use again, with other security, before they are closed
+   * @return the listeners whose name was removed or whose protocol changed, to pass to {@link
+   *     #closeRemoved}; before they are closed, a new listener with different security settings may
+   *     already use the same name
    * @throws IOException if a port cannot be bound; the message names the address, and the listeners
    *     are unchanged
    */
@@ -122,7 +123,8 @@ final class BrokerListenerManager implements AutoCloseable {
           listener.address());
     }
     if (closed) {
-      close(); // closed concurrently, so close the new listeners too
+      // This manager was closed during the reconfiguration, so close the new listeners too.
+      close();
     }
     return retired.stream().filter(old -> !before.settings.keeps(old.name(), updated)).toList();
   }

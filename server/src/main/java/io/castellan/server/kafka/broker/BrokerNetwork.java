@@ -109,7 +109,10 @@ final class BrokerNetwork implements AutoCloseable {
     return new InterBrokerTransport(transport, codecs, interBrokerListener);
   }
 
-  /** Returns the connections between controller and brokers, which may use their own listener. */
+  /**
+   * Returns the factory for connections between the controller and brokers, which may use a
+   * dedicated control plane listener.
+   */
   InterBrokerClientFactory controlPlane() {
     return new InterBrokerClientFactory(
         listener ->

@@ -52,7 +52,10 @@ final class BrokerRuntime implements AutoCloseable {
     logManager = add(started);
   }
 
-  /** Returns whether a storage lane still runs; after {@link #close}, one that hangs in a write. */
+  /**
+   * Returns whether a storage lane is still running. After {@link #close}, this means that a lane
+   * is stuck in a write.
+   */
   boolean isWritingLogs() {
     return logManager != null && !logManager.isTerminated();
   }

@@ -34,7 +34,10 @@ record BrokerStorage(
 
   static final int MAX_STORAGE_LANES = 8;
 
-  /** Long enough to create a topic with a thousand partitions before deferred writes begin. */
+  /**
+   * Delay before deferred disk writes begin, long enough to create a topic with a thousand
+   * partitions first.
+   */
   private static final int DISK_WORK_DELAY_MS = 2_000;
 
   HostedPartitionRegistry partitions() {
@@ -73,7 +76,8 @@ record BrokerStorage(
             replication.replicationContext(),
             mover,
             lifecycle.zkStores()::reportLogDirEvent);
-    // Everything that writes to the logs is registered after them, and so is closed before them.
+    // Resources close in reverse order, so every component that writes to the logs is registered
+    // after the log manager.
     runtime.addLogManager(logManager);
     runtime.add(replication);
     runtime.add(moverLane).start();

@@ -70,7 +70,7 @@ final class ConnectionQuotaDnsResolver {
 
   private void resolveAsync(int requestGeneration) {
     if (requestGeneration != generation) {
-      return; // superseded by a newer set of hosts
+      return; // A newer set of hosts has superseded this request.
     }
     Set<String> names = hosts;
     dnsExecutor.execute(
@@ -86,7 +86,7 @@ final class ConnectionQuotaDnsResolver {
       try {
         resolved.put(host, List.of(lookup.addresses(host)));
       } catch (UnknownHostException e) {
-        // logged when the result is applied
+        // The unresolved host is logged in onResolved.
       }
     }
     return resolved;

@@ -21,14 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Authenticates delegation tokens, expires them, and registers their handlers (KIP-48). Token
- * lookups are thread-safe.
+ * Authenticates delegation tokens, removes expired ones, and provides the service behind the
+ * delegation token APIs (KIP-48). Token lookups are thread-safe.
  */
 final class DelegationTokenManager implements DelegationTokenLookup {
   private static final Logger log = LoggerFactory.getLogger(DelegationTokenManager.class);
   private static final int SALT_BYTES = 16;
 
-  /** The minimum that SCRAM allows, which is enough because a 64-byte secret cannot be guessed. */
+  /**
+   * The minimum iteration count that SCRAM allows, which is enough because a token's 64-byte secret
+   * cannot be guessed.
+   */
   private static final int ITERATIONS = 4096;
 
   private final DelegationTokenSettings settings;

@@ -84,7 +84,7 @@ final class DynamicBrokerConfig {
     checkExternalValues(clusterDefaults, perBroker);
     try {
       Settings read = effectiveConfig(clusterDefaults, perBroker, problem -> {});
-      // validated here because the log layer reads it next and cannot reject it
+      // Validate the log config here, because the log layer reads it next and cannot reject it.
       LogSettings.of(read);
       effective = read;
     } catch (ConfigException e) {
@@ -109,7 +109,8 @@ final class DynamicBrokerConfig {
     Settings config =
         BrokerConfigLayers.withoutInvalid(staticConfig, clusterDefaults, perBroker, onProblem)
             .effective();
-    CleanerSettings.of(config); // validated here because subscribers cannot reject it
+    // Validate the cleaner config here, because subscribers cannot reject it.
+    CleanerSettings.of(config);
     return config;
   }
 

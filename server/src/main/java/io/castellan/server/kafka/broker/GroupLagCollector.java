@@ -49,11 +49,13 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
   private final PerBrokerClientCache<InterBrokerClient> links;
   private final PartitionHighWatermarkLookup ends;
 
-  /** Runs the work that iterates over every offset. */
+  /** Runs the steps that iterate over all committed offsets. */
   private final Executor worker = BlockingTaskThreadPools.cpu();
 
   /**
-   * @param states knows how far share groups are
+   * Creates a collector.
+   *
+   * @param states provides the progress of share groups
    */
   GroupLagCollector(
       GroupCoordinatorService groups,

@@ -91,7 +91,7 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
   private Set<Integer> loggedBlockers = Set.of();
 
   /**
-   * Creates a gate that probes no broker until it is started.
+   * Creates a compatibility check that probes no broker until it is started.
    *
    * @param localBrokerId supplies this broker's ID
    * @param cluster supplies the current cluster image
@@ -127,8 +127,8 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
   }
 
   /**
-   * Re-evaluates the gate after a change to the live brokers or to the replicas of the group
-   * topics. Callable from any thread.
+   * Repeats the compatibility check after a change to the live brokers or to the replicas of the
+   * group topics. Callable from any thread.
    */
   void onImage() {
     lane.execute(this::probeNewBrokers);

@@ -38,8 +38,9 @@ final class ImageBackedMetadataLookup implements ClusterMetadataLookup {
   }
 
   /**
-   * Apache Kafka sends all consumers to the most caught-up replica in the rack. Every candidate has
-   * the requested offset, so Castellan spreads the consumers over all of them.
+   * Selects a replica in the consumer's rack. Apache Kafka sends all consumers to the most
+   * caught-up replica in the rack. Every candidate has the requested offset, so Castellan spreads
+   * the consumers over all of them.
    */
   @Override
   public int preferredReadReplica(List<Integer> brokers, String consumerRack, int choice) {

@@ -13,7 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Opens connections to the inter-broker listeners of other brokers. Any thread. */
+/** Opens connections to the inter-broker listeners of other brokers. Callable from any thread. */
 final class InterBrokerTransport {
   private final NettyTransport transport;
   private final Codecs codecs;

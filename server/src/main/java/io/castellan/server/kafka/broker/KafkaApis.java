@@ -217,7 +217,7 @@ public final class KafkaApis {
   private final Supplier<ClusterImage> image;
   private final ClusterMetadataLookup cluster;
 
-  /** Creates the registrar for a broker that knows its id. */
+  /** Creates the object that registers the handlers. The broker's ID must already be known. */
   public KafkaApis(KafkaApiHandlerRegistry table, BrokerConfig config, BrokerLifecycle lifecycle) {
     this.table = table;
     this.config = config;
@@ -342,7 +342,10 @@ public final class KafkaApis {
     }
   }
 
-  /** Serves the APIs of share groups (KIP-932), and those between brokers for their state. */
+  /**
+   * Serves the share group APIs (KIP-932) and the inter-broker APIs that read and write share group
+   * state.
+   */
   void serveShareGroups(
       BrokerCoordinators coordinators,
       HostedPartitionRegistry partitions,

@@ -46,19 +46,28 @@ import org.slf4j.LoggerFactory;
 public final class KafkaBroker implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(KafkaBroker.class);
 
-  /** Holds the ZooKeeper session key. Apache Kafka ignores plain files in a log directory. */
+  /**
+   * The name of the file that holds the ZooKeeper session key. Apache Kafka ignores plain files in
+   * a log directory.
+   */
   private static final String SESSION_FILE = ".castellan_session";
 
-  /** How long the possible-data-loss flag stays set after the broker has received its roles. */
+  /**
+   * How long the possible-data-loss flag stays set after the broker has received its leader and
+   * follower roles.
+   */
   private static final int DATA_LOSS_FLAG_DELAY_MS = 10_000;
 
   private final BrokerConfig config;
   private final BrokerRuntime runtime;
 
-  /** Closed first: the controlled shutdown, which still needs the listeners, and then those. */
+  /**
+   * The resources that are closed first: the controlled shutdown runs, and then the listeners that
+   * it needs are closed.
+   */
   private final ResourceStack serving = new ResourceStack();
 
-  /** Closed last: the locks on the log directories. */
+  /** The locks on the log directories, which are released last. */
   private final ResourceStack locks = new ResourceStack();
 
   private @Nullable BrokerListenerManager listeners;
@@ -101,7 +110,8 @@ public final class KafkaBroker implements AutoCloseable {
     Clock clock = runtime.clock();
     Lane maintenanceLane = runtime.maintenanceLane();
     long startedMs = clock.monotonicMs();
-    // An invalid limit must fail the start here, not in a half-built component or in a request.
+    // Parse the request limits now, so that an invalid limit fails startup instead of a half-built
+    // component or a request.
     KafkaRequestResourceLimits unused = KafkaRequestResourceLimits.get();
     LogDirectories directories =
         locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), runtime::isWritingLogs);
@@ -190,7 +200,7 @@ public final class KafkaBroker implements AutoCloseable {
     metadataCache.addImageListener(monitoring::onImage);
     join(lifecycle, replicas, controllerRequests, network, directories);
 
-    // Observability, and then the clients.
+    // Start monitoring, and only then begin to serve clients.
     monitoring.start(network, lifecycle, storage, coordinators);
     serving.add(() -> await(replication.controlledShutdown()));
     network.open(maintenanceLane);
@@ -240,15 +250,20 @@ public final class KafkaBroker implements AutoCloseable {
         failed -> {
           lifecycle.zkStores().reportLogDirEvent();
           if (directories.online().isEmpty()) {
-            // Has no effect during shutdown, when this lane has already stopped.
+            // This call has no effect during shutdown, when the maintenance lane has already
+            // stopped.
             runtime.maintenanceLane().execute(onAllLogDirsFailed);
           }
         });
-    // Fails the start if the last directory went offline during recovery, before this listener.
+    // Fail startup if the last directory went offline during recovery, before the callback above
+    // was registered.
     directories.checkOnline();
   }
 
-  /** Registers the broker, and waits until it has its roles and the cluster's metadata. */
+  /**
+   * Registers the broker, and waits until it has received its leader and follower roles and the
+   * cluster metadata.
+   */
   private void join(
       BrokerLifecycle lifecycle,
       ReplicaStateChangeApplier replicas,

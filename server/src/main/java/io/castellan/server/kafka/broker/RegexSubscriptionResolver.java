@@ -143,7 +143,8 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
       }
       regex = regexes.next();
       matching = new ArrayList<>();
-      // null if another broker accepted an expression that is invalid here
+      // The pattern is null if another broker accepted an expression that this broker considers
+      // invalid.
       pattern = CostLimitedRegex.compile(regex);
       nextTopicIndex = 0;
       return true;

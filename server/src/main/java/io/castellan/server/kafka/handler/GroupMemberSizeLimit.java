@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupMemberSizeLimit {
   /**
-   * At up to three bytes per character, this stays below the default {@code max.message.bytes} of 1
-   * MiB.
+   * The limit in characters. At up to three bytes per character, a record stays below the default
+   * {@code max.message.bytes} of 1 MiB.
    */
   static final int MAX_CHARS = 256 * 1024;
 

@@ -31,9 +31,10 @@ public final class LegacyTransactionErrorMapper {
           supportsAbortable ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
       case PRODUCER_FENCED -> ErrorCode.INVALID_PRODUCER_EPOCH;
       case CONCURRENT_TRANSACTIONS,
-          // the coordinator's metadata lacks this partition so far
+          // The next two errors mean that the coordinator's metadata does not have this partition
+          // yet,
           UNKNOWN_TOPIC_OR_PARTITION,
-          OPERATION_NOT_ATTEMPTED, // or another partition of the same request
+          OPERATION_NOT_ATTEMPTED, // or another partition of the same request.
           COORDINATOR_LOAD_IN_PROGRESS,
           COORDINATOR_NOT_AVAILABLE,
           NOT_COORDINATOR ->

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param id the ID from the request, or zero if the version uses names
  */
 public record TopicNameOrId(@Nullable String name, Uuid id) implements Comparable<TopicNameOrId> {
-  /** Keeps a hash table fast when a client chooses names whose hash codes collide. */
+  /**
+   * Orders topics by ID and then by name. Being comparable keeps a hash table fast when a client
+   * chooses names whose hash codes collide.
+   */
   @Override
   public int compareTo(TopicNameOrId other) {
     int order = id.compareTo(other.id);

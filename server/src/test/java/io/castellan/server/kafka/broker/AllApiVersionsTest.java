@@ -146,9 +146,9 @@ class AllApiVersionsTest {
   }
 
   /**
-   * Covers every request that clients from 0.8 to 4.4 and ZooKeeper-mode brokers send. It excludes
-   * KRaft-only APIs, Envelope, which ZooKeeper-mode brokers list but never handle, and telemetry,
-   * which needs the metrics port.
+   * The expected list covers every request that clients from 0.8 to 4.4 and ZooKeeper-mode brokers
+   * send. It excludes KRaft-only APIs, Envelope, which ZooKeeper-mode brokers list but never
+   * handle, and telemetry, which needs the metrics port.
    */
   @Test
   void advertisesEveryApiThatSupportedClientsUse() throws IOException {
@@ -319,7 +319,10 @@ class AllApiVersionsTest {
         type, api, Math.max(minVersion, Math.min(version, api.maxVersion())), request);
   }
 
-  /** With acks=0 there is no response in any version, and the next request still gets its own. */
+  /**
+   * A Produce request with acks=0 gets no response in any version, and the next request on the
+   * connection still gets its own response.
+   */
   @ParameterizedTest
   @MethodSource("generationsOfClients")
   void produceWithAcksZeroGetsNoResponse(int version) throws IOException {
@@ -376,7 +379,7 @@ class AllApiVersionsTest {
   }
 
   @Test
-  void rejectsExcessivePartitionCountsUpFront() throws IOException {
+  void rejectsExcessivePartitionCountsAndKeepsServing() throws IOException {
     List<CreateTopics.Request.CreatableTopic> topics = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       topics.add(

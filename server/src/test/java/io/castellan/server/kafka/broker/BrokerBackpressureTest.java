@@ -67,7 +67,7 @@ class BrokerBackpressureTest {
   }
 
   @Test
-  void requestsOverQueueLimitAreReadLater() throws Exception {
+  void requestsOverQueueLimitAreDelayedButAllSucceed() throws Exception {
     int clients = 6;
     int requests = 40;
     try (NoZooKeeperTestBroker broker =

@@ -84,7 +84,10 @@ class BrokerJmxMetricsTest {
     }
   }
 
-  /** An alert on a missing MBean never fires. */
+  /**
+   * Common monitoring alerts refer to these MBeans, and an alert on a missing MBean would never
+   * fire.
+   */
   @Test
   void registersMBeansUsedByCommonAlerts(@TempDir Path dir) throws Exception {
     String controller = "kafka.controller:type=ControllerStats,name=";

@@ -146,7 +146,7 @@ class ClientQuotaThrottlingTest {
     assertInstanceOf(ThrottlingQuotaExceededException.class, failure.getCause());
   }
 
-  /** Producing takes more than 0.01% of a thread. */
+  /** The quota is 0.01% of a thread's time, which any producer exceeds. */
   @Test
   void throttlesClientOverRequestPercentage() throws Exception {
     setQuota("request_percentage", 0.01);

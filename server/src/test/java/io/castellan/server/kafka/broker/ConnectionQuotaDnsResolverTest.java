@@ -46,7 +46,7 @@ class ConnectionQuotaDnsResolverTest {
     setQuota();
     assertEquals(10, countAccepted(before));
 
-    dns.clear(); // a temporary DNS failure
+    dns.clear(); // Simulate a temporary DNS failure.
     setQuota();
     clock.advanceMs(60_000);
     assertEquals(10, countAccepted(before));
@@ -74,7 +74,7 @@ class ConnectionQuotaDnsResolverTest {
 
   private void drainLane() {
     while (lane.runOnce() > 0) {
-      // also runs the tasks that those tasks queued
+      // Keep running until the tasks queued by earlier tasks have also run.
     }
   }
 

@@ -34,8 +34,8 @@ class DynamicBrokerConfigTest {
   }
 
   /**
-   * With the default retention, the broker would delete data after a week that should be kept
-   * forever.
+   * If the broker fell back to the default retention, it would delete data after a week that is
+   * configured to be kept forever.
    */
   @Test
   void startupFailsIfRetentionConfigProviderFileIsMissing(@TempDir Path dir) throws Exception {

@@ -96,7 +96,7 @@ class DynamicBrokerReconfigurationTest {
     } finally {
       tool.close();
     }
-    // makes the broker reread its whole config
+    // Changing any config makes the broker reread its whole config from ZooKeeper.
     alter(BROKER_0, "log.cleaner.backoff.ms", AlterConfigOp.OpType.SET, "9000");
     alter(TOPIC, "retention.ms", AlterConfigOp.OpType.SET, "1000");
     assertEquals("1000", entry(TOPIC, "retention.ms").value());
@@ -118,8 +118,9 @@ class DynamicBrokerReconfigurationTest {
   void rejectsReadOnlyAndInvalidChanges() throws Exception {
     for (Map.Entry<String, String> invalid :
         Map.of(
-                "log.dirs", "/elsewhere", // read-only
-                "num.io.threads", "17", // more than double the current value
+                "log.dirs", "/elsewhere", // This config is read-only.
+                // The thread count may at most double in one change.
+                "num.io.threads", "17",
                 "max.connections", "-7",
                 "log.cleanup.policy", "shred")
             .entrySet()) {

@@ -78,7 +78,7 @@ class DynamicListenerReconfigurationTest {
   }
 
   @Test
-  void clientsFollowMovedListenerAndMoveSurvivesRestart() throws Exception {
+  void clientsFollowListenerToNewPortEvenAfterRestart() throws Exception {
     String before = broker.bootstrap();
     try (KafkaProducer<String, String> producer = producer()) {
       send(producer);
@@ -112,9 +112,12 @@ class DynamicListenerReconfigurationTest {
     awaitAddress(otherAddress, "localhost:" + port(otherAddress));
   }
 
-  /** When changes follow each other quickly, the broker may read only the last state. */
+  /**
+   * When a listener is removed and added again in quick succession, the broker may read only the
+   * final config. The effect must be the same as for two separate changes.
+   */
   @Test
-  void coalescedChangesHaveSameEffectAsSeparateOnes() throws Exception {
+  void listenerProtocolChangeInSingleUpdateClosesOldConnectionsAndRebinds() throws Exception {
     String both = "PLAINTEXT://" + broker.bootstrap() + ",OUT://" + otherAddress;
     set("listeners", both);
     awaitAddress(otherAddress, otherAddress);
@@ -129,7 +132,7 @@ class DynamicListenerReconfigurationTest {
           """;
       zooKeeper.setData(
           "/config/brokers/0", settings.formatted(both).getBytes(StandardCharsets.UTF_8), -1);
-      set("log.cleaner.backoff.ms", "9000"); // makes the broker reread its whole config
+      set("log.cleaner.backoff.ms", "9000"); // This change triggers a config reload.
       assertClosedByBroker(client);
     } finally {
       zooKeeper.close();
@@ -182,7 +185,10 @@ class DynamicListenerReconfigurationTest {
     }
   }
 
-  /** Waits until a client that bootstraps from the first address is given the second one. */
+  /**
+   * Waits until a client that bootstraps from {@code bootstrap} receives {@code expected} as the
+   * broker's address.
+   */
   private static void awaitAddress(String bootstrap, String expected) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     String last = "";
@@ -206,8 +212,8 @@ class DynamicListenerReconfigurationTest {
             broker.bootstrap(),
             "metadata.max.age.ms",
             500,
-            // Otherwise the producer may rebootstrap during the restart from the old address, which
-            // never responds.
+            // Disable rebootstrapping: during the restart the producer could return to the old
+            // address, which never responds.
             "metadata.recovery.strategy",
             "none"),
         new StringSerializer(),

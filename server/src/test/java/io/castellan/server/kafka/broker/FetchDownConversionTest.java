@@ -116,7 +116,7 @@ class FetchDownConversionTest {
   }
 
   @Test
-  void returnsBatchesBeforeZstdThenUnsupportedCompressionType() throws Exception {
+  void oldFetchReturnsBatchesUpToFirstZstdBatchAndThenFails() throws Exception {
     broker.createTopic("t", 1, Map.of());
     produce(CompressionType.GZIP, 0, 4, 10);
     produce(CompressionType.ZSTD, 4, 4, 10);

@@ -110,7 +110,7 @@ class GroupProtocolCompatibilityCheckTest {
   @Test
   void downBrokerWithoutReplicasNoLongerBlocksNewGroups() throws Exception {
     setOffsetsReplicas(0, 1);
-    // its version is unknown
+    // Broker 1 has never been probed, so its version is unknown.
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, drainAndCheckNewGroup());
 
     setOffsetsReplicas(0);
@@ -118,7 +118,7 @@ class GroupProtocolCompatibilityCheckTest {
   }
 
   @Test
-  void logsBrokerWithoutShareSupportOnceWhenShareGroupsExist() throws Exception {
+  void warnsOnceAboutBrokerWithoutShareSupportAfterShareStateTopicIsCreated() throws Exception {
     Logger logger = (Logger) LoggerFactory.getLogger(GroupProtocolCompatibilityCheck.class);
     ListAppender<ILoggingEvent> appender = new ListAppender<>();
     appender.start();
@@ -146,7 +146,10 @@ class GroupProtocolCompatibilityCheckTest {
         .toList();
   }
 
-  /** Drops the first probe, responds to the second, and waits for the expected admission result. */
+  /**
+   * Closes the first ApiVersions probe, responds to the second, and waits until {@code
+   * checkNewGroup} returns the expected error code.
+   */
   private void respondAndAwait(int updateMetadata, ErrorCode expected) throws Exception {
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, drainAndCheckNewGroup());
     peer.accept().close();

@@ -92,7 +92,10 @@ class KafkaAdminEdgeCasesTest {
     await(admin.createPartitions(Map.of("t", NewPartitions.increaseTo(2))).all());
   }
 
-  /** Both are stored in the same znode. */
+  /**
+   * A user's SCRAM credentials and quotas are stored in the same znode, so concurrent updates could
+   * overwrite each other.
+   */
   @Test
   void concurrentScramAndQuotaUpdatesAreBothKept() throws Exception {
     int users = 20;
@@ -131,7 +134,8 @@ class KafkaAdminEdgeCasesTest {
   }
 
   /**
-   * Matches what kafka-features.sh of Kafka 4.x shows, and the upgrade commands in Kafka's guides.
+   * The reported features must match what kafka-features.sh shows for Kafka 4.x, so that the
+   * upgrade commands in Kafka's guides work.
    */
   @Test
   void reportsNewGroupProtocolsAsFinalizedFeatures() throws Exception {

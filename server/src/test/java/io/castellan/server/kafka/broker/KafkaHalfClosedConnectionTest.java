@@ -79,7 +79,7 @@ class KafkaHalfClosedConnectionTest {
 
   @ParameterizedTest
   @EnumSource
-  void respondsToLargeAndDelayedFetchesBeforePartialFrame(HalfClosingClient client)
+  void respondsToAllCompleteFetchesWhenStreamEndsInPartialFrame(HalfClosingClient client)
       throws Exception {
     String topic = "fetch-" + client;
     create(topic);
@@ -131,7 +131,7 @@ class KafkaHalfClosedConnectionTest {
                 id, List.of(new ShareFetch.Request.FetchPartition(0, List.of()))));
     ByteArrayOutputStream requests = new ByteArrayOutputStream();
     for (int epoch = 0; epoch < 2; epoch++) {
-      // the first fetch of a session is never delayed
+      // Send two fetches, because the first fetch of a share session is never delayed.
       requests.writeBytes(
           openClient.frame(
               ApiKey.SHARE_FETCH,

@@ -44,8 +44,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Sends requests with very many entries, in each array of each API, to a broker process with a 256
- * MB heap. The full test matrix fills them up to the default limits; the normal build lowers the
- * limits to save time.
+ * MB heap. With {@code -Dcastellan.matrix=full} the arrays are filled up to the default limits; the
+ * normal build lowers the limits to save time.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class KafkaRequestLimitsTest {
@@ -53,7 +53,10 @@ class KafkaRequestLimitsTest {
   private static final int MAX_ENTRIES = FULL ? 250_000 : 1500;
   private static final String TOPIC = SampleKafkaRequests.TOPIC;
 
-  /** Excluded APIs: their limits cannot be lowered, and the samples would fence the controller. */
+  /**
+   * The APIs that this test skips, because their limits cannot be lowered and their sample requests
+   * would fence the controller.
+   */
   private static final Set<ApiKey> CONTROL_PLANE =
       Set.of(
           ApiKey.LEADER_AND_ISR,
@@ -282,7 +285,8 @@ class KafkaRequestLimitsTest {
 
   @Test
   void limitsResponseAmplificationFromDuplicateEntries() throws Exception {
-    // A separate topic, because the oversized DeleteTopics requests delete the shared one.
+    // Use a separate topic, because the oversized DeleteTopics requests of another test delete the
+    // shared topic.
     String topic = "large-offsets";
     assertEquals(0, create(topic, 1).errorCode());
     OffsetCommit.Request.Partition offset =
@@ -325,7 +329,7 @@ class KafkaRequestLimitsTest {
   }
 
   @Test
-  void longGroupIdCountsOncePerPartitionTowardsLimit() throws Exception {
+  void rejectsOffsetFetchWithLongGroupIdAndManyPartitions() throws Exception {
     List<OffsetFetch.Request.Topic> topics =
         List.of(new OffsetFetch.Request.Topic(TOPIC, IntStream.range(0, 1000).boxed().toList()));
     OffsetFetch.Response response =
@@ -339,7 +343,10 @@ class KafkaRequestLimitsTest {
     assertLogged("counting its group id once per entry");
   }
 
-  /** The stale epoch shows that the request was decoded, without changing the broker's state. */
+  /**
+   * The request carries a stale controller epoch, so the error response shows that it was decoded
+   * without changing the broker's state.
+   */
   @Test
   void decodesUpdateMetadataWith200000Partitions() throws IOException {
     List<Integer> replicas = List.of(1001, 1002, 1003);

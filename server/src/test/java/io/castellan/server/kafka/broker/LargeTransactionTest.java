@@ -44,8 +44,8 @@ class LargeTransactionTest {
   Path dir;
 
   /**
-   * Avoids the disk: the first record of each partition fsyncs a small file, which would take
-   * minutes in total.
+   * Creates the temporary directory in memory if possible. On a disk, the first record of each
+   * partition fsyncs a small file, which would take minutes in total.
    */
   static final class InMemoryTempDirFactory implements TempDirFactory {
     private static final Path MEMORY = Path.of("/dev/shm");
@@ -100,7 +100,7 @@ class LargeTransactionTest {
       assertEquals(Map.of(0L, PARTITIONS), lastStableOffsetCounts(admin));
       broker.restart();
       producer.commitTransaction();
-      awaitLastStableOffsets(admin, 2); // the record and its marker
+      awaitLastStableOffsets(admin, 2); // Each partition holds one record and one marker.
       sendToAll(producer);
       producer.abortTransaction();
       broker.restart();

@@ -70,7 +70,7 @@ class MalformedKafkaRequestTest {
     assertCloses(request(999, 0, 1, ByteBuffer.allocate(0)));
     assertCloses(request(METADATA, 14, 1, ByteBuffer.allocate(8)));
     assertCloses(request(1, 19, 1, ByteBuffer.allocate(64)));
-    // known to the codec, but without a handler
+    // AlterPartition is known to the codec, but this broker has no handler for it.
     assertCloses(request(56, 0, 1, ByteBuffer.allocate(8)));
   }
 

@@ -56,7 +56,7 @@ class MaliciousKafkaClientTest {
 
   @AfterEach
   void stop() {
-    broker.close(); // throws if a lane failed
+    broker.close(); // Closing the broker throws if one of its lanes failed.
   }
 
   @Test

@@ -155,7 +155,7 @@ final class OversizedKafkaRequestBuilder {
     } else if (value instanceof BufferedRecords records) {
       return RecordsPayload.of(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(records.buffer())));
     } else if (value instanceof String text) {
-      // keeps the request within the frame size limit
+      // Truncate long strings to keep the request within the frame size limit.
       String truncated = text.substring(0, Math.min(text.length(), 30));
       return variant < 0 ? truncated : truncated + variant;
     }

@@ -138,7 +138,8 @@ class PageCacheMissFetchTest {
   }
 
   /**
-   * The file is zeroed while the read lane is blocked, so any earlier read would find invalid data.
+   * The segment file is zeroed while the read lane is blocked, so a read on the event loop would
+   * return invalid data.
    */
   @Test
   void eventLoopDoesNotReadColdData() throws Exception {
@@ -163,8 +164,8 @@ class PageCacheMissFetchTest {
   }
 
   /**
-   * The connection was caught up a moment ago, so its cold data is sent through the backfill
-   * scheduler.
+   * The connection first fetches at the log end and so counts as caught up. Its later cold fetch is
+   * therefore sent through the backfill scheduler.
    */
   @Test
   @EnabledOnOs(OS.LINUX)

@@ -112,7 +112,7 @@ class ProduceConsumeTest {
             "took " + tookMs + " ms, so the append did not complete the delayed fetch");
       }
       consumer.close(
-          // otherwise close waits behind the delayed fetch
+          // Do not wait for the delayed fetch when closing.
           CloseOptions.timeout(Duration.ZERO));
     }
   }
@@ -140,7 +140,8 @@ class ProduceConsumeTest {
       consumer.assign(partitions("t", 1));
       consumer.seekToBeginning(partitions("t", 1));
       assertEquals("8", text(read(consumer, 9).get(8).value()));
-      // the fetch of the last segment does wait
+      // The fetch of the last segment does wait for its minimum size, so close without waiting for
+      // it.
       consumer.close(CloseOptions.timeout(Duration.ZERO));
     }
   }
@@ -187,7 +188,10 @@ class ProduceConsumeTest {
     }
   }
 
-  /** Happens when the client's metadata comes from a Kafka 2.7 broker and the leader is newer. */
+  /**
+   * A producer has no topic IDs when its metadata comes from a Kafka 2.7 broker, even if the
+   * partition leader is newer.
+   */
   @Test
   void producerWithoutTopicIdsFallsBackToTopicNames() throws Exception {
     broker.createTopic("t", 1, Map.of());

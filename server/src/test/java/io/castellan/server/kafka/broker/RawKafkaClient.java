@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
 final class RawKafkaClient implements AutoCloseable {
   private static final int TIMEOUT_MS = 20_000;
 
-  /** Leak detection would record a stack trace for each field of a large request. */
+  /**
+   * An allocator without leak detection, which would record a stack trace for each field of a large
+   * request.
+   */
   private static final ByteBufAllocator UNTRACKED = new UnpooledByteBufAllocator(false, true);
 
   private final Codecs codecs = Codecs.interpreted();

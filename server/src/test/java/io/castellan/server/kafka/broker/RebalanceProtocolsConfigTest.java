@@ -31,7 +31,10 @@ class RebalanceProtocolsConfigTest {
     assertEquals(NEW_GROUP_APIS, advertisedApis(root.resolve("all"), Map.of()));
   }
 
-  /** Kafka 4's default does not list share groups, and some operators set it explicitly. */
+  /**
+   * Kafka 4's default value of this config does not list share groups, and some operators set that
+   * value explicitly. Share groups must stay enabled for them.
+   */
   @Test
   void explicitKafka4DefaultEnablesAllGroupProtocols(@TempDir Path root) throws Exception {
     assertEquals(NEW_GROUP_APIS, advertisedApis(root, "classic,consumer,streams"));

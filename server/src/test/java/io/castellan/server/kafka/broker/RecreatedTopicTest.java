@@ -40,7 +40,7 @@ class RecreatedTopicTest {
             .all()
             .get(20, TimeUnit.SECONDS);
         assertEquals(List.of("5", "6", "7", "8", "9"), read(broker));
-        broker.restart(); // checkpoints the log start offset
+        broker.restart(); // The clean shutdown checkpoints the log start offset.
         admin.deleteTopics(List.of("t")).all().get(20, TimeUnit.SECONDS);
         create(admin);
       }

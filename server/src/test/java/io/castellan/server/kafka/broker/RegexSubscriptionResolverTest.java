@@ -69,7 +69,7 @@ class RegexSubscriptionResolverTest {
 
   /** Lanes have small stacks, and an uncaught error on a lane stops the process. */
   @Test
-  void rejectsDeeplyNestedGroups() throws InterruptedException {
+  void rejectsRegexWithDeeplyNestedParentheses() throws InterruptedException {
     RegexSubscriptionResolver resolver = resolverFor();
     List<Boolean> valid = new ArrayList<>();
     Thread lane =
@@ -89,7 +89,7 @@ class RegexSubscriptionResolverTest {
     assertEquals(List.of(true, true, false, true, false), valid);
   }
 
-  /** Each optional element adds a stack frame while a name is matched. */
+  /** Each optional element of a regex adds a stack frame while a topic name is matched. */
   @Test
   void matchingDoesNotOverflowSmallStack() throws InterruptedException {
     RegexSubscriptionResolver resolver = resolverFor("a".repeat(249), "orders-7");
@@ -125,7 +125,10 @@ class RegexSubscriptionResolverTest {
     assertEquals(List.of("orders-7"), found.get(regexes.get(regexes.size() - 1)));
   }
 
-  /** The executor is shared, and there may be many expressions and topics. */
+  /**
+   * Other tasks share the executor, so a search over many expressions and topics must run in
+   * several slices.
+   */
   @Test
   void yieldsExecutorDuringLongSearch() {
     String[] topics = IntStream.range(0, 2_000).mapToObj(i -> "topic-" + i).toArray(String[]::new);
@@ -142,7 +145,10 @@ class RegexSubscriptionResolverTest {
     assertEquals(regexes, found.keySet());
   }
 
-  /** A partial result would make the group revoke the topics that were not checked yet. */
+  /**
+   * A partial list of matches for a regex would make the group revoke the topics that were not
+   * checked yet.
+   */
   @Test
   void omitsUnfinishedRegexesFromResult() {
     stepNanos = TimeUnit.MILLISECONDS.toNanos(100);
@@ -167,7 +173,7 @@ class RegexSubscriptionResolverTest {
   }
 
   @Test
-  void matchesInLinearTime() {
+  void matchesBacktrackingProneRegexesWithinOneTimeSlice() {
     resolverFor("a".repeat(200) + "b").resolve("g", Set.of("(a*)*c", "(a|aa)+$"), topic -> true);
     tasks.remove().run();
 

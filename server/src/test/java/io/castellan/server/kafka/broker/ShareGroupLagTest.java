@@ -48,7 +48,7 @@ class ShareGroupLagTest {
           member.subscribe(List.of("t"));
           long startNanos = System.nanoTime();
           while (!lag(broker).contains("sharing t 0")) {
-            // the group starts at the log end offset
+            // Poll until the share group has initialized its start offset to the log end offset.
             member.poll(Duration.ofMillis(100));
             assertTrue(System.nanoTime() - startNanos < TIMEOUT_NANOS, lag(broker));
           }

@@ -90,7 +90,7 @@ class ShareGroupLimitsTest {
 
   @Test
   void fullGroupAcceptsOnlyExistingMembersUntilOneLeaves() throws Exception {
-    // waits until the coordinator is available
+    // This call blocks until the group coordinator is available.
     admin.listConsumerGroupOffsets(GROUP).all().get();
     for (int i = 0; i < MAX_SIZE; i++) {
       assertEquals(ErrorCode.NONE, heartbeat("m" + i, INITIAL_EPOCH));

@@ -83,7 +83,7 @@ class SlowKafkaClientTest {
     fill();
     List<RawKafkaClient> slow = new ArrayList<>();
     try (RawKafkaClient quick = new RawKafkaClient(broker.address())) {
-      for (int i = 0; i < 8; i++) { // more than there are event loops
+      for (int i = 0; i < 8; i++) { // Use more slow clients than there are event loops.
         RawKafkaClient client = new RawKafkaClient(broker.address(), 4096);
         slow.add(client);
         for (int j = 0; j < 20; j++) {
@@ -105,7 +105,10 @@ class SlowKafkaClientTest {
     }
   }
 
-  /** A slice that is never released keeps its file open after the log is closed. */
+  /**
+   * A file slice in an unsent fetch response must be released, or it keeps its segment file open
+   * after the log is closed.
+   */
   @Test
   @EnabledOnOs(OS.LINUX)
   void connectionResetDuringSendReleasesSegmentFiles() throws Exception {
@@ -116,7 +119,7 @@ class SlowKafkaClientTest {
         client.send(ApiKey.FETCH, 12, fetch("t", 1, 100));
       }
       client.send(ApiKey.FETCH, 12, fetch("empty", 1, FOREVER_MS));
-      // its data is read, but the response is queued behind the delayed fetch
+      // The broker reads the data for this fetch, but queues the response behind the delayed fetch.
       client.send(ApiKey.FETCH, 12, fetch("t", 1, 100));
       client.reset();
     }
@@ -150,7 +153,10 @@ class SlowKafkaClientTest {
     }
   }
 
-  /** If the connection were closed as idle, the client would repeat the same fetch forever. */
+  /**
+   * If a slow reader's connection were closed as idle, the client would repeat the same fetch
+   * forever.
+   */
   @Test
   void slowReaderIsNotClosedAsIdle() throws Exception {
     fill();
@@ -170,7 +176,7 @@ class SlowKafkaClientTest {
         int bytesRead = in.readNBytes(Math.min(remaining, BATCH_BYTES)).length;
         assertTrue(bytesRead > 0, remaining + " bytes were not received");
         remaining -= bytesRead;
-        // reading the whole response takes several idle timeouts
+        // Sleep so that reading the whole response takes longer than several idle timeouts.
         TimeUnit.MILLISECONDS.sleep(120);
       }
     }

@@ -71,7 +71,7 @@ class StreamsGroupAuthorizationTest {
   }
 
   private static ErrorCode join(RawKafkaClient client) throws Exception {
-    client.sendAndReceive( // creates the offsets topic
+    client.sendAndReceive( // FindCoordinator creates the offsets topic.
         FindCoordinator.Response.class,
         ApiKey.FIND_COORDINATOR,
         3,

@@ -85,7 +85,10 @@ class ThreeBrokerReplicationTest {
     }
   }
 
-  /** Partitions move between fetchers while they are being produced to. */
+  /**
+   * Changing the number of fetchers moves partitions between fetchers while they are being produced
+   * to.
+   */
   @Test
   void keepsReplicatingWhenNumReplicaFetchersChanges() throws Exception {
     Set<Integer> acked = new TreeSet<>();
@@ -112,8 +115,8 @@ class ThreeBrokerReplicationTest {
   }
 
   /**
-   * That broker restarts first, with an empty disk. If it became leader, the other replicas would
-   * truncate to nothing.
+   * The last ISR member restarts first, with an empty disk. If it became leader, the other replicas
+   * would truncate their whole logs.
    */
   @Test
   void keepsAckedRecordsWhenLastIsrMemberLosesItsDisk() throws Exception {
@@ -147,7 +150,7 @@ class ThreeBrokerReplicationTest {
       admin.createTopics(List.of(topic)).all().get();
       try (KafkaProducer<Integer, Integer> producer = cluster.producer()) {
         ThreeBrokerTestCluster.produce(producer, 0, new TreeSet<>());
-      } // closed first, or its metadata requests would auto-create the topic again
+      } // Close the producer first, or it would auto-create the topic again.
       cluster.stop(2);
       admin.deleteTopics(List.of("t")).all().get();
       ThreeBrokerTestCluster.await(() -> admin.listTopics().names().get().isEmpty());
@@ -209,7 +212,10 @@ class ThreeBrokerReplicationTest {
     }
   }
 
-  /** The reporting broker leads one of the three partitions and has no replica of the others. */
+  /**
+   * The broker that exports the metrics leads one of the three partitions and has no replica of the
+   * other two.
+   */
   @Test
   void reportsGroupLagForPartitionsLedByOtherBrokers() throws Exception {
     int metricsPort = FreePorts.free();

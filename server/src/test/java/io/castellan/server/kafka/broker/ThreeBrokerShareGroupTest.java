@@ -68,7 +68,7 @@ class ThreeBrokerShareGroupTest {
   }
 
   @Test
-  void deliversAllRecordsAndNoAcknowledgedOneTwiceDuringRollingRestart() throws Exception {
+  void rollingRestartLosesNoRecordsAndNeverRedeliversAcknowledgedOnes() throws Exception {
     try (KafkaShareConsumer<Integer, Integer> member = member()) {
       readAll(member);
       for (int id = 0; id < 3; id++) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TopicsWithoutIdsTest {
 
   @Test
-  void newProducerWritesByTopicName(@TempDir Path root) throws Exception {
+  void recentProducerWritesByTopicNameWhenTopicsHaveNoIds(@TempDir Path root) throws Exception {
     try (SingleBrokerTestCluster broker =
             new SingleBrokerTestCluster(root, Map.of("inter.broker.protocol.version", "2.7"));
         KafkaProducer<String, String> producer =
@@ -40,8 +40,8 @@ class TopicsWithoutIdsTest {
   }
 
   /**
-   * Without topic IDs its members would get no assignment, and brokers before 3.4 cannot read its
-   * records.
+   * Without topic IDs, the members of a KIP-848 consumer group would get no assignment, and brokers
+   * before 3.4 cannot read the group's records.
    */
   @ParameterizedTest
   @ValueSource(strings = {"2.7", "3.3"})

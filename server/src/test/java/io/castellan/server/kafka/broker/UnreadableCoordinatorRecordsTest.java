@@ -61,7 +61,7 @@ class UnreadableCoordinatorRecordsTest {
           "castellan_unreadable_coordinator_records_total " + PARTITIONS * KEYS.size() + ".0\n";
       long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
       String text = PrometheusScraper.scrape(port);
-      while (!text.contains(line)) { // the other partitions may still be loading
+      while (!text.contains(line)) { // Other offsets partitions may still be loading.
         assertTrue(System.nanoTime() < deadline, text);
         text = PrometheusScraper.scrape(port);
       }

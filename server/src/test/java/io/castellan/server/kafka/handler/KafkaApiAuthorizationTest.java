@@ -74,7 +74,10 @@ final class KafkaApiAuthorizationTest {
     }
   }
 
-  /** An unknown topic error would make operators look for a lost topic instead of a missing ACL. */
+  /**
+   * An unauthorized client gets an authorization error, because an unknown topic error would make
+   * operators look for a lost topic instead of a missing ACL.
+   */
   @Test
   void unauthorizedTopicIdGetsAuthorizationErrorWithoutName() throws Exception {
     CreateTopics.Response created =

@@ -63,7 +63,7 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
    * Joins a broker to a cluster and registers its cluster API handlers.
    *
    * @param properties additional broker config
-   * @return the broker's cluster member, which is closed with this harness
+   * @return the fixture of the registered broker, which is closed with this harness
    */
   public RegisteredBrokerFixture join(Path dir, Map<String, String> properties) throws Exception {
     RegisteredBrokerFixture member = new RegisteredBrokerFixture(dir, properties);

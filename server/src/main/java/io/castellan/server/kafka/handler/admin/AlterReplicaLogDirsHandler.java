@@ -50,7 +50,7 @@ public final class AlterReplicaLogDirsHandler
       AlterReplicaLogDirs.Request request,
       KafkaResponder<AlterReplicaLogDirs.Response> responder) {
     boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER);
-    // the last entry for a partition wins
+    // If a partition appears more than once, its last entry wins.
     Map<TopicPartition, String> targets = new LinkedHashMap<>();
     for (AlterReplicaLogDir directory : request.dirs()) {
       for (AlterReplicaLogDirTopic topic : directory.topics()) {

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Handles DeleteTopics: deletes topics and waits, up to the request timeout, until their names can
  * be reused. Apache Kafka responds as soon as clients no longer see the topic, when re-creating it
- * can still fail. If a replica's broker is down, Castellan does the same, and the deletion
- * completes when that broker returns.
+ * can still fail. If a replica's broker is down, Castellan also responds that early, and the
+ * deletion completes when that broker returns.
  *
  * <p>Versions 0 to 6. Version 3 returns {@code TOPIC_DELETION_DISABLED} instead of {@code
  * INVALID_REQUEST}. Version 6 adds topic IDs.

@@ -131,7 +131,7 @@ public final class UpdateFeaturesHandler
       return e.error();
     }
     if (ClusterFeatures.FIXED_LEVELS.containsKey(change.feature())) {
-      // built-in features are always at this level
+      // A built-in feature has a fixed level, so there is nothing to store.
       return new KafkaAdminApiError(ErrorCode.NONE, null);
     }
     if (change.level() < 1) {

@@ -113,7 +113,7 @@ final class AlterConfigsProcessor {
       throws InvalidAdminRequestException {
     Map<String, String> before = TopicConfigValidator.mutableCopy(stored);
     if (target.format == StorageFormat.ENCRYPTED) {
-      // an undecryptable value is left unchanged
+      // A password that cannot be decrypted keeps its stored value.
       before.putAll(passwords.decode(stored, unreadable -> {}));
     }
     Map<String, String> after = change.apply(TopicConfigValidator.mutableCopy(before));
@@ -226,7 +226,10 @@ final class AlterConfigsProcessor {
     }
   }
 
-  /** The layers with one replaced: a broker's own, or the cluster default for an empty name. */
+  /**
+   * Returns the config layers with one of them replaced: the per-broker layer, or the cluster-wide
+   * default layer if {@code name} is empty.
+   */
   private static BrokerConfigLayers withLayer(
       BrokerConfigLayers current, String name, Map<String, String> layer) {
     return BrokerConfigLayers.withoutInvalid(

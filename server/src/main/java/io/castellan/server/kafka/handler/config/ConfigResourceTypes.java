@@ -50,7 +50,7 @@ public final class ConfigResourceTypes {
         config.settings(),
         image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME),
         image.brokerConfig(String.valueOf(metadataCache.brokerId())),
-        problem -> {}); // already logged when the config changed
+        problem -> {}); // Invalid values were already logged.
   }
 
   /** Returns the layers for DescribeConfigs, which also include stored values that are invalid. */

@@ -212,7 +212,7 @@ public final class DescribeConfigsHandler
         description.name(),
         description.value(),
         description.readOnly(),
-        // later versions report the source instead
+        // Only version 0 has the is-default flag; later versions report the config source instead.
         version == 0 && description.source() == ConfigSource.DEFAULT,
         (byte) description.source().code(),
         description.sensitive(),

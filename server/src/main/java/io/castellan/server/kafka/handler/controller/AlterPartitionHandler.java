@@ -111,7 +111,7 @@ public final class AlterPartitionHandler
                     partitions.set(
                         resultIndex, toPartitionResponse(version, partitionIndex, result)))
             != null) {
-          // duplicate entry
+          // The request already contains an identical entry for this partition.
           partitions.set(resultIndex, errorResult(partitionIndex, ErrorCode.INVALID_REQUEST));
         }
       }

@@ -109,8 +109,8 @@ public final class ControlPlaneHandlerContext {
   }
 
   /**
-   * Records that a LeaderAndIsr request has been applied. The first one lists all of this broker's
-   * partitions.
+   * Records that a LeaderAndIsr request has been applied. The first such request lists all of this
+   * broker's partitions.
    */
   void onLeaderAndIsrApplied() {
     initialMetadata.onLeaderAndIsrApplied();

@@ -23,10 +23,13 @@ import org.slf4j.LoggerFactory;
 final class ChunkedLogSliceStream implements RecordsPayload, RecordsStream, Streamable {
   private static final Logger log = LoggerFactory.getLogger(ChunkedLogSliceStream.class);
 
-  /** Roughly what sendfile transfers in the time that a small fetch takes. */
+  /**
+   * The size of a paced chunk: roughly what sendfile transfers in the time that it takes to serve a
+   * small fetch.
+   */
   private static final int PACED_CHUNK_BYTES = 128 * 1024;
 
-  /** Several 16 KiB TLS records per socket write. */
+  /** The size of a buffered chunk, which lets one socket write carry several 16 KiB TLS records. */
   private static final int BUFFERED_CHUNK_BYTES = 256 * 1024;
 
   private final LogSegmentSlice slice;

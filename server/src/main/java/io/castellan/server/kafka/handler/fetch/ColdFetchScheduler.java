@@ -28,8 +28,8 @@ public final class ColdFetchScheduler implements Executor {
   static final long TAIL_READER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * Caps both the credit, so that a late run stays short, and the debt, so that a chunk is not
-   * charged for a thread pause.
+   * The cap on both the credit and the debt of the token bucket. Capping the credit keeps a late
+   * run of chunks short, and capping the debt keeps a thread pause from being charged to a chunk.
    */
   static final long MAX_CREDIT_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
@@ -74,7 +74,7 @@ public final class ColdFetchScheduler implements Executor {
     pendingChunks.add(chunk);
     if (!runScheduled) {
       refill();
-      // credit does not accumulate while the queue is empty
+      // Credit does not accumulate while the queue is empty.
       creditNanos = Math.min(creditNanos, 0);
       scheduleRun();
     }

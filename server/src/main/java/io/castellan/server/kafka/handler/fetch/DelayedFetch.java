@@ -68,7 +68,8 @@ final class DelayedFetch {
   }
 
   void start() {
-    // the decoded request does not refer to the frame, and a fetch may wait for minutes
+    // Release the request frame now: the decoded request does not refer to it, and a fetch may wait
+    // for minutes.
     context.releaseFrame();
     tryComplete();
   }
@@ -207,7 +208,7 @@ final class DelayedFetch {
     context.closeHooks().addInputClosedHook(onInputClosed);
   }
 
-  /** Ends the delay because the client has closed its output and may be gone. */
+  /** Ends the delay early because the client has half-closed the connection and may be gone. */
   private void expire() {
     deadlineNanos = System.nanoTime();
     if (wait != null) {

@@ -138,7 +138,7 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
     try {
       return entries.next();
     } catch (InvalidRecordException e) {
-      return false; // reported when a client fetches the corrupt batch itself
+      return false; // The error is reported when a client fetches the corrupt batch itself.
     }
   }
 
@@ -192,7 +192,8 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   public Object transfer(int frameBytes) {
     ByteBuf first = firstChunk;
     if (first == null || first.readableBytes() < size || size > CHUNK_BYTES) {
-      return this; // a large chunk counts against the budget until it is sent
+      // Stream the slice, so that a large first chunk counts against the budget until it is sent.
+      return this;
     }
     clearFirstChunk();
     release();
@@ -230,7 +231,7 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
     try {
       if (!finished) {
         convert(new LogSliceBatchReader(slice, position), chunk, remaining);
-        // the first message may be truncated
+        // The first message may exceed the declared size, and is then truncated.
         chunk.writerIndex(Math.min(chunk.writerIndex(), remaining));
       }
       if (!chunk.isReadable()) {

@@ -40,7 +40,7 @@ public final class FetchContext {
     this.sessions = sessions;
     this.error = error;
     this.session = session;
-    // a delayed fetch must not retain the request
+    // Copy the flag instead of keeping the request, which a delayed fetch must not retain.
     this.follower = FetchSessionCache.isFollower(request);
     this.usesTopicIds = usesTopicIds;
     this.partitions = partitions;

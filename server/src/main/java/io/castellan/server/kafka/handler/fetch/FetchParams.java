@@ -27,7 +27,7 @@ record FetchParams(
     FollowerFetchProgressReporter replica = FollowerFetchProgressReporter.of(request, throttle);
     boolean consumer = replica == null && request.replicaId() == CONSUMER;
     return new FetchParams(
-        // for followers and debugging consumers (replica ID -2)
+        // Followers and debugging consumers (replica ID -2) read up to the log end offset.
         consumer ? isolation(request) : FetchIsolation.LOG_END,
         replica,
         request.rackId(),

@@ -28,11 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One pass of a fetch over its partitions. It owns the slices that it read until {@link #response}
- * passes them on or {@link #discard} releases them. Owned by the request, which may hand it from
- * one thread to another.
+ * One attempt to read all partitions of a fetch. It owns the slices that it read until {@link
+ * #response} passes them on or {@link #discard} releases them. Owned by the request, which may hand
+ * it from one thread to another.
  *
- * <p>The pass starts on the event loop, which must not block on disk. The first read that might
+ * <p>The attempt starts on the event loop, which must not block on disk. The first read that might
  * block is deferred, and so is every later partition with records, because each partition's byte
  * budget depends on those before it. {@link #readDeferred} performs the deferred reads.
  */
@@ -145,8 +145,8 @@ final class FetchReadAttempt {
       return PartitionFetchResult.redirected(topic, target, partition.view(), preferredReplica);
     }
     boolean readsToLogEnd = isolation == FetchIsolation.LOG_END;
-    long bytesBefore = // read before the view; see DelayedFetchTrigger
-        readsToLogEnd ? partition.appendedBytes() : partition.readableBytes();
+    // The byte count must be read before the log view; see DelayedFetchTrigger.
+    long bytesBefore = readsToLogEnd ? partition.appendedBytes() : partition.readableBytes();
     LogView view = partition.view();
     if (requested.lastFetchedEpoch() >= 0) {
       LeaderEpochFileCache.Entry end = view.endOffsetForEpoch(requested.lastFetchedEpoch());
@@ -160,7 +160,7 @@ final class FetchReadAttempt {
     }
     if (replica != null && replica.isThrottled(partition, role)) {
       replica.recordProgress(partition, role.leaderEpoch(), requested);
-      // no watch: only time lifts the throttle
+      // Do not watch a throttled partition: only the passage of time lifts the throttle.
       return PartitionFetchResult.of(topic, target, view, null, 0, null);
     }
     DelayedFetchTrigger.Watch watch =
@@ -217,7 +217,7 @@ final class FetchReadAttempt {
   void readDeferred() {
     for (DeferredRead entry : deferredReads) {
       PartitionFetchResult result =
-          entry.view.isTruncatedSince() // leadership was lost while the read was queued
+          entry.view.isTruncatedSince() // Leadership was lost while the read was queued.
               ? PartitionFetchResult.failed(
                   entry.topic, entry.target, ErrorCode.NOT_LEADER_OR_FOLLOWER)
               : requireNonNull(readLog(entry.topic, entry.target, entry.view, true));
@@ -332,7 +332,7 @@ final class FetchReadAttempt {
   /** Returns whether all results can be sent without blocking on disk. */
   boolean isInPageCache() {
     for (PartitionFetchResult result : results) {
-      // a plain loop, because this runs on the event loop for every fetch
+      // Use a plain loop instead of a stream, because this runs on the event loop for every fetch.
       if (!result.isInPageCache()) {
         return false;
       }
@@ -385,7 +385,8 @@ final class FetchReadAttempt {
    */
   List<DelayedFetchTrigger.Watch> watches() {
     if (caughtUp.isEmpty()) {
-      return watches; // always the case for consumers
+      // Only followers have caught-up partitions, so consumers always return here.
+      return watches;
     }
     List<FollowerFetchProgressReporter.CaughtUpPartition> upToDate =
         caughtUp.stream()
@@ -447,7 +448,8 @@ final class FetchReadAttempt {
       discard();
       return FetchHandler.errorResponse(outcome.error(), outcome.sessionId());
     }
-    park(caughtUp); // this response gives the follower their latest state
+    // This response carries the latest state of the caught-up partitions, so park them.
+    park(caughtUp);
     return new Fetch.Response(
         0,
         ErrorCode.NONE.code(),
@@ -467,7 +469,8 @@ final class FetchReadAttempt {
     List<Fetch.Response.PartitionData> topicPartitions = List.of();
     for (int i = 0; i < partitionResponses.size(); i++) {
       if (!outcome.included().get(i)) {
-        results.get(i).release(); // it holds no records, or it would be included
+        // A partition that is left out of the response holds no records.
+        results.get(i).release();
         continue;
       }
       FetchRequestPartition target = results.get(i).target();

@@ -23,7 +23,10 @@ final class FetchSession {
 
   /** Identifies a partition within a session. */
   record Key(String topic, Uuid topicId, int partition) implements Comparable<Key> {
-    /** Keeps hash map lookups fast when a client picks topic names with colliding hash codes. */
+    /**
+     * Orders keys, which keeps hash map lookups fast when a client picks topic names with colliding
+     * hash codes.
+     */
     @Override
     public int compareTo(Key other) {
       int order = Integer.compare(partition, other.partition);

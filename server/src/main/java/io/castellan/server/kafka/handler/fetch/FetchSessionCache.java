@@ -101,7 +101,7 @@ public final class FetchSessionCache {
     }
     if (hasOversizedTopicName(request)) {
       sessions.remove(session.id(), session);
-      // the client falls back to full fetch requests
+      // This error makes the client fall back to full fetch requests.
       return FetchContext.failed(this, request, ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
     }
     int before = session.size();
@@ -176,7 +176,8 @@ public final class FetchSessionCache {
       return NO_SESSION;
     }
     if (!creating.compareAndSet(false, true)) {
-      // another thread is creating a session; the client retries with its next request
+      // Another thread is creating a session. The client will ask for a session again in its next
+      // request.
       return NO_SESSION;
     }
     try {

@@ -18,8 +18,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The follower that sent a Fetch request. Its fetch offset acknowledges all earlier records. That
- * progress is reported to the partitions once per request, however many passes the fetch takes.
+ * Represents the follower that sent a Fetch request. Its fetch offset acknowledges all earlier
+ * records. That progress is reported to the partitions once per request, however many read attempts
+ * the fetch takes.
  */
 final class FollowerFetchProgressReporter {
   private record Progress(HostedPartitionHandle partition, FollowerFetchInfo fetch) {}
@@ -47,7 +48,8 @@ final class FollowerFetchProgressReporter {
     Fetch.Request.ReplicaState state = request.replicaState();
     if (state.replicaId() >= 0) {
       return new FollowerFetchProgressReporter(
-          state.replicaId(), state.replicaEpoch(), throttle); // since version 15
+          // The replica state field exists since version 15.
+          state.replicaId(), state.replicaEpoch(), throttle);
     }
     return request.replicaId() >= 0
         ? new FollowerFetchProgressReporter(request.replicaId(), -1, throttle)
@@ -143,7 +145,8 @@ final class FollowerFetchProgressReporter {
 
   private static void runOnLane(HostedPartitionHandle entry, Runnable task) {
     if (entry.canRunInline()) {
-      entry.lane().executeInline(task); // producers with acks=all are waiting for this
+      // Run inline, because producers with acks=all are waiting for the follower's progress.
+      entry.lane().executeInline(task);
     } else {
       entry.lane().execute(task);
     }

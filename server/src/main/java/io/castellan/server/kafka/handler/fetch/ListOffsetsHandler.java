@@ -181,7 +181,8 @@ public final class ListOffsetsHandler
           requested.timestamp() == LATEST
               || (offset.offset() < 0 && requested.timestamp() >= MAX_TIMESTAMP);
       if (atEnd && isolation != FetchIsolation.LOG_END && view.isHighWatermarkBehindEpochStart()) {
-        return errorResult(requested, notAvailable(context.version())); // KIP-207
+        // Do not return an offset that may go backwards (KIP-207).
+        return errorResult(requested, notAvailable(context.version()));
       }
       return new ListOffsets.Response.PartitionResponse(
           requested.partitionIndex(),

@@ -20,16 +20,16 @@ public final class LogSliceFetchPayload implements RecordsPayload {
   private static final Logger log = LoggerFactory.getLogger(LogSliceFetchPayload.class);
 
   /**
-   * Up to this size, two copies cost less than two extra packets. The limit applies to all records
-   * of a response together, which bounds the memory held for a consumer of many partitions that
-   * does not read.
+   * The largest total size of records that is copied into the response buffer. Up to this size, two
+   * copies cost less than two extra packets. The limit applies to all records of a response
+   * together, which bounds the memory held for a consumer of many partitions that does not read.
    */
   private static final int MAX_COPY_BYTES = 32 * 1024;
 
   private final LogSegmentSlice slice;
   private final ByteBufAllocator allocator;
 
-  /** Takes ownership of the slice. */
+  /** Creates a payload that takes ownership of the slice. */
   public LogSliceFetchPayload(LogSegmentSlice slice) {
     this(slice, PooledByteBufAllocator.DEFAULT);
   }

@@ -180,7 +180,8 @@ record PartitionFetchResult(
     if (aborted != null) {
       return aborted.stream().map(PartitionFetchResult::toAbortedTransaction).toList();
     }
-    return PRE_READ_ERRORS.contains(error) ? List.of() : null; // matches Apache Kafka
+    // Apache Kafka also sends an empty list only for these errors.
+    return PRE_READ_ERRORS.contains(error) ? List.of() : null;
   }
 
   private RecordsPayload payload() {
@@ -196,7 +197,7 @@ record PartitionFetchResult(
 
   private short errorCode(int version) {
     return error == ErrorCode.KAFKA_STORAGE_ERROR && version < 6
-        // older clients do not know KAFKA_STORAGE_ERROR
+        // Clients before Fetch version 6 do not know KAFKA_STORAGE_ERROR.
         ? ErrorCode.NOT_LEADER_OR_FOLLOWER.code()
         : error.code();
   }

@@ -56,7 +56,8 @@ final class WokenFetchSessionPartitions {
   }
 
   void drain(Consumer<FetchRequestPartition> consumer) {
-    recordsAvailable = false; // cleared before draining, so that a concurrent wake-up sets it again
+    // Clear the flag before draining, so that a concurrent wake-up sets it again.
+    recordsAvailable = false;
     FetchRequestPartition next;
     while ((next = woken.poll()) != null) {
       consumer.accept(next);

@@ -32,8 +32,8 @@ public final class JoinGroupHandler
   private static final int SKIP_ASSIGNMENT_SINCE = 9;
 
   /**
-   * Limits memory use, because a member's protocols are kept for its lifetime. Real clients send
-   * only a few.
+   * The maximum number of protocols per member. It limits memory use, because a member's protocols
+   * are kept for its lifetime. Real clients send only a few.
    */
   private static final int MAX_PROTOCOLS = 256;
 
@@ -65,8 +65,8 @@ public final class JoinGroupHandler
     ClassicJoinGroupRequest join = decode(context, request);
     CoordinatorRuntime.Task<GroupCoordinatorShard> task =
         (shard, nowMs, out) -> {
-          // the frame counts against the memory limit while queued, but not during a join that may
-          // wait for minutes
+          // The request frame counts against the memory limit while the task is queued. Release it
+          // now, because the join may wait for minutes.
           context.releaseFrame();
           shard
               .classic()
@@ -82,10 +82,11 @@ public final class JoinGroupHandler
             responder.send(
                 encode(ClassicJoinGroupResult.forError(error, request.memberId()), version));
     if (request.groupInstanceId() == null) {
-      // most joins only wait for the other members
+      // A dynamic member's join is submitted as a short task, since it usually only waits for the
+      // other members.
       groups.submitBrief(request.groupId(), task, onError);
     } else {
-      // a static member's join may write the whole group's metadata
+      // A static member's join is not a short task, since it may write the whole group's metadata.
       groups.submit(request.groupId(), task, onError);
     }
   }
@@ -118,7 +119,7 @@ public final class JoinGroupHandler
     }
     List<JoinGroup.Response.Member> members = new ArrayList<>(result.members().size());
     for (ClassicJoinGroupResult.JoinedMember member : result.members()) {
-      // empty except for the group leader
+      // Only the group leader's result lists the members.
       members.add(
           new JoinGroup.Response.Member(member.memberId(), member.instanceId(), member.metadata()));
     }

@@ -32,8 +32,8 @@ public final class ListGroupsHandler
       RequestContext context,
       ListGroups.Request request,
       KafkaResponder<ListGroups.Response> responder) {
-    // The shards add to the list one after another, each on its own lane, so there is no concurrent
-    // access.
+    // The shards add to the result list one after another, each on its own lane, so the list is
+    // never accessed concurrently.
     boolean canDescribeCluster =
         context.canDescribe(ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
     Set<String> states = ignoringCase(request.statesFilter());

@@ -31,7 +31,7 @@ final class OffsetFetchQuery {
 
   private record RequestedTopic(TopicNameOrId topic, List<Integer> partitions) {}
 
-  /** Null means all partitions for which the group has offsets. */
+  /** The requested topics, or null for all partitions for which the group has offsets. */
   private final @Nullable List<RequestedTopic> requested;
 
   private final ClusterImage image;
@@ -190,7 +190,8 @@ final class OffsetFetchQuery {
               TopicImage topic = image.topic(name);
               Uuid id = topic == null ? Uuid.ZERO : topic.id();
               if (isAuthorized.test(name) && (!byId || !id.isZero())) {
-                // these versions cannot represent a topic without an ID
+                // Versions that identify topics by ID cannot represent a topic without one, so it
+                // is skipped.
                 all.add(new RequestedTopic(new TopicNameOrId(name, id), partitions));
               }
             });

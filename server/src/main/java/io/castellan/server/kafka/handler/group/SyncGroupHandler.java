@@ -53,8 +53,8 @@ public final class SyncGroupHandler
             assignments);
     CoordinatorRuntime.Task<GroupCoordinatorShard> task =
         (shard, nowMs, out) -> {
-          // the frame counts against the memory limit while queued, but not during a sync that may
-          // wait for minutes
+          // The request frame counts against the memory limit while the task is queued. Release it
+          // now, because the sync may wait for minutes.
           context.releaseFrame();
           shard
               .classic()
@@ -65,7 +65,8 @@ public final class SyncGroupHandler
     if (assignments.isEmpty()) {
       groups.submitBrief(request.groupId(), task, onError);
     } else {
-      // the leader's request writes and distributes every member's assignment
+      // The group leader's request is not a short task, since it writes and distributes every
+      // member's assignment.
       groups.submit(request.groupId(), task, onError);
     }
   }

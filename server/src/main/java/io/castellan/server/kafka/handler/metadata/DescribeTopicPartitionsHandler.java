@@ -168,7 +168,7 @@ public final class DescribeTopicPartitionsHandler implements KafkaApiHandler<Req
           partition.leaderEpoch(),
           partition.replicas(),
           partition.isr(),
-          List.of(), // the schema allows null, but the Java client does not
+          List.of(), // The schema allows null here, but the Java client fails on it.
           List.of(),
           view.offlineReplicas(partition));
     }

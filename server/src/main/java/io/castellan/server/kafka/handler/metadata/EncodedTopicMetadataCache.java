@@ -54,7 +54,7 @@ final class EncodedTopicMetadataCache {
     }
   }
 
-  /** Its buffers are freed on release, or otherwise by the garbage collector. */
+  /** Allocates buffers that are freed on release, or otherwise by the garbage collector. */
   private final ByteBufAllocator buffers = new UnpooledByteBufAllocator(true, true, false);
 
   private final Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * response.
  */
 final class InFlightProduceRequest {
-  /** For these errors Apache Kafka returns no log start offset. */
+  /** The errors for which Apache Kafka returns no log start offset. */
   private static final Set<ErrorCode> ERRORS_WITHOUT_LOG_START_OFFSET =
       Set.of(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -110,7 +110,7 @@ final class InFlightProduceRequest {
     int topics = request.topicData().size();
     this.topicNames = new @Nullable String[topics];
     this.results = new LogAppendResult[topics][];
-    // one extra, so that the response is not sent before all appends have started
+    // Count one extra batch, so that the response is not sent before all appends have started.
     int count = 1;
     for (int t = 0; t < topics; t++) {
       results[t] = new LogAppendResult[request.topicData().get(t).partitionData().size()];
@@ -205,7 +205,8 @@ final class InFlightProduceRequest {
   private ErrorCode checkFormat(ByteBuf records) {
     int index = records.readerIndex();
     if (records.readableBytes() <= RecordBatch.MAGIC_OFFSET) {
-      return ErrorCode.NONE; // too short to check; the log reports the error
+      // The records are too short to check here, and the log reports the error.
+      return ErrorCode.NONE;
     }
     if (records.getByte(index + RecordBatch.MAGIC_OFFSET) < RecordBatch.MAGIC) {
       // As in Apache Kafka, versions up to 2 accept any message format.
@@ -318,7 +319,7 @@ final class InFlightProduceRequest {
     }
     ErrorCode error = result.error();
     if (error == ErrorCode.KAFKA_STORAGE_ERROR && context.version() < 4) {
-      // older clients do not know KAFKA_STORAGE_ERROR
+      // Clients before Produce version 4 do not know KAFKA_STORAGE_ERROR.
       error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
     List<Produce.Response.BatchIndexAndErrorMessage> recordErrors = List.of();

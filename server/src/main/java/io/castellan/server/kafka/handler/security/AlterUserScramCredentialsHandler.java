@@ -141,8 +141,8 @@ public final class AlterUserScramCredentialsHandler
   }
 
   /**
-   * Responds only after this broker has applied the change, so that the new password works
-   * immediately.
+   * Stores a user's credential changes. Responds only after this broker has applied them, so that
+   * the new password works immediately.
    */
   private void alter(
       String user, Map<String, @Nullable String> changes, Consumer<KafkaAdminApiError> done) {

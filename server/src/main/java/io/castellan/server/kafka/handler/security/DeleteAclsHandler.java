@@ -90,7 +90,7 @@ public final class DeleteAclsHandler
         filter.permissionType());
   }
 
-  /** Changes each resource once, however many filters match it. */
+  /** Deletes the matching ACLs. Each resource is updated once, however many filters match it. */
   private void delete(
       List<IndexedFilter> filters, OrderedAsyncResultCollector<FilterResult> results) {
     List<ResourcePattern> patterns =

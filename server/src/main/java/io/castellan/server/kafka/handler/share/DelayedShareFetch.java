@@ -237,7 +237,7 @@ final class DelayedShareFetch {
     }
     ShareFetchWaiter waker = wake;
     if (waker == null || waker.isDone()) {
-      tryComplete(); // woken while the later partitions were being read
+      tryComplete(); // The request was woken while the later partitions were being read.
     } else {
       delay(1, waker);
     }
@@ -255,7 +255,8 @@ final class DelayedShareFetch {
 
   private void onWoken() {
     if (wait != null) {
-      // otherwise a pass is running, and it checks for the wake-up when it ends
+      // Without a trigger, a pass over the partitions is still running, and that pass checks for
+      // the wake-up when it ends.
       stopWaiting();
       tryComplete();
     }
@@ -287,8 +288,8 @@ final class DelayedShareFetch {
   }
 
   /**
-   * Ends the delay without acquiring more records, because the client has closed its output and may
-   * be gone.
+   * Ends the delay without acquiring more records, because the client has half-closed the
+   * connection and may be gone.
    */
   private void endWait() {
     if (wait != null) {

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles DeleteShareGroupOffsets: deletes an empty share group's state for some topics, so that it
- * starts again if it later consumes them (KIP-932).
+ * Handles DeleteShareGroupOffsets: deletes an empty share group's state for some topics, so that
+ * the group initializes them again if it later consumes them (KIP-932).
  *
  * <p>Version 0.
  */

@@ -86,7 +86,8 @@ public final class ShareFetchHandler
       responder.send(errorResponse(scope.error()));
       return;
     }
-    // the decoded request does not refer to the frame, and the fetch may be delayed
+    // Release the request frame now: the decoded request does not refer to it, and the fetch may be
+    // delayed.
     context.releaseFrame();
     new DelayedShareFetch(
             member, withoutEntries(request), scope.partitions(), responder, maxBytes, topicStats)

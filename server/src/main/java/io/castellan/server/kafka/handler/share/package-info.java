@@ -1,6 +1,6 @@
 /**
- * Handlers of the requests for share groups (KIP-932), and of those between brokers for the groups'
- * state.
+ * Handlers of the share group requests (KIP-932), and of the inter-broker requests that read and
+ * write share group state.
  */
 @NullMarked
 package io.castellan.server.kafka.handler.share;

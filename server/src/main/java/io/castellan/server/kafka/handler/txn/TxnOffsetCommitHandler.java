@@ -128,7 +128,8 @@ public final class TxnOffsetCommitHandler
                 Collections.nCopies(offsets.size(), toClientError(error, context.version())));
     TopicImage offsetsTopic = image.topic(ConsumerOffsetsTopic.NAME);
     if (offsetsTopic == null) {
-      // this broker coordinates no group, but another may have newer metadata
+      // Without the offsets topic this broker coordinates no group, but another broker may have
+      // newer metadata.
       onError.accept(ErrorCode.NOT_COORDINATOR);
       return;
     }

@@ -373,7 +373,10 @@ final class KafkaClusterAdminApisTest {
         response.responses().stream().map(r -> r.errorCode() + " " + r.errorMessage()).toList());
   }
 
-  /** Tools send such requests for all topics; they must not block the event loop. */
+  /**
+   * Admin tools describe the configs of all topics in one request, which must not block the event
+   * loop.
+   */
   @Test
   void describesManyResourcesOnBulkExecutor() throws Exception {
     create(7, topic("t", 1, 1), false);

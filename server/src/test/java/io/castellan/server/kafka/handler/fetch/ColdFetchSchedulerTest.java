@@ -87,7 +87,7 @@ class ColdFetchSchedulerTest {
   }
 
   @Test
-  void eventLoopPauseCausesOnlyBoundedCreditOrDebt() {
+  void eventLoopPauseDoesNotCauseLongBackfillBurstOrStall() {
     scheduler.execute(() -> clock.advanceNanos(SECOND_NANOS));
     backfill("a");
     runScheduledTask(0);

@@ -54,7 +54,7 @@ class ColdFetchSlicesTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void sendsWholeSliceAndReadsAheadWithoutCaughtUpConsumers() throws Exception {
+  void sendsWholeSliceAndReadsAheadWhenNoConsumerIsCaughtUp() throws Exception {
     int third = stored.length / 3;
     file.force(false);
     Process evict =

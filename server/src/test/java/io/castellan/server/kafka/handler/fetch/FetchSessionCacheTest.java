@@ -40,7 +40,7 @@ class FetchSessionCacheTest {
   private final FetchSessionCache sessions = new FetchSessionCache(2, clock, MAX_PARK_MS);
 
   @Test
-  void includesOnlyChangedPartitionsAndRotatesThoseWithRecords() {
+  void incrementalResponseIncludesOnlyChangedPartitionsAndMovesThoseWithRecordsLast() {
     int id = fullFetch(3).sessionId();
     assertTrue(id > 0);
     FetchContext context = open(id, 1, List.of());
@@ -167,12 +167,15 @@ class FetchSessionCacheTest {
     assertEquals(List.of(0, 1), partitions(context));
 
     context.park(all);
-    all.get(0).wake(true); // woken before a listener is registered
+    all.get(0).wake(true); // The partition is woken before a listener is registered.
     context.onWakeup(calls::incrementAndGet);
     assertEquals(2, calls.get());
   }
 
-  /** Otherwise a follower that stopped fetching the partition would still count as caught up. */
+  /**
+   * If a partition removed from the session kept the session's fetch time, a follower that stopped
+   * fetching it would still count as caught up.
+   */
   @Test
   void forgottenPartitionStopsUpdatingLastFetchTime() {
     int id = fullFetch(2).sessionId();

@@ -47,12 +47,12 @@ final class EncodedTopicMetadataCacheTest {
   void cachedBytesMatchUncachedForEveryVersionAndListener() {
     change(delta -> IntStream.range(0, TOPICS).forEach(i -> delta.putTopic(topic("t" + i, 20, 1))));
     change(delta -> delta.setBrokers(brokers(broker(1, LISTENERS), broker(2, LISTENERS))));
-    // new leader and an added partition
+    // Topic t7 gets a new leader and one more partition.
     change(delta -> delta.putTopic(topic("t7", 21, 2)));
     change(delta -> delta.setBrokers(brokers(broker(1, LISTENERS)))); // broker 2 has failed
     change(delta -> delta.setBrokers(brokers(broker(1, LISTENERS), broker(2, List.of("INSIDE")))));
     change(delta -> delta.removeTopic("t8"));
-    change(delta -> delta.putTopic(topic("t8", 20, 1))); // re-created
+    change(delta -> delta.putTopic(topic("t8", 20, 1))); // Topic t8 is re-created.
     change(delta -> IntStream.range(1, TOPICS).forEach(i -> delta.removeTopic("t" + i)));
     change(delta -> delta.putTopicConfig("t0", Map.of("retention.ms", "1")));
     change(delta -> delta.removeTopic("t0"));

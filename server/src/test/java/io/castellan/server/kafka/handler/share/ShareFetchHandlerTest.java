@@ -239,7 +239,10 @@ class ShareFetchHandlerTest {
         .sum();
   }
 
-  /** Each row is what Apache Kafka 4.4 acquires, without waiting. A batch has 69 bytes. */
+  /**
+   * In each row, the last column is the number of records that Apache Kafka 4.4 acquires without
+   * waiting. A batch has 69 bytes.
+   */
   @ParameterizedTest
   @CsvSource({
     "2, 1, 0, 0",
@@ -299,7 +302,8 @@ class ShareFetchHandlerTest {
             .map(partition -> partition.acquiredRecords().size())
             .sorted()
             .toList());
-    // the record was not acquired without being sent
+    // The released record is still available, so it was not acquired for the slow member without
+    // being sent.
     assertEquals(1, fetch("quick", first));
   }
 
