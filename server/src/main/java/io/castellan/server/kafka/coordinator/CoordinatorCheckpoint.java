@@ -16,7 +16,7 @@ final class CoordinatorCheckpoint {
   /** Returned by {@link #restore} if the checkpoint was rewritten during the read. */
   static final long TORN = -1;
 
-  /** The size of a partition's entry in the prefixes map: a log prefix and a block count. */
+  /** The size of a checkpoint header: a {@link LogPrefixFingerprint} and a block count. */
   private static final int HEADER_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
 
   private final int partition;

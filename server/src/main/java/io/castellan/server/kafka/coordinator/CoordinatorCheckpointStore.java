@@ -24,7 +24,10 @@ import org.slf4j.LoggerFactory;
 public final class CoordinatorCheckpointStore implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(CoordinatorCheckpointStore.class);
 
-  /** The number of appended records after which a checkpoint update is considered. */
+  /**
+   * The length of a round: a checkpoint update is considered each time this many records have been
+   * appended to a partition.
+   */
   static final int RECORDS_PER_ROUND = 100_000;
 
   /**
@@ -57,7 +60,9 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   /** The partitions whose checkpoint does not match the log and is not yet invalidated. */
   private final Set<Integer> stalePartitions = ConcurrentHashMap.newKeySet();
 
-  /** The number of rounds that each partition still skips. Owned by the writer. */
+  /**
+   * The number of checkpoint rounds that each partition still skips. Owned by the writer thread.
+   */
   private final Map<Integer, Integer> roundsToSkip = new HashMap<>();
 
   private volatile boolean closed;
@@ -146,7 +151,7 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
     }
   }
 
-  /** Brings a partition's checkpoint up to date. Runs on the writer. */
+  /** Brings a partition's checkpoint up to date. Runs on the writer thread. */
   void update(int partition) {
     invalidateIfStale(partition);
     if (closed) {
@@ -230,7 +235,9 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
 
   private void disableAfterFailure(Throwable e) {
     if (closed) {
-      return; // an interrupted update is repeated after the next start
+      // a failure during shutdown is ignored; the interrupted update is repeated after the next
+      // start
+      return;
     }
     log.warn(
         "Deleting the unusable coordinator checkpoint file {}. Coordinators of {} load from their"
@@ -240,7 +247,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
         e);
     close();
     try {
-      RebuildableKeyValueStoreFactory.delete(file); // otherwise the next start would fail on it too
+      // otherwise the next start would also fail on this file
+      RebuildableKeyValueStoreFactory.delete(file);
     } catch (UncheckedIOException deleteFailure) {
       log.warn(
           "Failed to delete the coordinator checkpoint file {}; it is safe to delete manually",

@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Wraps the partition host and notifies the coordinator runtimes when this broker becomes, or stops
- * being, the leader of a partition of their internal topic. Thread-safe.
+ * Wraps the broker's {@link ReplicaStateChangeApplier} and notifies the coordinator runtimes when
+ * this broker becomes, or stops being, the leader of a partition of their internal topic.
+ * Thread-safe.
  */
 public final class CoordinatorLeadershipListener implements ReplicaStateChangeApplier {
   private final ReplicaStateChangeApplier partitions;
@@ -19,7 +20,7 @@ public final class CoordinatorLeadershipListener implements ReplicaStateChangeAp
   /**
    * Creates the wrapper.
    *
-   * @param partitions the partition host to delegate to
+   * @param partitions applies the leader and ISR changes to this broker's partitions
    * @param runtimesByTopic the coordinator runtimes by internal topic
    */
   public CoordinatorLeadershipListener(

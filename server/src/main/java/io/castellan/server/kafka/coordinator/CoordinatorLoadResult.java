@@ -3,7 +3,7 @@ package io.castellan.server.kafka.coordinator;
 import io.castellan.kafka.protocol.ErrorCode;
 
 /**
- * A shard that was loaded from its checkpoint and log and is not yet published.
+ * A shard that was loaded from its checkpoint and log and does not serve requests yet.
  *
  * @param error {@link ErrorCode#NONE}, or the error that stopped the log read
  * @param checkpointOffset the offset up to which the checkpoint was used; 0 without a checkpoint

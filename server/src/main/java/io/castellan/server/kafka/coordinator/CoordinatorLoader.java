@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays a partition's log into a checkpoint or into a shard that is not yet published.
+ * Replays a partition's log into a checkpoint or into a shard that does not serve requests yet.
  * Transactional records are applied at their COMMIT marker; those of aborted or still open
  * transactions are not. Not thread-safe.
  */

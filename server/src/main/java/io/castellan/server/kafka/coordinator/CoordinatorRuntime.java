@@ -40,8 +40,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   static final int ANY_EPOCH = -1;
 
   /**
-   * The maximum number of responses sent by a thread that has only borrowed the lane and has work
-   * of its own.
+   * The maximum number of responses that a caller's thread sends when it runs a task inline. More
+   * are left to the lane's own thread, so that the caller is not delayed.
    */
   private static final int MAX_INLINE_RESPONSES = 16;
 
@@ -90,7 +90,10 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     int recordsInRound;
     PendingTransactionalRecords openTransactions = new PendingTransactionalRecords();
 
-    /** The transaction markers that arrived during the load, which may not have read them. */
+    /**
+     * The transaction markers that arrived while the shard was loading. They are applied
+     * afterwards, because the load may not have read them from the log.
+     */
     final List<Marker> earlyMarkers = new ArrayList<>();
 
     PartitionContext(int partition) {
@@ -155,7 +158,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   private void startLoad(PartitionContext context) {
-    context.earlyMarkers.clear(); // these markers are in the log that is about to be read
+    context.earlyMarkers.clear(); // the load reads these markers from the log
     context.timer.cancel();
     context.timer = new CoordinatorTimer(context.lane, () -> onTimer(context));
     int generation = ++context.loadGeneration;
@@ -465,7 +468,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
           (error, offset) ->
               context.lane.execute(
                   () -> {
-                    // Unloading failed all other waiting requests, but not the one for this append.
+                    // Unloading a shard fails its waiting requests, except those that wait for an
+                    // append: fail those here.
                     ErrorCode outcome =
                         context.shard == shard ? error : ErrorCode.NOT_LEADER_OR_FOLLOWER;
                     if (outcome == ErrorCode.NONE) {
@@ -485,8 +489,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   /**
-   * Tracks a committed append for open transactions. A marker follows its transaction's records
-   * both in the log and on this lane.
+   * Reports the records of a committed append to the buffer of open transactions. A transaction
+   * marker follows its transaction's records both in the log and on this lane.
    */
   private static void onWritten(
       PendingTransactionalRecords open,

@@ -90,7 +90,10 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
     return unreadable.sum();
   }
 
-  /** See {@link CoordinatorCheckpointStore#onRound}. */
+  /**
+   * Considers a checkpoint update after a partition's log has grown; see {@link
+   * CoordinatorCheckpointStore#onRound}.
+   */
   void onCheckpointRound(int partition) {
     checkpoints.onRound(partition);
   }

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class CoordinatorTimer {
   /**
-   * The tolerated clock difference, smaller than any timeout that is measured against another
-   * broker's timestamps.
+   * The largest difference from the wall clock that does not count as a jump. It is smaller than
+   * any timeout that is measured against another broker's timestamps.
    */
   private static final int TOLERANCE_MS = 10_000;
 

@@ -26,7 +26,10 @@ import org.slf4j.LoggerFactory;
 public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
   private static final Logger log = LoggerFactory.getLogger(PartitionBackedCoordinatorLog.class);
 
-  /** Larger reads are no faster and increase heap usage during startup. */
+  /**
+   * The upper limit on one log read. Larger reads are no faster and increase heap usage during
+   * startup.
+   */
   private static final int MAX_READ_BYTES = 1024 * 1024;
 
   /**

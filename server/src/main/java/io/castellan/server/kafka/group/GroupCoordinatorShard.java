@@ -35,7 +35,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   private long nextRetentionCheckMs = Long.MAX_VALUE;
 
   /**
-   * Creates a shard without metrics or a member metadata limit.
+   * Creates a shard without metrics and without a limit on JoinGroup metadata.
    *
    * @param retentionCheckMs {@code offsets.retention.check.interval.ms}
    * @param factories a factory for each enabled group type other than classic
@@ -229,15 +229,16 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Returns false. Losing an offset commit only makes a group consume some records again, as any
-   * failure can, and groups should keep consuming while the partition is below its min ISR.
+   * Returns false: loading does not wait for the ISR. Losing an offset commit only makes a group
+   * consume some records again, as any failure can, and groups should keep consuming while the
+   * partition is below its min ISR.
    */
   @Override
   public boolean waitsForReplicas() {
     return false;
   }
 
-  /** Returns true. Otherwise a wall clock jump could make recent offsets look expired. */
+  /** Returns true: without a reload, a wall clock jump could make recent offsets look expired. */
   @Override
   public boolean reloadsOnClockJump() {
     return true;

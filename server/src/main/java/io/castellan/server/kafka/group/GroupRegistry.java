@@ -146,7 +146,7 @@ final class GroupRegistry {
       timers.poll();
       GroupWithOffsets entry = due.entry;
       if (entry.timerDeadlineMs == due.timeMs) {
-        // otherwise an earlier timer entry superseded this one
+        // If the deadlines differ, the group was rescheduled and this timer entry is stale.
         entry.timerDeadlineMs = Long.MAX_VALUE;
         entry.group.onTime(nowMs, out);
         // Wait at least 1 ms, so that tiny client timeouts cannot make a group monopolize the lane.

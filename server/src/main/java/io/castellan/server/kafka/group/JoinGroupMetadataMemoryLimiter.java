@@ -34,8 +34,8 @@ public final class JoinGroupMetadataMemoryLimiter {
   }
 
   /**
-   * One shard's part of the budget. It is recomputed from the groups, so that no way of removing a
-   * member can leak it. Owned by the shard's lane.
+   * One shard's part of the budget. It is recomputed from the groups, so the bytes are released
+   * however a member is removed. Owned by the shard's lane.
    */
   final class Account {
     private final GroupRegistry groups;

@@ -95,7 +95,7 @@ class CoordinatorCheckpointStoreTest {
   }
 
   @Test
-  void cancellationStopsInMiddleOfBatch() {
+  void cancellationStopsLogReadInMiddleOfBatch() {
     RecordBatchBuilder batch = new RecordBatchBuilder(log.content);
     for (int i = 0; i < 10; i++) {
       batch.append(1, bytes("key" + i), bytes("value"));
@@ -187,9 +187,12 @@ class CoordinatorCheckpointStoreTest {
     assertEquals(Map.of("a", "4@4", "b", "2@2"), restored);
   }
 
-  /** Reading the log is expensive, so it is skipped until the log can have grown enough. */
+  /**
+   * Reading the log is expensive, so checkpoint updates are skipped until the log can be long
+   * enough for a checkpoint to pay off.
+   */
   @Test
-  void skipsRoundsUntilLogCanBeLongEnough() {
+  void skipsUpdatesUntilEnoughRecordsWereAppendedForCheckpoint() {
     append(1, "a", "1");
     long minSpared = 2L * CoordinatorCheckpointStore.RECORDS_PER_ROUND;
     try (CoordinatorCheckpointStore checkpoints =

@@ -194,7 +194,7 @@ class CoordinatorRuntimeTest {
     assertEquals(List.of("a=1", "aa=null", "committed=2", "loaded"), shards.get(0).events);
   }
 
-  /** The delay lets other shards, whose clients are waiting, load first. */
+  /** The checkpoint is delayed so that other shards, whose clients are waiting, can load first. */
   @Test
   void checkpointsLongLogOneMinuteAfterLoad() {
     RecordBatchBuilder batch = new RecordBatchBuilder(log.content);
@@ -269,7 +269,10 @@ class CoordinatorRuntimeTest {
     assertEquals(2, runtime.unreadableCount());
   }
 
-  /** Such logs come from 0.10 brokers, or from later ones with log.message.format.version=0.10. */
+  /**
+   * Logs in the legacy message format come from 0.10 brokers, or from later ones with
+   * log.message.format.version=0.10.
+   */
   @Test
   void loadsLegacyMessageFormat() throws InvalidRecordException {
     ByteBuf batch = Unpooled.buffer();
@@ -319,10 +322,11 @@ class CoordinatorRuntimeTest {
   }
 
   /**
-   * Compaction keeps only the later record, and the replayed state must not depend on compaction.
+   * Compaction keeps only the record with the higher offset, and the replayed state must not depend
+   * on compaction.
    */
   @Test
-  void laterRecordOfKeyWinsRegardlessOfCommitOrder() {
+  void recordWithHigherOffsetWinsRegardlessOfTransactionCommitOrder() {
     appendTransactional(7, 0, "a");
     appendTransactional(8, 1, "a");
     appendTransactional(7, 2, "b");
@@ -334,7 +338,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void plainWriteSupersedesEarlierPendingTransactionalWrite() {
+  void nonTransactionalWriteSupersedesPendingTransactionalWriteOfSameKey() {
     appendTransactional(7, 0, "a");
     appendTransactional(7, 1, "b");
     lead(3, 0);
@@ -402,14 +406,14 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void largeResponseBatchIsSentByLaneThread() throws InterruptedException {
+  void manyResponsesAreSentByLaneThreadInsteadOfCallerThread() throws InterruptedException {
     lead(0, 1);
     Lane lane = lanes.all().get(0);
     lane.start();
     Set<String> respondingThreads = ConcurrentHashMap.newKeySet();
     int responseCount = 100;
     for (int i = 0; i < 20; i++) {
-      // repeated, because the lane's own thread sometimes runs the task
+      // Repeat the test, because the task does not always run inline on the calling thread.
       CountDownLatch pending = new CountDownLatch(responseCount);
       runtime.submitBrief(
           0,

@@ -54,7 +54,7 @@ class PartitionBackedCoordinatorLogTest {
   }
 
   @Test
-  void readsBatchByBatch() {
+  void passesEachBatchToSinkSeparately() {
     assertEquals(List.of(1L, 2L), read(ErrorCode.NONE));
   }
 

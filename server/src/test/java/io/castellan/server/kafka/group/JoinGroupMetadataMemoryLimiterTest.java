@@ -19,7 +19,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two shards share a budget of 100,000 bytes, and a member of the first shard holds 60,000 of them.
+ * Tests the JoinGroup metadata budget. Two shards share 100,000 bytes, and a member on the first
+ * shard holds 60,000 of them.
  */
 class JoinGroupMetadataMemoryLimiterTest {
   private static final GroupCoordinatorOptions SETTINGS =
@@ -81,7 +82,7 @@ class JoinGroupMetadataMemoryLimiterTest {
   }
 
   @Test
-  void fullBudgetAdmitsSmallJoinsAndRejoinsThatDoNotGrow() {
+  void exhaustedBudgetStillAdmitsSmallJoinsAndRejoinsWithoutLargerMetadata() {
     assertEquals(ErrorCode.NONE, join(first, "a", largeMemberId, 99_990).error());
     assertEquals(ErrorCode.NONE, joinSecond(16_000));
     assertEquals(ErrorCode.NONE, join(first, "a", largeMemberId, 99_990).error());
@@ -96,7 +97,7 @@ class JoinGroupMetadataMemoryLimiterTest {
   }
 
   @Test
-  void leavingFreesTheBudget() {
+  void leaveGroupFreesBudget() {
     first.classic().leave("a", largeMemberId, null, error -> {}, 0, new CoordinatorEffects());
     assertEquals(ErrorCode.NONE, joinSecond(60_000));
   }

@@ -40,7 +40,10 @@ class OffsetCommitRecordReplayerTest {
             42, version < 3 ? -1 : 7, metadata, 1000, version == 1 ? 2000 : -1, Uuid.ZERO));
   }
 
-  /** The fast path must agree with the codec, and fall back to it for other versions. */
+  /**
+   * The hand-written parser for value version 3 must agree with the codec, and fall back to the
+   * codec for other versions.
+   */
   @Test
   void readsEveryValueVersion() {
     for (int version = 0; version <= 4; version++) {

@@ -56,8 +56,8 @@ final class RackAwareRangeAssignmentBuilder {
     final NavigableSet<MemberLoad> memberLoads = new TreeSet<>(BY_LOAD);
 
     /**
-     * The partitions assigned in this rack, grouped by their preferred racks. Freeing capacity
-     * tries one partition from each group.
+     * The partitions assigned in this rack, grouped by their preferred racks. To make space for
+     * another partition, the builder tries to move one partition from each group to another rack.
      */
     final Map<Set<String>, Deque<Integer>> partitionsByRacks = new LinkedHashMap<>();
 
@@ -112,7 +112,8 @@ final class RackAwareRangeAssignmentBuilder {
         ownerIds,
         (partition, owner) ->
             owner.rack.name != null && preferredRacks.get(partition).contains(owner.rack.name));
-    // A rack in which no capacity could be freed need not be retried until a partition moves.
+    // A rack whose members could not take another partition need not be tried again until a
+    // partition moves.
     Set<Rack> tried = new HashSet<>();
     for (int partition = 0; partition < assignees.length; partition++) {
       if (assignees[partition] == null && assignRackLocal(partition, tried)) {

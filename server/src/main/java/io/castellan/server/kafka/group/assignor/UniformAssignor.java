@@ -31,7 +31,8 @@ public final class UniformAssignor implements ServerSideAssignor {
     List<TopicIdPartition> unassigned = keepValidAssignments(loads, topics);
     int minQuota = loads.isHomogeneous() ? partitionCount(topics) / Math.max(loads.count(), 1) : 0;
     unassigned.forEach(partition -> assignPartition(partition, loads, topics, minQuota));
-    // The first pass moves only partitions above the average load, so none has to be moved back.
+    // The first pass takes partitions only from members above the average load, so no partition has
+    // to be moved back.
     balance(loads, topics, partitionCount(topics) / Math.max(loads.count(), 1) + 1);
     while (balance(loads, topics, 0)) {
       // Each move reduces the imbalance, so the loop terminates.

@@ -237,11 +237,12 @@ public final class ClassicGroup implements Group {
   }
 
   /**
-   * Continues as a classic group after the write of an upgrade failed, possibly leaving records in
-   * the log. Rewrites the classic group together with tombstones for those records. If that also
-   * fails, triggers a rebalance, so that no assignment is distributed until the log is repaired.
+   * Continues as a classic group after the write of an upgrade to a consumer group failed, possibly
+   * leaving consumer group records in the log. Rewrites the classic group together with tombstones
+   * for those records. If that also fails, triggers a rebalance, so that no assignment is
+   * distributed until the log is repaired.
    *
-   * @param tombstones the tombstones for all records that the other group may have written
+   * @param tombstones the tombstones for all records that the consumer group may have written
    */
   public void resumeAfterFailedUpgrade(List<CoordinatorRecord> tombstones, CoordinatorEffects out) {
     replace(tombstones);
@@ -301,7 +302,7 @@ public final class ClassicGroup implements Group {
       removeUnsynced(group.members.unsynced(), nowMs, out);
     }
     if (group.state == ClassicGroupState.STABLE && group.rebalanceTimer.isExpired(nowMs)) {
-      // their partitions are not being consumed
+      // Remove the members that never sent SyncGroup, because nobody consumes their partitions.
       removeUnsynced(group.members.withPendingSync(), nowMs, out);
     }
     recomputeNextDeadline(nowMs);

@@ -45,7 +45,8 @@ final class ClassicJoinGroupProcessor {
             : JoinGroupValidator.validate(request, settings, group);
     if (rejection == ErrorCode.GROUP_MAX_SIZE_REACHED) {
       out.respond(
-          callback, ClassicJoinGroupResult.forError(rejection, "")); // the member loses its id
+          // the empty member id makes the client discard its id
+          callback, ClassicJoinGroupResult.forError(rejection, ""));
       removeRejectedMember(request.memberId(), nowMs, out);
       return;
     }
@@ -135,7 +136,7 @@ final class ClassicJoinGroupProcessor {
       case COMPLETING_REBALANCE -> {
         if (member.protocols.equals(request.protocols())) {
           member.renewSession(nowMs);
-          // the response to its previous join was lost
+          // The member lost the response to its previous JoinGroup, so send it again.
           out.respond(callback, group.joinResult(member));
         } else {
           updateAndRebalance(member, request, callback, nowMs, out);
@@ -143,7 +144,7 @@ final class ClassicJoinGroupProcessor {
       }
       case STABLE -> {
         if (member.id.equals(group.leaderId) || !member.protocols.equals(request.protocols())) {
-          // a leader rejoins to trigger a new assignment
+          // A rejoin by the leader, or with changed protocols, requires a new assignment.
           updateAndRebalance(member, request, callback, nowMs, out);
         } else {
           member.renewSession(nowMs);
@@ -252,7 +253,8 @@ final class ClassicJoinGroupProcessor {
     if (canSkipAssignment) {
       return group.joinResult(member).withSkipAssignment(member.id.equals(group.leaderId));
     }
-    // An older client would recompute the assignment as leader, so report the old leader id.
+    // A client without SkipAssignment support would recompute the assignment if it were the leader,
+    // so report the old leader id.
     return group.joinResult(member).asFollowerOf(oldLeaderId == null ? "" : oldLeaderId);
   }
 }

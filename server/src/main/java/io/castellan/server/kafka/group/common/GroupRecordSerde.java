@@ -13,10 +13,16 @@ import org.jspecify.annotations.Nullable;
  * the message fields.
  */
 public final class GroupRecordSerde {
-  /** A larger scratch buffer is released, so that one large group does not pin memory. */
+  /**
+   * The largest scratch buffer that a thread keeps. A larger one is released, so that one large
+   * group does not pin memory.
+   */
   private static final int MAX_RETAINED_SCRATCH_BYTES = 1 << 20;
 
-  /** Messages are serialized here first, because their size is not known in advance. */
+  /**
+   * A per-thread buffer into which messages are serialized first, because their size is not known
+   * in advance.
+   */
   private static final ThreadLocal<ByteBuf> SCRATCH = ThreadLocal.withInitial(Unpooled::buffer);
 
   private static final Codecs CODECS = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);

@@ -177,8 +177,8 @@ public final class GroupStateWriteQueue {
             logMayDiverge = false;
             next.addResponses(responses);
           } else {
-            // NOT_ENOUGH_REPLICAS is raised before the append, so it needs no repair, and it may
-            // persist.
+            // NOT_ENOUGH_REPLICAS means that nothing was appended, so the log needs no repair. The
+            // error may last long, and a repair write would block read-only operations meanwhile.
             logMayDiverge |= part > 0 || error != ErrorCode.NOT_ENOUGH_REPLICAS;
             undo(batchChanges);
             ErrorCode rejection = GroupAppendErrorMapper.forModernGroup(error);
@@ -187,7 +187,8 @@ public final class GroupStateWriteQueue {
           if (!waiting.isEmpty()) {
             processBatch(nowMs, next);
           }
-          if (closeError == null) { // once closed, another coordinator may be writing
+          if (closeError == null) {
+            // after the queue is closed, another coordinator may be writing this group
             afterWrite.run(nowMs, next);
           }
         });

@@ -108,8 +108,8 @@ public final class MemberTimeouts {
   // ---- failed writes ----
 
   /**
-   * Gives a member whose removal was rolled back a short session, unless it has one. It may never
-   * send another heartbeat.
+   * Gives a member whose removal was rolled back a short session timeout, unless it has a session.
+   * The member may never send another heartbeat, so this timeout retries the removal.
    */
   public void scheduleRemovalRetry(String memberId, long nowMs) {
     sessions.setIfAbsent(memberId, nowMs + RETRY_MS);

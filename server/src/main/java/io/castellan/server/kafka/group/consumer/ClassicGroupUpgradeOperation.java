@@ -58,7 +58,7 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
     ClassicGroupPartitionOwners owners = new ClassicGroupPartitionOwners();
     String protocolName = group.protocolName();
     if (protocolName != null) {
-      // otherwise no member has an assignment yet, and all must rejoin
+      // Without a selected protocol, no member has an assignment yet and all must rejoin.
       for (PersistedClassicGroup.StoredMember member : group.members()) {
         ConsumerProtocol.Subscription subscription =
             ConsumerProtocolSerde.subscription(member.subscription());

@@ -108,7 +108,7 @@ final class ClassicMemberJoinOperation implements GroupCoordinatorOperation {
                 subscription.ownedPartitions(), group.image()),
             subscriptionChanged);
     group.timeouts.renewSession(memberId, nowMs + request.sessionTimeoutMs());
-    // deadline for its SyncGroup
+    // The member must send its SyncGroup within the rebalance timeout.
     group.timeouts.scheduleRebalanceTimeout(memberId, nowMs + request.rebalanceTimeoutMs());
     responses.respond(
         callback,

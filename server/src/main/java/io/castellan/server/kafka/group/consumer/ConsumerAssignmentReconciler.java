@@ -95,7 +95,8 @@ record ConsumerAssignmentReconciler(
             && state == current.state()
             && assigned.equals(current.assigned())
             && revoking.equals(current.pendingRevocation());
-    // Keep the previous epoch while the epoch is unchanged, because several responses may be lost.
+    // While the epoch is unchanged, keep the stored previous epoch: the member may have lost
+    // several responses and still send it.
     int previous = epoch == current.epoch() ? current.previousEpoch() : current.epoch();
     return unchanged
         ? current

@@ -56,7 +56,8 @@ final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
         group.replaceStaticMember(currentMemberId, memberId);
       }
     }
-    if (hasLeftTemporarily()) { // the static member rejoins with the same member id
+    if (hasLeftTemporarily()) {
+      // a static member that left temporarily is rejoining, so reset its member epoch
       tables.currentAssignments.put(memberId, tables.current(memberId).withEpoch(0));
     }
     ConsumerGroupMember before = tables.members.get(memberId);

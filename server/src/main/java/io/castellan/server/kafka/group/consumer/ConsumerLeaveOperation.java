@@ -46,7 +46,7 @@ final class ConsumerLeaveOperation implements GroupCoordinatorOperation {
   public void respond(long nowMs, CoordinatorEffects responses) {
     if (rejection == null) {
       group.timeouts.cancelRebalanceTimeout(
-          request.memberId()); // leaving completes any pending revocation
+          request.memberId()); // a member that leaves has revoked all its partitions
     }
     responses.respond(
         callback,

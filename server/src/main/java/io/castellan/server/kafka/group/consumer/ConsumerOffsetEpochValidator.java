@@ -32,7 +32,8 @@ record ConsumerOffsetEpochValidator(
     if (committer.generation() == current.epoch()) {
       return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
     }
-    // An older producer treats STALE_MEMBER_EPOCH as fatal instead of aborting its transaction.
+    // A producer that does not support STALE_MEMBER_EPOCH would treat it as fatal instead of
+    // aborting its transaction.
     ErrorCode stale =
         classic || !committer.supportsEpochErrors()
             ? ErrorCode.ILLEGAL_GENERATION

@@ -31,8 +31,8 @@ final class RegexSubscriptions {
   private static final int MAX_REGEXES = 200;
 
   /**
-   * The backoff for an expression that timed out even though it was resolved first. Doubles on each
-   * timeout.
+   * The initial backoff for a regular expression whose resolution timed out although it was the
+   * first in its request. The backoff doubles on each further timeout.
    */
   private static final int INITIAL_BACKOFF_MS = 60_000;
 
@@ -111,7 +111,8 @@ final class RegexSubscriptions {
     ClusterImage image = context.cluster().get();
     long sinceRefreshMs = nowMs - lastRefreshMs;
     if (!unresolved.isEmpty()) {
-      // finish these before a full refresh, or they could starve
+      // Resolve the expressions left over from the last request first, or repeated full refreshes
+      // could starve them.
       resolve(List.copyOf(unresolved), isTopicAuthorized);
     } else if ((image != lastImage && sinceRefreshMs >= METADATA_CHANGE_DELAY_MS)
         || sinceRefreshMs >= context.options().regexRefreshMs()) {
@@ -147,8 +148,8 @@ final class RegexSubscriptions {
   }
 
   /**
-   * Records which expressions were resolved. The first unresolved one is where the resolution timed
-   * out, so it moves to the back or is backed off.
+   * Records which expressions were resolved. The resolution timed out on the first unresolved
+   * expression, which moves to the back of the queue, or is backed off if nothing was resolved.
    */
   private void onResolved(Set<String> resolved, long nowMs) {
     unresolved.removeAll(resolved);

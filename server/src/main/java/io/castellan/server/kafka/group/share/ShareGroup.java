@@ -285,8 +285,8 @@ public final class ShareGroup implements ModernGroup {
   }
 
   /**
-   * Also returns true while the group has share partition state, so that an empty group is kept
-   * until an admin deletes it.
+   * Returns true while a write is in flight or the group has share partition state, so that an
+   * empty group is kept until an admin deletes it.
    */
   @Override
   public boolean hasPendingMembers() {
@@ -300,7 +300,8 @@ public final class ShareGroup implements ModernGroup {
 
   @Override
   public OffsetRetention retention() {
-    // any offsets are left over from an earlier group of another type
+    // A share group commits no offsets; any that exist are left over from an earlier group of
+    // another type.
     return (topic, commitTimeMs) -> commitTimeMs;
   }
 

@@ -27,8 +27,9 @@ final class ShareStateInitDeleteSender {
   private long nextAttemptMs;
 
   /**
-   * The state epoch of the pending initialization; 0 if there is none. Retries reuse it. Otherwise
-   * a delayed request would count as a new initialization and reset the progress made since.
+   * The state epoch of the pending initialization; 0 if there is none. Retries reuse it, because
+   * with a higher epoch a delayed request would count as a new initialization and reset the
+   * progress made since.
    */
   private int initStateEpoch;
 
@@ -98,7 +99,7 @@ final class ShareStateInitDeleteSender {
 
   private boolean onProgress(ShareStatePartitionMetadata after) {
     if (after.equals(stateMetadata())) {
-      return false; // retried after the backoff
+      return false; // no progress, so the request is sent again after the backoff
     }
     nextAttemptMs = 0;
     return true;

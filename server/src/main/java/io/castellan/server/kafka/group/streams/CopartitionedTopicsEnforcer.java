@@ -69,7 +69,8 @@ final class CopartitionedTopicsEnforcer {
     if (new HashSet<>(authoritative.values()).size() > 1) {
       SortedMap<String, Integer> named = new TreeMap<>(authoritative);
       if (sources.isEmpty()) {
-        named.putAll(flexible); // the message lists all repartition topics
+        // without source topics, the error message lists all repartition topics
+        named.putAll(flexible);
       }
       return "Following topics do not have the same number of partitions: [" + named + "]";
     }

@@ -237,7 +237,8 @@ final class StickyTaskAssignor {
 
   /**
    * Moves standbys to increase tag diversity and returns whether any moved. Each move adds a
-   * distinct tag value and balancing never removes one, so the alternation terminates.
+   * distinct tag value and {@link #balanceStandbys} never removes one, so the loop that alternates
+   * the two terminates.
    */
   private boolean spreadStandbysAcrossTags() {
     boolean moved = false;

@@ -123,7 +123,8 @@ final class StreamsAssignmentReconciler {
       if (targetRole == StreamsTaskRole.STANDBY && isFree(task, targetRole)) {
         kept.put(
             task,
-            StreamsTaskRoleAndEpoch.nonActive(targetRole)); // its state is already on this member
+            // the task becomes a standby at once, because its state is already on this member
+            StreamsTaskRoleAndEpoch.nonActive(targetRole));
       } else {
         hasUnreleasedTasks = true;
       }

@@ -164,7 +164,8 @@ final class StreamsGroupAssignmentManager {
     try {
       configuredTopology = topologyCache.get(topology);
     } catch (StreamsGroupException noLongerValid) {
-      return; // the topics changed; each heartbeat reports the error
+      // the topics changed and no longer fit the topology; each heartbeat reports that error
+      return;
     }
     List<String> tags = options().rackTags();
     List<StickyTaskAssignor.MemberSpec> members = new ArrayList<>();

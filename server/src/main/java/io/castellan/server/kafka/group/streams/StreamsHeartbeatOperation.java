@@ -77,7 +77,8 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
     Topology requested = request.topology();
     if (requested == null) {
       if (existing == null && !request.isJoin()) {
-        // the topology record was corrupt, but members can resend it
+        // The topology record was lost or corrupt. Fencing makes the member rejoin and send the
+        // topology again.
         throw new StreamsGroupException(
             ErrorCode.FENCED_MEMBER_EPOCH,
             "The group coordinator has lost the topology. The member must rejoin with its"
@@ -195,7 +196,7 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
     MemberMetadata member = group.tables.members.get(memberId);
     StreamsMemberAssignment before = group.tables.currentAssignmentOf(memberId);
     if (member == null || before.epoch() == StreamsMemberValidator.LEAVE_STATIC_MEMBER_EPOCH) {
-      // removed by another operation in the batch
+      // Another operation in the same batch has removed the member.
       throw new StreamsGroupException(
           ErrorCode.UNKNOWN_MEMBER_ID,
           "Member " + memberId + " is not a member of group " + group.id + ".");

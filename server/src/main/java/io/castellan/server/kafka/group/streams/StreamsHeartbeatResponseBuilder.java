@@ -59,7 +59,8 @@ final class StreamsHeartbeatResponseBuilder {
             request.memberId(),
             assignment.epoch(),
             options.heartbeatIntervalMs(),
-            0, // Apache Kafka does not set this field either
+            // the legacy acceptable recovery lag field, which Apache Kafka does not set either
+            0,
             options.taskOffsetIntervalMs(),
             options.acceptableRecoveryLag(),
             statuses(topology, configuredTopology, options, nowMs).stream()

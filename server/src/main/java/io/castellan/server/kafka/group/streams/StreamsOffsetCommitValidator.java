@@ -33,7 +33,8 @@ final class StreamsOffsetCommitValidator {
     if (committer.generation() == member.epoch()) {
       return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
     }
-    // An older producer treats STALE_MEMBER_EPOCH as fatal instead of aborting its transaction.
+    // A producer that does not support STALE_MEMBER_EPOCH would treat it as fatal instead of
+    // aborting its transaction.
     ErrorCode stale =
         committer.supportsEpochErrors()
             ? ErrorCode.STALE_MEMBER_EPOCH

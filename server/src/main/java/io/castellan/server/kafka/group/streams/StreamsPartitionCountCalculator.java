@@ -28,7 +28,7 @@ final class StreamsPartitionCountCalculator {
   private final Map<String, Integer> requiredCounts = new HashMap<>();
 
   /**
-   * Creates the counts for a topology.
+   * Creates a calculator for a topology.
    *
    * @param existingPartitionCount returns a topic's partition count in the cluster; 0 if it does
    *     not exist
@@ -107,7 +107,8 @@ final class StreamsPartitionCountCalculator {
         for (String sink : reader.repartitionSinkTopics()) {
           if (unresolved.remove(sink)) {
             setRequiredCount(sink, countOrZero(topic));
-            reached.addFirst(sink); // process it before any smaller count
+            // propagate from this topic before any topic with fewer partitions
+            reached.addFirst(sink);
           }
         }
       }

@@ -127,7 +127,7 @@ final class StreamsTopologyResolver {
     }
     for (TopicInfo topic : subtopology.stateChangelogTopics()) {
       if (!subtopology.sourceTopics().contains(topic.name())) {
-        // otherwise the source topic doubles as the changelog
+        // A changelog that is also a source topic is not an internal topic, so it is not created.
         internal.put(topic.name(), requireTopic(topic, taskCount));
       }
     }

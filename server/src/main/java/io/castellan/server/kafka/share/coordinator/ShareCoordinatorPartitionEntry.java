@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ShareCoordinatorPartitionEntry {
   /**
-   * The limit on queued requests. Callers wait for each response, so only a faulty one reaches it.
+   * The limit on queued requests. Callers wait for each response before they send the next request,
+   * so only a faulty caller reaches it.
    */
   private static final int MAX_WAITING = 100;
 

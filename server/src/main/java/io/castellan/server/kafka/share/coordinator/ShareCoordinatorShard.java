@@ -293,8 +293,8 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Returns true. Otherwise a partition leader could act on state that the next coordinator does
-   * not have, and redeliver completed records.
+   * Returns true: loading waits for the ISR. Otherwise a partition leader could act on state that
+   * the next coordinator does not have, and redeliver completed records.
    */
   @Override
   public boolean waitsForReplicas() {

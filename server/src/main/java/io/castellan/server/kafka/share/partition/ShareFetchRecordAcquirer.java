@@ -48,7 +48,8 @@ final class ShareFetchRecordAcquirer {
       if (batch.lastOffset() < next) {
         continue;
       }
-      window.skip(next, batch.firstOffset() - 1); // the gap was removed by compaction
+      // offsets between batches were removed by compaction
+      window.skip(next, batch.firstOffset() - 1);
       long first = Math.max(batch.firstOffset(), next);
       if (batch.skipped()) {
         window.skip(first, batch.lastOffset());
@@ -76,7 +77,8 @@ final class ShareFetchRecordAcquirer {
     long size = request.strictRecordLimit() ? Math.min(run.size(), remaining) : run.size();
     if (run.first() >= window.end()) {
       long freeSlots = config.maxLocks() - window.size();
-      // A batch is acquired whole even if it exceeds the lock limit, unless it is huge.
+      // A batch is acquired whole even if it exceeds the record lock limit, but the window may grow
+      // to at most twice that limit.
       size =
           Math.min(
               size,

@@ -179,7 +179,7 @@ public final class SharePartition {
           switch (type) {
             case AcknowledgementBatch.ACCEPT -> RecordState.ACKNOWLEDGED;
             case AcknowledgementBatch.RELEASE -> stateAfterRelease(run.value(), currentConfig);
-            // there is no record to dead-letter
+            // a gap has no record to send to the dead-letter topic
             case AcknowledgementBatch.GAP -> RecordState.ARCHIVED;
             default -> archiveState(currentConfig);
           };
@@ -259,7 +259,8 @@ public final class SharePartition {
               || error == ErrorCode.FENCED_STATE_EPOCH
               || error == ErrorCode.INVALID_REQUEST
               || error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-      // a failed write returns the records to their member
+      // Recompute the lock expiry, because a failed write returns the records to the member that
+      // held them.
       nextLockExpiryMs = window.earliestLockExpiryMs();
       stateWriteQueue.send(nowMs);
     }

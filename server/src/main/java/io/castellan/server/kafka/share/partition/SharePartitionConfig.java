@@ -73,7 +73,7 @@ public record SharePartitionConfig(
             return new ByDuration(age);
           }
         } catch (java.time.format.DateTimeParseException e) {
-          // reported below
+          // fall through to the IllegalArgumentException below
         }
       }
       throw new IllegalArgumentException(

@@ -11,7 +11,10 @@ public record SharePartitionKey(String groupId, Uuid topicId, int partition)
     return groupId + ":" + topicId + ":" + partition;
   }
 
-  /** Keeps a hash table fast when a client chooses topic ids whose hash codes collide. */
+  /**
+   * Orders keys by topic id, partition and group id. Being comparable keeps a hash table fast when
+   * a client chooses topic ids whose hash codes collide.
+   */
   @Override
   public int compareTo(SharePartitionKey other) {
     int order = topicId.compareTo(other.topicId);

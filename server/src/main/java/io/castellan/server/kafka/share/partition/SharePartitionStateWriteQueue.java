@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * and complete, only once they are written. Owned by its share partition.
  */
 final class SharePartitionStateWriteQueue {
-  /** How long a write is retried. Clients time out after 30 seconds. */
+  /** How long a failed state write is retried. Share consumers time out after 30 seconds. */
   private static final int WRITE_TIMEOUT_MS = 15_000;
 
   private static final int INITIAL_BACKOFF_MS = 100;

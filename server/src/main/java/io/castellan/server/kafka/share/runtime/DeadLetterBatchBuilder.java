@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds a batch for a share group's dead-letter topic. Headers give each record's origin and
- * failure cause, as in Apache Kafka. The key and value are copied if the group is configured to.
- * Each instance is used once, on a thread that may block.
+ * failure cause, as in Apache Kafka. The key and value are copied if the group's config enables
+ * that. Each instance is used once, on a thread that may block.
  */
 final class DeadLetterBatchBuilder {
   /**

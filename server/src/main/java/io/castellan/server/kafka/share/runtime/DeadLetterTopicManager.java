@@ -76,7 +76,7 @@ public final class DeadLetterTopicManager {
     return limit == null ? MAX_BATCH_BYTES : Integer.parseInt(limit);
   }
 
-  /** See {@link TopicOperations#loadConfig}. */
+  /** Loads a topic's config; see {@link TopicOperations#loadConfig}. */
   void loadConfig(String name, Runnable callback) {
     operations.loadConfig(name, callback);
   }

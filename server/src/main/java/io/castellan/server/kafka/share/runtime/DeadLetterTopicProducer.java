@@ -161,7 +161,8 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
             source.topicPartition(),
             e);
       }
-      // unpooled, because a failing inter-broker client does not release the buffer
+      // The buffer is unpooled, because the inter-broker client does not release it when a send
+      // fails.
       ByteBuf out = Unpooled.buffer();
       long after = batch.write(out, next, until, timer.clock().wallClockMs());
       sender.send(

@@ -38,7 +38,7 @@ public final class PartitionHighWatermarkLookup {
   private final PerBrokerClientCache<InterBrokerClient> peers;
 
   /**
-   * Creates a finder.
+   * Creates a lookup.
    *
    * @param partitions the partitions hosted on this broker
    * @param cluster supplies the current partition leaders

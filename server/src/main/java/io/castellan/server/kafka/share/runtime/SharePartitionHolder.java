@@ -335,8 +335,9 @@ final class SharePartitionHolder {
   }
 
   /**
-   * Removes this holder unless the current task has started a reload. That happens after a leader
-   * epoch change, and there must never be two holders for one share partition.
+   * Removes this holder on the lane later, unless the running task has started to reload the share
+   * partition by then. Such a reload follows a leader epoch change, and there must never be two
+   * holders for one share partition.
    */
   private void removeIfUnused() {
     lane.execute(

@@ -13,7 +13,10 @@ import java.util.function.Consumer;
  * unlimited retries, and the complete record is written. Owned by its shard.
  */
 final class EndTxnProcessor {
-  /** The backoff starts short for leader changes and grows for broker restarts. */
+  /**
+   * The initial backoff for retrying markers and complete records. It starts short, for leader
+   * changes, and grows, for broker restarts.
+   */
   private static final int INITIAL_BACKOFF_MS = 50;
 
   private static final int MAX_BACKOFF_MS = 5_000;
@@ -55,7 +58,8 @@ final class EndTxnProcessor {
             && !request.bumpsEpoch()
             && current.state().isCommit() == request.committed()) {
           out.respond(
-              callback, ProducerIdAndEpochResult.of(current)); // a retry after a lost response
+              // the client is retrying EndTxn after a lost response
+              callback, ProducerIdAndEpochResult.of(current));
         } else {
           out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.INVALID_TXN_STATE));
         }
@@ -186,7 +190,9 @@ final class EndTxnProcessor {
         || sent.coordinatorEpoch() != coordinatorEpoch
         || sent.producerId() != current.producerId()
         || sent.epoch() != current.epoch()) {
-      return; // a stale result
+      // The result is stale: it belongs to an earlier transaction or coordinator epoch, or the
+      // complete record is already being written.
+      return;
     }
     boolean failed = false;
     for (var outcome : outcomes.entrySet()) {

@@ -52,7 +52,8 @@ final class InitProducerIdProcessor {
       out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
     } else if (current.state() == KafkaTransactionState.ONGOING) {
       if (request.hasProducerId() && request.epoch() != current.epoch()) {
-        // Apache Kafka aborts the other producer's transaction before returning this error.
+        // Fence the stale producer without aborting. Apache Kafka aborts the other producer's
+        // transaction before returning this error.
         out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
         return;
       }

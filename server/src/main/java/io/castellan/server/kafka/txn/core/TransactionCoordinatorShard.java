@@ -220,8 +220,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Returns true. Otherwise markers could be written for an outcome that the next coordinator
-   * decides differently.
+   * Returns true: loading waits for the ISR. Otherwise markers could be written for an outcome that
+   * the next coordinator decides differently.
    */
   @Override
   public boolean waitsForReplicas() {
@@ -229,8 +229,9 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Returns false, because an in-flight marker from before a reload could end the next transaction.
-   * Timeouts of transactions started on this shard are unaffected by clock jumps anyway.
+   * Returns false: after a reload, a marker that was still in flight could end the next
+   * transaction. Timeouts of transactions started on this shard are unaffected by clock jumps
+   * anyway.
    */
   @Override
   public boolean reloadsOnClockJump() {

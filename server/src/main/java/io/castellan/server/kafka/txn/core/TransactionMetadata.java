@@ -38,7 +38,7 @@ public record TransactionMetadata(
    */
   static final short MAX_PRODUCER_EPOCH = Short.MAX_VALUE - 1;
 
-  /** Wraps the set without copying it, so the caller must not modify it afterwards. */
+  /** Wraps the partition set without copying it, so the caller must not modify it afterwards. */
   public TransactionMetadata {
     partitions = Collections.unmodifiableSet(partitions);
   }

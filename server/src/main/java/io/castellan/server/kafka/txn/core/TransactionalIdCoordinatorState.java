@@ -25,9 +25,9 @@ final class TransactionalIdCoordinatorState {
   boolean writing;
 
   /**
-   * The producer id before the last epoch bump by {@link InitProducerIdParams} or EndTxn, used to
-   * recognize retries. As in Apache Kafka it is not persisted, so a retry that reaches a new
-   * coordinator is fenced.
+   * The producer id before the last epoch bump by InitProducerId or EndTxn, used to recognize
+   * retries. As in Apache Kafka it is not persisted, so a retry that reaches a new coordinator is
+   * fenced.
    */
   long lastProducerId = RecordBatch.NO_PRODUCER_ID;
 
@@ -40,7 +40,10 @@ final class TransactionalIdCoordinatorState {
   /** The number of failed attempts to complete the transaction. */
   int failures;
 
-  /** The time of the next attempt; {@link Long#MAX_VALUE} if none is scheduled. */
+  /**
+   * The time of the next attempt to complete the transaction; {@link Long#MAX_VALUE} if none is
+   * scheduled.
+   */
   long retryAtMs = Long.MAX_VALUE;
 
   /** The deferred requests, in deadline order; see {@link DeferredTxnCoordinatorRequests}. */

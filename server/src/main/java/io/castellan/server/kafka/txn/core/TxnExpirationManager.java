@@ -14,8 +14,8 @@ final class TxnExpirationManager {
   private static final Logger log = LoggerFactory.getLogger(TxnExpirationManager.class);
 
   /**
-   * Limits a batch of tombstones by the total id length, to about Apache Kafka's batch size,
-   * because ids may be long.
+   * The limit on the total length of the transactional ids in one batch of tombstones, because ids
+   * may be long. It gives about Apache Kafka's batch size.
    */
   private static final int CHARS_PER_BATCH = 16 * 1024;
 

@@ -27,7 +27,7 @@ public record TxnMarkers(
    */
   public static final byte TRANSACTION_V2 = 2;
 
-  /** Makes an immutable copy of the set. */
+  /** Makes an immutable copy of the partition set. */
   public TxnMarkers {
     partitions = Set.copyOf(partitions);
   }

@@ -19,7 +19,10 @@ import java.util.function.Function;
  * Transactions are batched by a {@link BatchingChannel}.
  */
 public final class AddPartitionsToTxnChannel {
-  /** The version that has an error code for a partition that is not in the transaction. */
+  /**
+   * The highest AddPartitionsToTxn version sent. It has an error code for a partition that is not
+   * in the transaction.
+   */
   private static final int MAX_VERSION = 5;
 
   /**

@@ -48,7 +48,7 @@ class ServerSideAssignorsTest {
   }
 
   @Test
-  void uniformMovesOnlyPartitionsNeededByNewMember() {
+  void uniformAssignorMovesOnlyPartitionsNeededByNewMember() {
     UniformAssignor uniform = new UniformAssignor();
     SubscribedTopicMetadata topics = topics(Map.of(A, 7, B, 5));
     List<AssignorMemberSpec> two = List.of(member("a", Set.of(A, B)), member("b", Set.of(A, B)));
@@ -66,7 +66,7 @@ class ServerSideAssignorsTest {
   }
 
   @Test
-  void uniformIsAsBalancedAsSubscriptionsAllow() {
+  void uniformAssignorIsAsBalancedAsSubscriptionsAllow() {
     Random random = new Random(1);
     for (int round = 0; round < 300; round++) {
       List<AssignorMemberSpec> members = new ArrayList<>();
@@ -95,7 +95,7 @@ class ServerSideAssignorsTest {
   }
 
   @Test
-  void uniformPrefersMembersInRackWithReplica() {
+  void uniformAssignorPrefersMembersInRackWithReplica() {
     List<Set<String>> racks = List.of(Set.of("x"), Set.of("y"), Set.of("x"), Set.of("y"));
     List<AssignorMemberSpec> members =
         List.of(
@@ -109,7 +109,7 @@ class ServerSideAssignorsTest {
   }
 
   @Test
-  void rangeAssignsSamePartitionsOfCopartitionedTopics() {
+  void rangeAssignorGivesMemberSamePartitionsOfCopartitionedTopics() {
     Map<String, Set<TopicIdPartition>> assigned =
         new RangeAssignor()
             .assign(

@@ -236,7 +236,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void followerGetsFullSessionToRejoinAfterLeaderExpires() {
+  void followerGetsFullSessionTimeoutToRejoinAfterLeaderExpires() {
     ClassicJoinGroupResult leader = stableLeader();
     ResponseHolder<ClassicJoinGroupResult> second = join("");
     join(leader.memberId());
@@ -263,7 +263,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void zeroRebalanceTimeoutOfStaticMemberDoesNotSpinTimer() {
+  void zeroRebalanceTimeoutOfStaticMemberDoesNotCauseBusyLoop() {
     List<JoinGroupProtocol> range = List.of(new JoinGroupProtocol("range", Bytes.EMPTY));
     ClassicJoinGroupResult other = stableLeader();
     ResponseHolder<ClassicJoinGroupResult> shortTimeout =
@@ -279,7 +279,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void parsesSubscriptionThatDeclaresLaterVersionThanItContains() {
+  void parsesSubscriptionThatDeclaresVersion1ButHasOnlyVersion0Fields() {
     Bytes first = Bytes.wrap(new byte[] {0, 1, 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 0});
     List<JoinGroupProtocol> range = List.of(new JoinGroupProtocol("range", first));
     ClassicJoinGroupRequest request =
@@ -391,7 +391,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void newMembersDisplaceMembersThatHaveNotRejoinedFullGroup() {
+  void newMembersReplaceMembersThatHaveNotRejoinedWhenGroupIsFull() {
     ClassicJoinGroupResult first = stableLeader();
     List<ResponseHolder<ClassicJoinGroupResult>> newcomers = new ArrayList<>();
     for (int i = 0; i < 5; i++) {

@@ -29,9 +29,12 @@ class GroupStateWriteQueueTest {
     assertEquals(List.of("look"), responsesSeen);
   }
 
-  /** Otherwise the next coordinator could load records that were rolled back in memory. */
+  /**
+   * If responses did not wait for the repair, the next coordinator could load records that were
+   * rolled back in memory.
+   */
   @Test
-  void delaysResponsesUntilLogIsRepairedAfterTimeout() {
+  void delaysResponsesAfterWriteTimeoutUntilRolledBackRowsAreRewritten() {
     submit("put", "1");
     completeAppend(ErrorCode.REQUEST_TIMED_OUT);
     submit("look", null);

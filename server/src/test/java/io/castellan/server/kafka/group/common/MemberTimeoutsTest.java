@@ -72,7 +72,7 @@ class MemberTimeoutsTest {
     join("live", 10_000);
     join("restored", 100);
     assertEquals(List.of("restored"), timeouts.pollExpired(100));
-    timeouts.onWritten(200); // a successful write schedules nothing
+    timeouts.onWritten(200); // a write without a rollback schedules no removal
 
     timeouts.onRollback();
     timeouts.onWritten(500);

@@ -93,7 +93,7 @@ class ConsumerGroupMemberValidatorTest {
   }
 
   @Test
-  void claimingOwnershipDoesNotGrantPartitions() {
+  void memberDoesNotGetPartitionsByReportingThemAsOwned() {
     Set<TopicIdPartition> foreign =
         Set.of(new TopicIdPartition(new Uuid(7, 7), 0), new TopicIdPartition(new Uuid(0, 0), -1));
     int first = members.join("m", null).epoch();

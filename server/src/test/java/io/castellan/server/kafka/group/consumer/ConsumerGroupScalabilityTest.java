@@ -43,7 +43,7 @@ class ConsumerGroupScalabilityTest {
   private static final int HEARTBEATS = 2_000;
 
   @Test
-  void steadyStateHeartbeatAllocationIsIndependentOfGroupSize() {
+  void steadyStateHeartbeatAllocatesSimilarBytesInSmallAndLargeGroups() {
     long small = new StableGroupFixture(10, 10).bytesPerHeartbeat();
     long manyMembers =
         new StableGroupFixture(LARGE_GROUP_SIZE, LARGE_GROUP_SIZE).bytesPerHeartbeat();

@@ -29,7 +29,10 @@ class ConsumerGroupSimulationTest {
     return LongStream.range(0, SEEDS);
   }
 
-  /** Adds seeds in which an upgrade fails and the first write that repairs the log also fails. */
+  /**
+   * Returns the default seeds plus those in which an upgrade fails and the first write that repairs
+   * the log also fails.
+   */
   static LongStream mixedSeeds() {
     return LongStream.concat(seeds(), LongStream.of(108, 373, 805, 956)).distinct();
   }

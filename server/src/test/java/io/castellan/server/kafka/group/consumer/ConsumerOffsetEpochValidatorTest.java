@@ -14,7 +14,10 @@ class ConsumerOffsetEpochValidatorTest {
   private final ConsumerGroupSimulator world =
       new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
 
-  /** A producer treats error codes that it does not know as fatal. */
+  /**
+   * Older request versions get ILLEGAL_GENERATION, because a producer treats error codes that it
+   * does not know as fatal.
+   */
   @Test
   void staleEpochErrorDependsOnRequestVersion() {
     world.faultsDisabled = true;

@@ -37,7 +37,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
   private final boolean cooperative;
   private final Set<TopicIdPartition> ownedPartitions = new HashSet<>();
 
-  /** The owned partitions that it reported in its last JoinGroup. */
+  /** The owned partitions that this consumer reported in its last JoinGroup. */
   private Set<TopicIdPartition> claimed = Set.of();
 
   private String id = "";
@@ -210,7 +210,8 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
       for (int partition : partitions(topic)) {
         String assignee = members.get(next++ % members.size()).memberId();
         String owner = owners.getOrDefault(new TopicIdPartition(topicId, partition), assignee);
-        if (owner.equals(assignee)) { // otherwise the current owner must revoke it first
+        if (owner.equals(assignee)) {
+          // a partition that another member owns is left unassigned until that member revokes it
           shares
               .computeIfAbsent(assignee, member -> new ArrayList<>())
               .add(new ConsumerProtocol.TopicPartitions(topic, List.of(partition)));
@@ -280,7 +281,8 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
       ownedPartitions.addAll(assigned);
       nextMs = world.nowMs + HEARTBEAT_MS;
       if (!assigned.containsAll(claimed)) {
-        rejoin(); // so that other members get the revoked partitions
+        // rejoin, so that the next rebalance gives the revoked partitions to other members
+        rejoin();
       }
     } else {
       onError(response.error());

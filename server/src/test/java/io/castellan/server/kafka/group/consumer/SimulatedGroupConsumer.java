@@ -5,13 +5,13 @@ import java.util.Set;
 
 /** A simulated consumer that uses either rebalance protocol. */
 interface SimulatedGroupConsumer {
-  /** Returns the partitions that it currently consumes. */
+  /** Returns the partitions that this consumer currently consumes. */
   Set<TopicIdPartition> ownedPartitions();
 
-  /** Sends its next request, if one is due. */
+  /** Sends the consumer's next request, if one is due. */
   void step();
 
-  /** Stops consuming if its session may have expired on the coordinator. */
+  /** Stops consuming if the consumer's session may have expired on the coordinator. */
   void checkSessionTimeout();
 
   /** Commits an offset. */

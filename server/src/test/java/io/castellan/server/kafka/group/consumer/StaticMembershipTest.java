@@ -36,7 +36,7 @@ class StaticMembershipTest {
   }
 
   @Test
-  void heartbeatBatchedWithTemporaryLeaveDoesNotUndoIt() {
+  void heartbeatInSameBatchAsTemporaryLeaveDoesNotCancelTheLeave() {
     int epoch = members.join("m", "i").epoch();
     members.send("other", null, 0, Set.of()); // keeps a write in flight
     members.send("m", "i", epoch, Set.of());
@@ -75,10 +75,11 @@ class StaticMembershipTest {
   }
 
   /**
-   * The shorter rebalance timeout does not apply, because leaving completes the pending revocation.
+   * A static member's assignment is reserved for the session timeout. The shorter rebalance timeout
+   * does not apply, because leaving completes the pending revocation.
    */
   @Test
-  void reservesAssignmentForExactlyOneSessionTimeout() {
+  void reservesAssignmentOfDepartedStaticMemberForOneSessionTimeout() {
     int first = members.join("m", "i").epoch();
     int epoch = members.join("other", null).epoch();
     members.heartbeat("m", "i", first, members.allPartitions);

@@ -201,7 +201,8 @@ class ShareGroupCoordinatorTest {
     completeAppend(ErrorCode.NONE);
     heartbeat("b", 0);
     completeAppend(ErrorCode.NONE);
-    cluster = ClusterImage.empty("c"); // as on a broker that has just started
+    // a broker that has just started has no topic metadata
+    cluster = ClusterImage.empty("c");
 
     heartbeat("b", -1);
     completeAppend(ErrorCode.NONE);
@@ -233,7 +234,7 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
-  void tombstonesCoverRecordsOfTimedOutJoin() {
+  void groupTombstonesIncludeRecordsOfJoinWhoseAppendTimedOut() {
     heartbeat("a", 0);
     Set<Bytes> keys = keys(appends.element().records());
     completeAppend(ErrorCode.REQUEST_TIMED_OUT);
@@ -242,7 +243,10 @@ class ShareGroupCoordinatorTest {
     assertEquals(keys, keys(group.tombstones()));
   }
 
-  /** Otherwise the shard's timer would spin and starve the append completion. */
+  /**
+   * If the group's timer were due during a write, the shard would fire it in a busy loop and starve
+   * the append completion.
+   */
   @Test
   void timerIsNotDueWhileWriteIsInFlight() {
     heartbeat("a", 0);
@@ -255,7 +259,10 @@ class ShareGroupCoordinatorTest {
     assertEquals(2, initRequests.size(), "the initialization is retried");
   }
 
-  /** Otherwise a new group with the same id would inherit the old progress. */
+  /**
+   * If the group were deleted before its share state, a new group with the same id could inherit
+   * the old progress.
+   */
   @Test
   void deletesGroupOnlyAfterShareStateIsDeleted() {
     heartbeat("a", 0);
@@ -319,7 +326,7 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
-  void assignsEveryPartitionAndMemberDespiteAppendFailures() {
+  void everyPartitionHasMemberAndEveryMemberHasPartitionDespiteAppendFailures() {
     for (int seed = 0; seed < 50; seed++) {
       Random random = new Random(seed);
       log.clear();

@@ -292,7 +292,7 @@ class StickyTaskAssignorTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void assignmentWithTagsIsStable(long seed) {
+  void reassigningResultMovesNoTasksWhenProcessesHaveTags(long seed) {
     Random random = new Random(seed);
     List<ConfiguredTopology.ConfiguredSubtopology> subtopologies =
         List.of(subtopology("0", 1 + random.nextInt(12), true));

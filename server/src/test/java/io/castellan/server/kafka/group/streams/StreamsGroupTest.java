@@ -130,7 +130,7 @@ class StreamsGroupTest {
   // ---- tests ----
 
   @Test
-  void heartbeatBatchedWithTemporaryLeaveDoesNotUndoIt() {
+  void heartbeatInSameBatchAsTemporaryLeaveDoesNotCancelTheLeave() {
     int epoch = send(join("a", "i", 0)).memberEpoch();
     world.send(join("b", null, 0), outcome -> {}); // keeps a write in flight
     world.send(heartbeat("a", "i", epoch, null), outcome -> {});
@@ -156,7 +156,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void memberThatKeepsRevokedTasksIsEvictedDespiteHeartbeats() {
+  void memberThatDoesNotRevokeTasksIsEvictedDespiteHeartbeats() {
     send(join("a", null, 0));
     int epoch = send(heartbeat("a", null, 2, null)).memberEpoch();
     send(join("b", null, 0));
@@ -249,7 +249,9 @@ class StreamsGroupTest {
     assertEquals("Reconciling", world.group().stateAsString());
   }
 
-  /** Otherwise the member and its tasks would be idle until its session expires. */
+  /**
+   * If a fenced member could not rejoin, it and its tasks would be idle until its session expires.
+   */
   @Test
   void fencedMemberCanRejoinImmediately() {
     send(join("a", null, 0));
@@ -392,7 +394,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void tombstonesCoverRecordsOfTimedOutJoin() {
+  void groupTombstonesIncludeRecordsOfJoinWhoseAppendTimedOut() {
     world.send(join("a", null, 0), response -> {});
     world.timeOutNextAppend();
 

@@ -145,7 +145,8 @@ class StreamsTopologyResolverTest {
   }
 
   @Test
-  void fixedRepartitionTopicsDetermineCountWithoutSourceTopic() throws StreamsGroupException {
+  void fixedRepartitionTopicsDeterminePartitionCountOfCopartitionGroupWithoutSourceTopics()
+      throws StreamsGroupException {
     CopartitionGroup all = copartitionGroup(List.of(), List.of((short) 0, (short) 1, (short) 2));
     Map<String, Integer> topics = Map.of("in", 6);
     Subtopology writer = writer("in", "x", "y", "z");

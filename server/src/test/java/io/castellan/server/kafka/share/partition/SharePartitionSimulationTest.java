@@ -60,7 +60,8 @@ class SharePartitionSimulationTest {
       if (type == AcknowledgementBatch.RENEW) {
         acquired.add(new AcquiredRecords(first, last, records.deliveryCount()));
       }
-      if (world.random.nextInt(8) != 0) { // otherwise the member never acknowledges them
+      if (world.random.nextInt(8) != 0) {
+        // one time in eight, the member never acknowledges the records
         world.acknowledge(id, first, last, type, error -> {});
       }
     }

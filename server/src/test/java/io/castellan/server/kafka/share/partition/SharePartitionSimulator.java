@@ -76,7 +76,9 @@ final class SharePartitionSimulator {
     return leader;
   }
 
-  /** Initializes the share partition, as the group coordinator does repeatedly. */
+  /**
+   * Initializes the share partition. The group coordinator may also send this request repeatedly.
+   */
   private void initializeState() {
     coordinator.submit(
         (shard, now, out) ->

@@ -44,7 +44,7 @@ class SharePartitionTest {
   }
 
   private List<AcquiredRecords> acquire(String member, int maxRecords, boolean exact) {
-    // Three batches of ten.
+    // The log has three batches of ten records.
     List<ShareFetchBatchRange> log =
         List.of(
             new ShareFetchBatchRange(0, 9, false),
@@ -191,7 +191,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void deadLettersRejectedRecordsAndRepeatsAfterLeaderChange() {
+  void rejectedRecordsAreDeadLetteredAndNewLeaderRepeatsUnfinishedWrite() {
     deadLettersEnabled = true;
     SharePartition leader = newSharePartition(new PersistedSharePartitionState(1, 0, List.of()));
     List<ShareFetchBatchRange> log = List.of(new ShareFetchBatchRange(0, 9, false));
@@ -219,7 +219,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void doesNotDeadLetterGaps() {
+  void gapAcknowledgementsAreNotSentToDeadLetterTopic() {
     deadLettersEnabled = true;
     SharePartition leader = newSharePartition(new PersistedSharePartitionState(1, 0, List.of()));
     List<ShareFetchBatchRange> log = List.of(new ShareFetchBatchRange(0, 9, false));

@@ -9,7 +9,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class DeadLetterTopicProducerTest {
-  /** An invalid config can be written to ZooKeeper by hand, for example. */
+  /**
+   * The config lookup can throw, for example if an invalid value was written directly to ZooKeeper.
+   */
   @Test
   @SuppressWarnings("NullAway") // The code fails before it uses the null arguments.
   void completesWriteWhenConfigLookupThrows() {

@@ -100,7 +100,8 @@ class SharePartitionManagerTest {
     ErrorCode outcome =
         acknowledge(
             partition, memberId, List.of(new AcknowledgementBatch(offset, offset, List.of(type))));
-    // waits until the lane has finished the follow-up work
+    // An empty acknowledgement waits until the lane has finished the work that the first one
+    // triggered.
     acknowledge(partition, memberId, List.of());
     return outcome;
   }
@@ -114,7 +115,7 @@ class SharePartitionManagerTest {
   }
 
   @Test
-  void reloadsStateWhenLeaderEpochSkips() throws Exception {
+  void reloadsStateWhenLeaderEpochIncreasesByMoreThanOne() throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
     LeaderPartitionsFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
@@ -127,7 +128,7 @@ class SharePartitionManagerTest {
   }
 
   @Test
-  void membersKeepAcquiredRecordsWhenFollowerStops() throws Exception {
+  void membersKeepAcquiredRecordsWhenLeaderEpochIncreasesByOne() throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
     LeaderPartitionsFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
@@ -156,9 +157,12 @@ class SharePartitionManagerTest {
     }
   }
 
-  /** The first member may have been satisfied by other partitions. */
+  /**
+   * The first woken fetch may be satisfied by other partitions and never acquire the released
+   * records.
+   */
   @Test
-  void wakesNextWaiterWhenFirstDoesNotFetch() throws Exception {
+  void wakesSecondWaitingFetchWhenFirstDoesNotAcquireReleasedRecords() throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
     LeaderPartitionsFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
@@ -174,7 +178,7 @@ class SharePartitionManagerTest {
   }
 
   @Test
-  void doesNotWakeWaitersForAcceptedRecords() throws Exception {
+  void wakesWaitingFetchesOnlyWhenRecordsBecomeAvailable() throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
     for (int i = 0; i < MAX_LOCKS + 20; i++) {
       LeaderPartitionsFixture.append(partition);

@@ -76,7 +76,7 @@ class SharePartitionStateInitializerTest {
   }
 
   @Test
-  void formerCoordinatorDeletesNothing() {
+  void formerGroupCoordinatorDoesNotDeleteStateWithHigherEpoch() {
     initialize((group, callback) -> {});
 
     assertEquals(List.of(), operations);

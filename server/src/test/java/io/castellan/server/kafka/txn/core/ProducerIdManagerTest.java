@@ -39,7 +39,7 @@ class ProducerIdManagerTest {
   }
 
   @Test
-  void failsWaitingRequestsWithoutBlockAndRetriesOnNextRequest() {
+  void failsWaitingRequestsWhenNoBlockIsAvailableAndRetriesOnNextRequest() {
     ids.next(allocated::add);
     ids.next(allocated::add);
     assertEquals(1, blockRequests.size());

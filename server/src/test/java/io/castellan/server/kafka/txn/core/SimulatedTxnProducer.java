@@ -45,7 +45,10 @@ final class SimulatedTxnProducer {
   private int count;
   private boolean committing;
 
-  /** The number of chosen partitions already added to the transaction, with transaction V2. */
+  /**
+   * With transaction V2, the number of the current transaction's partitions that the coordinator
+   * has already added.
+   */
   private int added;
 
   private String value = "";

@@ -117,7 +117,10 @@ final class TxnCoordinatorSimulator {
     return List.copyOf(log.values());
   }
 
-  /** Returns the partitions to add to a transaction, applying the injected bug. */
+  /**
+   * Returns the partitions to add to a transaction: all of them, or only the last one if that bug
+   * is injected.
+   */
   List<TopicPartition> partitionsToAdd(List<TopicPartition> chosen) {
     return mutation == TxnCoordinatorSimulationBug.ADD_ONLY_LAST_PARTITION
         ? chosen.subList(chosen.size() - 1, chosen.size())

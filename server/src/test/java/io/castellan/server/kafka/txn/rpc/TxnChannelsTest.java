@@ -36,7 +36,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the batching and failure handling of both channels against a scripted broker socket. */
+/**
+ * Tests the batching and failure handling of {@link TxnMarkerChannel} and {@link
+ * AddPartitionsToTxnChannel} against a scripted broker socket.
+ */
 class TxnChannelsTest {
   private static final int TIMEOUT_MS = 20_000;
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
@@ -69,7 +72,7 @@ class TxnChannelsTest {
   }
 
   @Test
-  void batchesOneMarkerPerProducerAndRetriesThoseWithoutResult() throws Exception {
+  void requestHasOneMarkerPerProducerAndMarkersMissingFromResponseAreRetried() throws Exception {
     TxnMarkerChannel channel = new TxnMarkerChannel(client, loop);
     List<Future<TxnMarkerOutcome>> outcomes =
         List.of(send(channel, 7), send(channel, 3), send(channel, 7), send(channel, 5));
@@ -104,7 +107,7 @@ class TxnChannelsTest {
   }
 
   @Test
-  void skipsVerificationAndRejectsAddsWithOldBroker() throws Exception {
+  void skipsVerificationAndRejectsAddsWhenBrokerLacksAddPartitionsToTxnV4() throws Exception {
     AddPartitionsToTxnChannel channel = new AddPartitionsToTxnChannel(client, loop);
     Future<ErrorCode> verification = submit(channel, false);
     try (Socket socket = accept()) {
@@ -181,7 +184,7 @@ class TxnChannelsTest {
     return Unpooled.wrappedBuffer(in.readNBytes(in.readInt()));
   }
 
-  /** Responds to the next request and returns it. */
+  /** Responds to the next request on the socket and returns that request. */
   private static ByteBuf respond(Socket socket, ByteBuf body) throws IOException {
     ByteBuf request = readRequest(socket);
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());
