@@ -13,12 +13,12 @@ import java.util.List;
  */
 public record CompactedSegmentGroup(
     LogSegment segment, List<LogSegment> sources, int truncationCount) {
-  /** Returns the size before compaction. */
+  /** Returns the total size in bytes of the source segments. */
   public long sourceBytes() {
     return sources.stream().mapToLong(LogSegment::sizeInBytes).sum();
   }
 
-  /** Returns the size after compaction. */
+  /** Returns the size in bytes of the compacted segment. */
   public long bytes() {
     return segment.sizeInBytes();
   }

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.log;
 
-/** What a log needs to know about a finished compaction to advance its cleaner offset. */
+/** The result of a finished compaction pass, which a log uses to advance its cleaner offset. */
 public interface CompactionPass {
   /** Returns the offset up to which the log is clean once all groups have been swapped in. */
   long endOffset();

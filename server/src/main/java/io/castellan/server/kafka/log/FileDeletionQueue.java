@@ -13,7 +13,7 @@ public final class FileDeletionQueue {
   private final PriorityQueue<Deletion> queue =
       new PriorityQueue<>((a, b) -> Long.compare(a.dueMs, b.dueMs));
 
-  /** Creates an empty queue. */
+  /** Creates an empty deletion queue. */
   public FileDeletionQueue() {}
 
   /** Schedules a deletion to run at or after {@code dueMs}. */

@@ -63,8 +63,9 @@ public final class LeaderEpochFileCache {
   }
 
   /**
-   * Rebuilds the entries from the batch headers. A segment is not scanned beyond the first batch
-   * that has the next segment's first epoch.
+   * Rebuilds the epoch entries from the batch headers. The scan of a segment stops when it reaches
+   * the epoch with which the next segment starts, because no further epoch can begin in that
+   * segment.
    */
   void rebuild(List<LogSegment> segments) {
     clear();

@@ -43,7 +43,8 @@ final class LeaderLogAppender {
   /** Receives validated batches for writing. */
   interface Writer {
     /**
-     * Retains the batches until they are written with the next group write.
+     * Retains the batches so that the log can write them to the segment together with the other
+     * staged appends.
      *
      * @param nextOffset the offset after the last batch
      * @param largest the largest timestamp in the batches, with its offset
@@ -118,7 +119,7 @@ final class LeaderLogAppender {
           ErrorCode.INVALID_RECORD, String.valueOf(e.getMessage()), context.logStartOffset);
     } catch (OutOfMemoryError e) {
       return LogAppendResult.rejected(
-          ErrorCode.KAFKA_STORAGE_ERROR, // a retriable error for clients
+          ErrorCode.KAFKA_STORAGE_ERROR, // clients retry after this error
           "Not enough memory to recompress " + bytes + " bytes as " + codec.codecName(),
           context.logStartOffset);
     }
@@ -221,7 +222,10 @@ final class LeaderLogAppender {
     }
   }
 
-  /** Returns the result of the original append, reconstructed from the producer state. */
+  /**
+   * Returns the result for a duplicate batch: the offsets and append time of the original batch,
+   * taken from the producer state.
+   */
   private static LogAppendResult duplicate(
       ProducerStateEntry.BatchMetadata original, Context context) {
     long appendTime =

@@ -78,7 +78,8 @@ public final class LogSegmentSlice {
   /**
    * Loads the slice into the page cache. May block on disk.
    *
-   * @return true if it was already cached and the following bytes seem to be; false for a backfill
+   * @return true if the slice was already cached and the bytes after it also appear to be; false if
+   *     the reader is catching up from disk
    */
   public boolean loadIntoPageCache() {
     return segment.pageCache().load(path(), channel(), position, size, segment.sizeInBytes());

@@ -22,7 +22,7 @@ final class LogSegments {
   private LogSegment[] segments;
   private OpenSegmentCache openFiles = OpenSegmentCache.UNBOUNDED;
 
-  /** Creates the list, which must have at least one segment. */
+  /** Creates a log's segment list. {@code segments} must not be empty. */
   LogSegments(Path directory, List<LogSegment> segments, FileDeletionQueue deletions) {
     this.directory = directory;
     this.segments = segments.toArray(new LogSegment[0]);

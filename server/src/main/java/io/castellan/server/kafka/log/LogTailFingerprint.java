@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 public record LogTailFingerprint(long endOffset, int bytes, int checksum) {
 
   /**
-   * Returns true if the log in {@code other} contains the last batch of the log in {@code one}, as
-   * after a move that was interrupted at its final step. Segment boundaries may differ.
+   * Returns true if the log in the second directory contains the last batch of the log in the
+   * first, as after a move between log directories that was interrupted at its final step. Segment
+   * boundaries may differ.
    */
   public static boolean isPrefixOf(Path one, Path other) {
     LogTailFingerprint tail = lastBatchBefore(Long.MAX_VALUE, one);

@@ -203,7 +203,7 @@ public final class LogView {
       if (newest != this) {
         return newest.read(offset, maxBytes, isolation, minOneBatch, mayBlock);
       }
-      // unless the log is closed, the file was deleted externally
+      // This is the latest view, so either the log is closed or the file was deleted externally.
       segments[0].requestRepair();
       return LogReadResult.CLOSED;
     }

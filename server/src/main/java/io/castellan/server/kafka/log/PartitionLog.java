@@ -224,7 +224,8 @@ public final class PartitionLog {
 
   /** Returns the offsets to write to the log directory's checkpoints. */
   public LogCheckpointOffsets checkpointOffsets() {
-    ownerCheck.run(); // no commit is needed: these offsets do not depend on staged appends
+    // these offsets do not depend on staged appends, so they need not be written first
+    ownerCheck.run();
     boolean impliedByFirstSegment = offsets.logStartOffset <= segments.first().baseOffset();
     return new LogCheckpointOffsets(
         topicPartition,
@@ -367,7 +368,7 @@ public final class PartitionLog {
 
   private void commitStaged() {
     try {
-      // a failed write is permanent unless the disk was only full
+      // A full disk is the only write failure from which the log can recover.
       segments.active().write();
     } catch (StorageException e) {
       throw e.isFull() ? rollBackStaged(e) : e;
@@ -377,8 +378,8 @@ public final class PartitionLog {
   }
 
   /**
-   * Rolls back the staged appends after a retriable failure, restoring the state that readers have
-   * seen all along. Replays the batches since the last producer snapshot.
+   * Rolls back the staged appends after a retriable failure, restoring the state of the last
+   * published view. The producer state is rebuilt from the last snapshot and the batches after it.
    */
   private StorageException rollBackStaged(StorageException cause) {
     if (staged) {
@@ -387,7 +388,7 @@ public final class PartitionLog {
       int epoch = epochs.latestEpoch();
       segments.active().discardStaged(offsets.lastAppendPosition);
       beginTruncation(from);
-      // the truncation also removed the leader's epoch if it had no records yet
+      // Restore the current leader epoch, which the truncation removed if it had no records yet.
       epochs.assign(epoch, from);
       publish();
       try {
@@ -541,8 +542,8 @@ public final class PartitionLog {
               segments.array(), count, config, offsets.logStartOffset, nowMs));
     }
     if (count == segments.count()) {
-      // The log must always have a segment. Delete the others first, because the roll needs disk
-      // space.
+      // The log must always have a segment, so it rolls before the active one is deleted. Delete
+      // the closed segments first, because the roll needs disk space.
       deleteOldest(count - 1, nowMs);
       roll(nowMs);
       deleteOldest(segments.count() - 1, nowMs);
@@ -595,7 +596,10 @@ public final class PartitionLog {
     }
   }
 
-  /** Returns true if {@link #checkAppendedFile} has work to do. */
+  /**
+   * Returns true if records were appended since the last {@link #checkAppendedFile}, or if a repair
+   * or truncation is unfinished.
+   */
   public boolean hasUncheckedAppends() {
     return lastCheckedEndOffset != offsets.logEndOffset || repairPending || truncationPending;
   }
@@ -723,7 +727,7 @@ public final class PartitionLog {
 
   /** Restores the cleaner offset from the checkpoint, before the log is handed to its lane. */
   public void restoreCleanerOffset(long offset) {
-    // recovery may have truncated the log since
+    // Recovery may have truncated the log below the checkpointed cleaner offset.
     offsets.cleanerOffset = Math.min(offset, offsets.logEndOffset);
     publish();
   }
@@ -740,7 +744,8 @@ public final class PartitionLog {
     LogSegments.markDeleted(removed);
     segments.scheduleDeletion(removed, nowMs + config.fileDeleteDelayMs());
     ProducerStateSnapshotFile.deleteBelow(directory, segments.first().baseOffset());
-    // written last, because the deletions above free the disk space that it needs
+    // Write the leader epoch checkpoint last, because the deletions above free the disk space that
+    // it needs.
     epochs.writeIfDirty();
   }
 

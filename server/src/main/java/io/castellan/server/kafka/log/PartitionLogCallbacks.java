@@ -5,7 +5,7 @@ package io.castellan.server.kafka.log;
  */
 public interface PartitionLogCallbacks {
   /**
-   * The owner of a log that serves no partition, such as a future log. Such a log is never
+   * The callbacks for a log that no partition owns, such as a future log. Such a log is never
    * repaired.
    */
   PartitionLogCallbacks NONE =

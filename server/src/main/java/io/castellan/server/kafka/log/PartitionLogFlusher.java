@@ -25,8 +25,8 @@ final class PartitionLogFlusher {
   private static final Logger log = LoggerFactory.getLogger(PartitionLogFlusher.class);
 
   /**
-   * The recovery mark interval is extended once per this many producers, which keeps a mark at
-   * about 1% of the data written between marks.
+   * The interval between recovery marks grows by its base size for every this many producers. This
+   * keeps the mark file at about 1% of the data written between marks.
    */
   private static final int PRODUCERS_PER_MARK_INTERVAL = 300;
 
@@ -96,7 +96,8 @@ final class PartitionLogFlusher {
     recoveryPoint = Math.min(recoveryPoint, endOffset);
     // records appended after the truncation are not covered by the in-flight task
     taskEndOffset = Math.min(taskEndOffset, endOffset);
-    // otherwise a power loss could resurrect deleted segments after new records
+    // Fsync the directory with the next flush, or a power loss could bring back the deleted
+    // segments after new records were written.
     directorySynced = false;
   }
 
@@ -113,7 +114,8 @@ final class PartitionLogFlusher {
       return false;
     }
     markedSegment = active.baseOffset();
-    // even on failure, so that the retry waits for another interval
+    // Advance the position even if the write fails, so that the next attempt waits for another
+    // interval.
     markedPosition = active.sizeInBytes();
     try {
       active.indexes().writeEntries();

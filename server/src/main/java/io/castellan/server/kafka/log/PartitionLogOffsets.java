@@ -18,12 +18,15 @@ final class PartitionLogOffsets {
   /** The number of truncations that removed records that readers may have seen. */
   int truncationCount;
 
-  /** The position in the active segment at which the last group write starts. */
+  /**
+   * The position in the active segment at which the last write starts. One write may hold several
+   * staged appends.
+   */
   int lastAppendPosition;
 
   /**
-   * The first offset of the last group write, or -1 if there has been none since the last roll or
-   * truncation.
+   * The first offset of the last write to the active segment, or -1 if there has been none since
+   * the last roll or truncation.
    */
   long lastAppendOffset = -1;
 

@@ -211,7 +211,7 @@ public final class PartitionLogRecovery {
     long recoveryPoint =
         checkpoints.hadCleanShutdown ? end : Math.max(0, Math.min(checkpoints.recoveryPoint, end));
     long highWatermark = checkpoints.highWatermark < 0 ? logStart : checkpoints.highWatermark;
-    // a broker may have more segments than file descriptors
+    // Close the files, because a broker may have more segments than file descriptors.
     segments.forEach(LogSegment::closeFiles);
     return new LoadedLog(
         topicPartition,
@@ -339,7 +339,8 @@ public final class PartitionLogRecovery {
     LogSegment active = segments.get(segments.size() - 1);
     long end = active.baseOffset();
     if (active.sizeInBytes() == 0) {
-      return end; // common for idle partitions; the file is not even opened
+      // an empty active segment is common for idle partitions; its file is not even opened
+      return end;
     }
     SegmentBatchHeaderCursor cursor = active.cursorFromLastEntry();
     try {
@@ -421,7 +422,7 @@ public final class PartitionLogRecovery {
         || !active.hasFiles()
         || !indexes.load(active.sizeInBytes())
         || txnIndexes.isIndexLost(active)
-        // a loose upper bound that rejects garbage
+        // Reject corrupt index entries with a loose upper bound on their offsets.
         || !indexes.allEntriesBelow(mark.offset() + active.sizeInBytes())
         || (indexes.offsets().count() > 0 && active.lacksTimestamps())) {
       return -1;
@@ -644,7 +645,8 @@ public final class PartitionLogRecovery {
         problem);
     segment.truncateTail(validBytes);
     if (lostToPowerFailure && end < nextBaseOffset(index)) {
-      // otherwise only unused preallocated space was removed
+      // If the segment reaches the next base offset, only unused preallocated space was removed and
+      // the later segments stay.
       deleteSegmentsAfter(index);
     }
   }

@@ -73,7 +73,8 @@ final class PartitionLogRepairer {
 
     LogSegment active = segments.active();
     if (active.sizeInBytes() > 0 && !active.isOpen() && active.isLogMissing()) {
-      // The new active segment's file name preserves the log end offset.
+      // Roll before the missing segment is dropped, so that the new active segment's file name
+      // preserves the log end offset.
       segments.add(endOffset, config, active.createdMs());
       publish.run();
     }
@@ -121,7 +122,8 @@ final class PartitionLogRepairer {
   private void copySegment(LogSegment segment, boolean missing) {
     long nextOffset = segments.endOffsetOf(segment, endOffset);
     if (segment.isDamaged() && segment == segments.active() && segment.baseOffset() < endOffset) {
-      // roll first, because the repair may drop the last batch
+      // Roll first, because the repair may drop the last batch and the log end offset must not
+      // change.
       segments.add(endOffset, config, segment.createdMs());
       publish.run();
     }

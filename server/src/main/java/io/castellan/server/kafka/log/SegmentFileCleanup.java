@@ -54,7 +54,7 @@ final class SegmentFileCleanup {
         if (offset == null
             || offset >= lowestCleaned
             || !name.endsWith(SegmentFiles.LOG + SegmentFiles.SWAP)) {
-          // Index files are rebuilt from the log file.
+          // Index .swap files are deleted too, because indexes are rebuilt from the log file.
           SegmentFiles.delete(file);
         } else {
           swaps.add(file);

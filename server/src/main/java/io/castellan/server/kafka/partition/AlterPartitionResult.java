@@ -23,7 +23,7 @@ public sealed interface AlterPartitionResult {
   }
 
   /**
-   * This request changed nothing.
+   * The controller rejected the request and changed nothing.
    *
    * @param error {@code INELIGIBLE_REPLICA} or {@code OPERATION_NOT_ATTEMPTED} if a replica may not
    *     join now; {@code INVALID_UPDATE_VERSION}, {@code FENCED_LEADER_EPOCH} or another epoch

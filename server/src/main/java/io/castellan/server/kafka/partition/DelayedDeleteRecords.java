@@ -65,7 +65,7 @@ final class DelayedDeleteRecords {
                   targetOffset);
         }
         error = log.advanceLogStartOffset(targetOffset, partition.lane().clock().wallClockMs());
-        // wakes parked followers so that they see the new log start offset
+        // The update wakes the parked followers, so that they see the new log start offset.
         partition.scheduleHighWatermarkUpdate();
       } catch (StorageException e) {
         partition.onFailure(e);

@@ -98,7 +98,8 @@ public final class DelayedFetchTrigger {
         watch.partition().addDelayedFetch(this, watch);
       }
     }
-    wakeIfSatisfied(); // covers appends between the read and this registration
+    // appends may have arrived between the fetch's read and this registration
+    wakeIfSatisfied();
   }
 
   /** Returns true if the fetch was woken, timed out or cancelled. */
@@ -111,7 +112,7 @@ public final class DelayedFetchTrigger {
     Runnable ready = onReady.getAndSet(null);
     if (ready != null) {
       watches =
-          // partitions may still reference this object, so release what it references
+          // partitions may keep this trigger in their queues, so drop its references
           List.of();
       ready.run();
     }

@@ -77,9 +77,9 @@ final class DiskSpaceMonitor {
   }
 
   /**
-   * Returns true if an append should be rejected without trying it. Once a retry is due, every
-   * caller may try: a follower checks both before it fetches and when records arrive, and a
-   * caught-up follower writes nothing.
+   * Returns true if an append should be rejected without trying it. Once a retry is due and the
+   * disk has free space, this returns false for every caller, not just the first: a follower checks
+   * both before it fetches and when records arrive, and a caught-up follower writes nothing.
    */
   boolean isFull(Clock clock) {
     if (!full.get()) {

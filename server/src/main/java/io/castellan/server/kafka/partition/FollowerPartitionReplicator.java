@@ -30,7 +30,10 @@ final class FollowerPartitionReplicator implements FollowerLogEpochView {
   private final PartitionReplicationStats stats;
   private final ReplicaFetcherService fetchers;
 
-  /** Whether the checkpoints may still cover records that have been truncated. */
+  /**
+   * Whether the log was truncated and the checkpoint files may still hold offsets from before the
+   * truncation.
+   */
   private boolean checkpointsStale;
 
   private volatile long leaderHighWatermark;

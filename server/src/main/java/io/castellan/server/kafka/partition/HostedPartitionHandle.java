@@ -129,7 +129,10 @@ public final class HostedPartitionHandle implements DelayedFetchPartitionView {
     }
   }
 
-  /** Queues an append, and runs the lane on the calling thread if the append cannot block. */
+  /**
+   * Queues an append. If the append cannot block, the calling thread may run the lane's tasks
+   * itself, which avoids a thread handoff.
+   */
   public void appendInline(PartitionAppendRequest append) {
     if (canAppendInline(append)) {
       partition.lane().executeInline(() -> partition.onAppend(append));
@@ -182,7 +185,8 @@ public final class HostedPartitionHandle implements DelayedFetchPartitionView {
         && partition.view() == seenView) {
       partition.delayedFetches().parkedFollowers().add(follower, seenView);
     } else {
-      follower.wake(true); // the partition changed after the follower's read
+      // the partition changed after the follower's read, so the follower must read it again
+      follower.wake(true);
     }
   }
 

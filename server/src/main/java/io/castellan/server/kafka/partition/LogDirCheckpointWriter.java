@@ -39,7 +39,7 @@ final class LogDirCheckpointWriter {
 
   private final Set<LogDirectory> refreshing = new HashSet<>();
 
-  /** See {@link LogDirCheckpointWriter#refresh}. */
+  /** The callbacks of one call to {@link LogDirCheckpointWriter#refresh}. */
   private record RefreshRequest(Runnable onWritten, @Nullable Runnable onDiskFull) {}
 
   LogDirCheckpointWriter(LogManager logManager, Lane lane) {
@@ -71,7 +71,8 @@ final class LogDirCheckpointWriter {
    * whether the whole disk has failed. Thread-safe.
    */
   void probeDisk(LogDirectory directory) {
-    lane.execute(() -> writtenHighWatermarks.remove(directory)); // forces the next periodic write
+    // forgetting the last written offsets forces the next periodic write
+    lane.execute(() -> writtenHighWatermarks.remove(directory));
   }
 
   private List<RefreshRequest> pendingRequestsFor(LogDirectory directory) {
@@ -205,8 +206,10 @@ final class LogDirCheckpointWriter {
       LogDirectory directory, Consumer<Set<LogCheckpointOffsets>> onCollected) {
     List<StorageLane> owners = new ArrayList<>();
     logManager.storageLanes().forEach(owners::add);
-    int[] remaining = {owners.size()}; // accessed only on this lane
-    Set<LogCheckpointOffsets> logOffsets = new HashSet<>(); // accessed only on this lane
+    // the counter is accessed only on the checkpoint lane
+    int[] remaining = {owners.size()};
+    // the set is accessed only on the checkpoint lane
+    Set<LogCheckpointOffsets> logOffsets = new HashSet<>();
     for (StorageLane owner : owners) {
       owner
           .lane()

@@ -35,7 +35,10 @@ public final class LogDirectories implements AutoCloseable {
   /** The location of a future log left by a previous process. */
   public record FutureLogLocation(LogDirectory directory, Path path) {}
 
-  /** The maximum number of preferences that {@link #setPreferredDirectory} remembers. */
+  /**
+   * The maximum number of partitions for which {@link #setPreferredDirectory} remembers a
+   * directory.
+   */
   private static final int MAX_PREFERRED_ENTRIES = 10_000;
 
   private final Map<Path, LogDirectory> opened;
@@ -103,10 +106,14 @@ public final class LogDirectories implements AutoCloseable {
     }
   }
 
-  /** Treats logs that were deleted while the broker was down like those of a replaced disk. */
+  /**
+   * Flags possible data loss for logs that were deleted while the broker was down, as for the logs
+   * of a replaced disk.
+   */
   private void handleMissingLogs(LogDirectory directory) {
     Map<TopicPartition, Long> missing = new TreeMap<>(directory.checkpoints().missingLogs());
-    missing.keySet().removeIf(locations::containsKey); // these were moved to another directory
+    // a log that is now in another log directory was moved, not lost
+    missing.keySet().removeIf(locations::containsKey);
     if (missing.isEmpty()) {
       return;
     }
@@ -245,7 +252,7 @@ public final class LogDirectories implements AutoCloseable {
       MetaProperties meta = directory.meta();
       if (isNew(directory) && !assigned.isEmpty()) {
         MissingReplicaLogGuard.recordPossiblyLost(directory, assigned);
-        // persisted, because the directory no longer looks new at the next startup
+        // Persist the flag, because the directory no longer looks new at the next startup.
         directory.markPossibleDataLoss();
         possibleDataLoss = true;
       }
@@ -473,7 +480,8 @@ public final class LogDirectories implements AutoCloseable {
       lastFailure = cause;
       LogDirectory directory = opened.get(path);
       if (directory != null) {
-        // before the listener, which shuts the broker down if this was the last directory
+        // Flag the directory before calling the listener, which shuts the broker down if this was
+        // the last online directory.
         directory.markPossibleDataLoss();
       }
       onOffline.accept(path);

@@ -45,8 +45,8 @@ public final class LogMaintenanceScheduler {
       long isrCheckMs) {}
 
   /**
-   * Bounds how much of each log is scanned after a process crash, apart from the last few seconds
-   * of records.
+   * The number of bytes between recovery marks. This bounds how much of each log is scanned after a
+   * process crash, apart from the last few seconds of records.
    */
   private static final int RECOVERY_MARK_INTERVAL_BYTES = 4 << 20;
 
@@ -58,7 +58,10 @@ public final class LogMaintenanceScheduler {
    */
   private static final int MARKS_PER_TASK = 10;
 
-  /** How soon a deleted active segment is restored. A crash before then loses its records. */
+  /**
+   * The interval of the check that restores externally deleted active segments. A crash before the
+   * next check loses such a segment's records.
+   */
   private static final long FILE_CHECK_MS = 1000;
 
   /**
@@ -136,7 +139,8 @@ public final class LogMaintenanceScheduler {
 
   private void schedulePeriodic(long initialDelayMs, long periodMs, Runnable work) {
     if (periodMs == Long.MAX_VALUE) {
-      return; // disabled, which is the default for log.flush.scheduler.interval.ms
+      // the task is disabled, which is the default for log.flush.scheduler.interval.ms
+      return;
     }
     lane.schedule(
         initialDelayMs,
@@ -240,7 +244,8 @@ public final class LogMaintenanceScheduler {
         || pending.isDamaged()
         || partition.log().isClosed()
         || partition.isOffline()) {
-      next.run(); // any corruption has already triggered a repair
+      // nothing is left to check, and any corruption found has already triggered a repair
+      next.run();
       return;
     }
     flushLanes
@@ -337,7 +342,7 @@ public final class LogMaintenanceScheduler {
           .partition()
           .runMaintenance(
               log -> {
-                // A closed log was deleted meanwhile and is ignored.
+                // Skip a closed log, which was deleted after this task was scheduled.
                 if (!log.isClosed() && log.maybeWriteRecoveryMark(RECOVERY_MARK_INTERVAL_BYTES)) {
                   marked[0]++;
                 }
@@ -377,7 +382,8 @@ public final class LogMaintenanceScheduler {
                         return;
                       }
                       log.onFlushed(task);
-                      // A closed log was deleted meanwhile and is ignored.
+                      // Ignore the failure if the log is closed, because it was deleted during the
+                      // flush.
                       if (failed[0] != null && !log.isClosed()) {
                         throw failed[0];
                       }

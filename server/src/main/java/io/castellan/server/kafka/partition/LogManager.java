@@ -194,7 +194,9 @@ public final class LogManager implements AutoCloseable {
     }
   }
 
-  /** See {@link LogDirCheckpointWriter#refresh}. */
+  /**
+   * Rewrites the checkpoint files of a log directory; see {@link LogDirCheckpointWriter#refresh}.
+   */
   public void refreshCheckpoints(
       LogDirectory directory, Runnable onWritten, @Nullable Runnable onDiskFull) {
     checkpoints.refresh(directory, onWritten, onDiskFull);
@@ -236,7 +238,8 @@ public final class LogManager implements AutoCloseable {
       }
       refreshCheckpoints(source);
     }
-    refreshCheckpoints(target); // otherwise a crash now would make recovery scan the whole new log
+    // without a recovery point, a crash would make recovery scan the whole new log
+    refreshCheckpoints(target);
   }
 
   /** Returns the disk-full state of a directory. */

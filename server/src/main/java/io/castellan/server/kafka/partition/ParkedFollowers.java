@@ -30,7 +30,8 @@ final class ParkedFollowers {
       if (previous.brokerId() == follower.brokerId()) {
         entries.set(i, added);
         if (!previous.equals(follower)) {
-          // belongs to another fetch session, which may still be the broker's current one
+          // The replaced entry belongs to another fetch session, which may still be the broker's
+          // current one, so wake it.
           previous.wake(true);
         }
         return;

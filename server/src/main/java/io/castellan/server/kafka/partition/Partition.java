@@ -65,13 +65,13 @@ public final class Partition {
   /** The highest log start offset in the ISR. Known only to a leader with followers. */
   private volatile long maxIsrLogStartOffset = Long.MAX_VALUE;
 
-  /** Null unless this broker is the leader and there are other replicas. */
+  /** The ISR manager, or null unless this broker is the leader and there are other replicas. */
   private @Nullable IsrManager isrManager;
 
-  /** Null unless another broker is the leader. */
+  /** The replicator that fetches from the leader, or null unless another broker is the leader. */
   private volatile @Nullable FollowerPartitionReplicator replicator;
 
-  /** Whether the high watermark must be recomputed at the end of the lane's current drain. */
+  /** Whether the high watermark must be recomputed once the lane has run its queued tasks. */
   private boolean highWatermarkUpdatePending;
 
   private volatile @Nullable LogDirMove move;
@@ -163,7 +163,7 @@ public final class Partition {
     partitionLog = next;
     previous.replacedBy(next);
     delayedFetches.parkedFollowers().onIsrChanged(isrManager);
-    delayedFetches.wakeAll(); // so that delayed fetches read from the new log
+    delayedFetches.wakeAll(); // delayed fetches must read from the new log
     return previous;
   }
 
@@ -332,7 +332,7 @@ public final class Partition {
     return offset >= maxIsrLogStartOffset && offset <= view().highWatermark();
   }
 
-  /** Schedules one high watermark update for the end of the lane's current drain. */
+  /** Schedules one high watermark update, to run once the lane has run its queued tasks. */
   void scheduleHighWatermarkUpdate() {
     if (!highWatermarkUpdatePending && staged.isEmpty()) {
       storage.onStaged(this);
@@ -662,11 +662,12 @@ public final class Partition {
     if (isOffline() || partitionLog.isClosed()) {
       return;
     }
-    // commit here, or a write failure inside the task would not reach the waiting producers
+    // Commit first. Otherwise a write failure inside the task would not be reported to the waiting
+    // producers.
     commitAppends();
     try {
       work.accept(partitionLog);
-      // The log start offset may have changed.
+      // Notify the parked followers, because the task may have changed the log start offset.
       delayedFetches.parkedFollowers().onLogChanged(view(), isrManager);
     } catch (StorageException e) {
       onFailure(e);

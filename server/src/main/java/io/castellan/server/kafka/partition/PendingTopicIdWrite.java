@@ -64,8 +64,8 @@ final class PendingTopicIdWrite {
   }
 
   /**
-   * Cancels the write and waits for one in progress. Call before the log leaves its directory, or a
-   * recreated topic could find this topic's id there.
+   * Cancels the write, or waits for it if it is already in progress. Call before the log's
+   * directory is renamed or deleted, or a recreated topic could find this topic's id there.
    */
   void cancelAndAwait() {
     cancelled = true;

@@ -53,8 +53,8 @@ final class ReplicaDataLossHandler implements PartitionLogCallbacks {
   }
 
   /**
-   * Loads a data loss that the previous process had not resolved. Call before the first
-   * LeaderAndIsr request.
+   * Loads the first lost offset from the marker file, if the previous process left a data loss
+   * unresolved. Call before the first LeaderAndIsr request.
    */
   void restore() {
     firstLostOffset = ReplicaDataLossMarkerFile.read(partition.log().directory()).orElse(NONE_LOST);

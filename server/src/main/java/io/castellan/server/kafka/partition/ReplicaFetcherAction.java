@@ -5,7 +5,7 @@ import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
 /** The next action that the replica fetcher must take for a follower partition. */
 public sealed interface ReplicaFetcherAction {
   /**
-   * Send a request to the leader.
+   * The fetcher must send a request to the leader.
    *
    * @param step a {@link FollowerFetchStateMachine.Fetch} or {@link
    *     FollowerFetchStateMachine.FetchEpochEndOffset}
@@ -15,11 +15,14 @@ public sealed interface ReplicaFetcherAction {
       implements ReplicaFetcherAction {}
 
   /**
-   * Retry after a backoff, for example because the disk is full or the fetched batches were
-   * corrupt.
+   * The fetcher must retry after a backoff, for example because the disk is full or the fetched
+   * batches were corrupt.
    */
   record BackOff() implements ReplicaFetcherAction {}
 
-  /** Stop fetching, because the leader epoch has changed or the disk has failed. */
+  /**
+   * The fetcher must stop fetching the partition, because the leader epoch has changed or the disk
+   * has failed.
+   */
   record Stop() implements ReplicaFetcherAction {}
 }

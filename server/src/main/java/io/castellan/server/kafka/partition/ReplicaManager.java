@@ -100,7 +100,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
    * until the controller assigns it a role. If this throws, nothing has started and {@code
    * logManager} must not be closed, since that would mark the directories as cleanly shut down.
    *
-   * @param table an empty table, which receives the partitions that are served
+   * @param table an empty registry, which receives the partitions that are served
    * @param requestLeaderAndIsr asks the controller to resend this broker's partition states, as is
    *     needed after a replica goes offline, a deletion fails, or a log that failed on a full disk
    *     is created; called on any lane
@@ -183,7 +183,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
     return logManager;
   }
 
-  /** Returns the table of served partitions. */
+  /** Returns the registry of the partitions that this broker serves. */
   public HostedPartitionRegistry table() {
     return table;
   }
@@ -322,7 +322,8 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   private StorageLane.@Nullable HostedPartition createPartition(
       StorageLane owner, LeaderAndIsrState partitionState, TopicConfig config) {
     TopicPartition topicPartition = partitionState.topicPartition();
-    // not null if the log exists but is corrupt, or a full disk prevented opening it
+    // The partition already has a directory if its log exists but is corrupt, or if a full disk
+    // prevented opening it.
     LogDirectory currentDirectory = directories.directoryOf(topicPartition);
     String cause = corruptLogs.getOrDefault(topicPartition, "");
     if (cause.isEmpty() && currentDirectory == null) {
@@ -377,7 +378,8 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
             clock.wallClockMs());
     owner.put(directory, newPartition(directory, created));
     if (hasStaleCheckpoint) {
-      // The disk was too full at startup to remove the previous log's entries.
+      // Rewrite the checkpoints, because the disk was too full at startup to remove the entries of
+      // a deleted log with this name.
       logManager.refreshCheckpoints(directory);
     }
     return owner.get(topicPartition);
@@ -477,7 +479,8 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         partition.onStop();
         if (delete) {
           listener.onDeleted(topicPartition);
-          // Cancel before a recreated topic can reuse the directory name.
+          // Cancel the partition.metadata write before a recreated topic can reuse the directory
+          // name.
           partition.topicIdState().cancelPendingWrite();
           hosted.directory().deleteLog(partition.log(), owner.deletions(), clock.wallClockMs());
           owner.remove(topicPartition);
@@ -511,7 +514,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         logManager.onWriteFailure(currentDirectory, e);
       }
       if (e.isRetriable()) {
-        // the controller then resends StopReplica
+        // The report makes the controller resend StopReplica, which retries the deletion.
         owner.lane().schedule(DELETION_RETRY_MS, this::reportToController);
       }
       return ErrorCode.KAFKA_STORAGE_ERROR;

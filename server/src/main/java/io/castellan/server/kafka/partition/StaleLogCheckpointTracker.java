@@ -10,9 +10,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks deleted logs that are still listed in their directory's {@link LogDirCheckpointWriter}.
- * After a crash, a new log with the same name would inherit their offsets and lose its first
- * records, so StopReplica completes only once the checkpoints are rewritten.
+ * Tracks deleted logs that are still listed in their directory's checkpoint files, which {@link
+ * LogDirCheckpointWriter} writes. After a crash, a new log with the same name would inherit their
+ * offsets and lose its first records, so StopReplica completes only once the checkpoints are
+ * rewritten.
  *
  * <p>On a full disk that is impossible until the log's files are removed after {@code
  * file.delete.delay.ms}, and all other controller requests to this broker would wait. In that case
@@ -56,7 +57,8 @@ final class StaleLogCheckpointTracker {
   void onDiskFull(LogDirectory directory, StorageException cause) {
     for (PendingDeletion deleted : pending.values()) {
       if (deleted.directory == directory) {
-        // set before completing, because the topic may be recreated right afterwards
+        // Set the error before completing the result, because the topic may be recreated right
+        // afterwards.
         deleted.diskFullError = cause;
         deleted.result.complete(ErrorCode.NONE);
       }

@@ -121,8 +121,8 @@ final class StorageLane {
   }
 
   /**
-   * Registers a partition whose staged appends must be committed at the end of the lane's current
-   * drain.
+   * Registers a partition whose staged appends must be committed once the lane has run its queued
+   * tasks.
    */
   void onStaged(Partition partition) {
     lane.assertOwner();
@@ -196,7 +196,10 @@ final class StorageLane {
     }
   }
 
-  /** See {@link LogDirCheckpointWriter#probeDisk}. */
+  /**
+   * Schedules a test write to the log directory that holds a partition; see {@link
+   * LogDirCheckpointWriter#probeDisk}.
+   */
   void probeDisk(TopicPartition topicPartition) {
     HostedPartition entry = get(topicPartition);
     if (entry != null) {
@@ -229,7 +232,7 @@ final class StorageLane {
       } catch (StorageException e) {
         onFailure.accept(partitionLog, e);
         if (e.isRetriable() || e.getCause() == null) {
-          // the known offsets are still valid
+          // The disk has not failed, so the log's offsets are still valid and can be checkpointed.
           onClosed.accept(entry.directory(), partitionLog.checkpointOffsets());
         }
       }

@@ -40,7 +40,10 @@ public final class BrokerLoggingCapture implements AutoCloseable {
 
   /** Fails unless exactly one line contains all of these texts. */
   public void assertOne(String... texts) {
-    assertEquals(1, containing(texts).size(), () -> List.of(texts) + " in " + lines);
+    assertEquals(
+        1,
+        containing(texts).size(),
+        () -> List.of(texts) + " should be in exactly one of these lines: " + lines);
   }
 
   @Override

@@ -73,7 +73,9 @@ class DeferredCrcCheckTest {
     }
   }
 
-  /** The CRC does not cover the base offset. */
+  /**
+   * Recovery must detect a corrupt base offset without the CRC, which does not cover that field.
+   */
   @Test
   void corruptBaseOffsetLosesOnlyThatBatch() throws Exception {
     try (PartitionLogFixture test = crashWithCorruptBatch(-1)) {
@@ -109,7 +111,7 @@ class DeferredCrcCheckTest {
   }
 
   @Test
-  void readsRecoveryMarkFromFirstRelease() throws Exception {
+  void readsRecoveryMarkInVersion0Format() throws Exception {
     Files.write(
         root.resolve(LogRecoveryStartMarkFile.FILE),
         HexFormat.of()

@@ -174,7 +174,10 @@ class PartitionLogCrashConsistencyTest {
     }
   }
 
-  /** Otherwise a follower would resume fetching beyond records that it does not have. */
+  /**
+   * A crash during truncation must leave no gap between segments. Otherwise a follower would resume
+   * fetching beyond records that it does not have.
+   */
   @Test
   void processKillDuringTruncationLeavesLogPrefix() throws Exception {
     FaultyDisk disk = FaultyDisk.over(Files.createDirectory(root.resolve("work")));
@@ -197,7 +200,8 @@ class PartitionLogCrashConsistencyTest {
   }
 
   /**
-   * This happens to the future log of an empty partition, which is flushed before it is promoted.
+   * An empty log is flushed when the future log of an empty partition is promoted. Its segment file
+   * is created only later, with the first record.
    */
   @Test
   void directoryIsFsyncedAgainWhenFlushedEmptyLogGetsRecords() throws Exception {
@@ -227,7 +231,7 @@ class PartitionLogCrashConsistencyTest {
     return PartitionLogFixture.config(both);
   }
 
-  /** Returns a power loss that preserves only fsynced data. */
+  /** Returns a crash mode that simulates a power loss in which only fsynced data survives. */
   private static CrashMode powerLoss() {
     return (replay, directory) -> {
       replay.afterPowerLoss(directory);
@@ -235,7 +239,10 @@ class PartitionLogCrashConsistencyTest {
     };
   }
 
-  /** Returns a power loss that also preserves a random part of the unflushed data. */
+  /**
+   * Returns a crash mode that simulates a power loss in which fsynced data and a random part of the
+   * unflushed data survive.
+   */
   private CrashMode powerLossWithTornWrites() {
     Random seeds = new Random(seed);
     return (replay, directory) -> {
@@ -272,8 +279,8 @@ class PartitionLogCrashConsistencyTest {
       Path crashedDirectory = materialize(replay, crash);
       ExpectedState before = expectedStates.get(next - 1);
       ExpectedState after = expectedStates.get(Math.min(next, expectedStates.size() - 1));
-      // Deleted records may reappear, because the log start offset is checkpointed only
-      // periodically.
+      // Records removed by DeleteRecords may reappear after a crash, because the log start offset
+      // is checkpointed only periodically.
       Map<Long, Set<String>> everWritten = recordsEverWritten(expectedStates, next);
       String at = "seed " + seed + " crash point " + crashPoint;
       if (random.nextInt(20) == 0) {

@@ -289,7 +289,7 @@ final class PartitionLogCrashWorkload {
     if (range.dirtyBytes() == 0) {
       return;
     }
-    flushClosed(); // as the log cleaner does
+    flushClosed(); // the log cleaner also flushes closed segments before it compacts them
     checkpoint();
     try (LogCleanerThreadResources workspace =
             new LogCleanerThreadResources(LIMITS, bytes -> {}, () -> false);

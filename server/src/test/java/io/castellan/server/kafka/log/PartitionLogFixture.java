@@ -80,8 +80,8 @@ public final class PartitionLogFixture implements AutoCloseable {
   }
 
   /**
-   * Simulates a host crash and reopens the log. The test itself removes the data that counts as
-   * unflushed.
+   * Simulates a host crash and reopens the log. No data is dropped here: the calling test removes
+   * the unflushed data itself.
    */
   void crashHost() {
     crash(true);

@@ -63,7 +63,10 @@ class PartitionLogPowerLossTest {
     assertTrue(Files.exists(afterPowerLoss().resolve(file)));
   }
 
-  /** A segment's index is missing, and the power fails while recovery rebuilds it. */
+  /**
+   * Deletes a segment's offset index, then simulates a power loss at every point of the recovery
+   * that rebuilds the indexes.
+   */
   @Test
   void abortedTransactionSurvivesPowerLossDuringIndexRebuild() throws Exception {
     PartitionLogRecovery.CheckpointState checkpoints =

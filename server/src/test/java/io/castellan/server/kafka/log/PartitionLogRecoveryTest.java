@@ -95,7 +95,10 @@ class PartitionLogRecoveryTest {
     }
   }
 
-  /** Compaction leaves such gaps. */
+  /**
+   * Compaction leaves offset gaps below the recovery point, so recovery must not mistake them for
+   * data lost in a power failure.
+   */
   @Test
   void keepsOffsetGapBelowRecoveryPoint() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
@@ -108,7 +111,10 @@ class PartitionLogRecoveryTest {
     }
   }
 
-  /** Apache Kafka also compacts segments above the recovery point. */
+  /**
+   * Apache Kafka can compact segments above the recovery point, so an offset gap below the cleaner
+   * offset is not data loss either.
+   */
   @Test
   void keepsOffsetGapBelowCleanerOffset() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
@@ -173,8 +179,9 @@ class PartitionLogRecoveryTest {
         try {
           test.crash();
           List<String> remaining = test.readAll();
-          // A flip outside the CRC can only change an offset, and only if the order stays valid, so
-          // the remaining records are intact.
+          // A flipped bit that the CRC does not cover can only change an offset, and recovery
+          // accepts that only if the offsets still ascend. The remaining records are therefore
+          // intact.
           assertTrue(remaining.size() <= all.size(), "seed " + seed);
           if (remaining.size() < all.size()) {
             truncated++;
@@ -248,7 +255,9 @@ class PartitionLogRecoveryTest {
     }
   }
 
-  /** This happens when connections have exhausted the file descriptors. */
+  /**
+   * Writing the recovery mark can fail when client connections have exhausted the file descriptors.
+   */
   @Test
   void failureToWriteRecoveryMarkKeepsPreviousMarkValid() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
@@ -264,7 +273,10 @@ class PartitionLogRecoveryTest {
     }
   }
 
-  /** Otherwise a producer retry would duplicate records that have since been deleted. */
+  /**
+   * Recovery must keep a producer's state even if DeleteRecords removed its records. Otherwise a
+   * retry would append those records again.
+   */
   @Test
   void recoveryMarkKeepsStateOfProducersWithDeletedRecords() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
@@ -289,7 +301,8 @@ class PartitionLogRecoveryTest {
       test.log.truncateTo(1, PartitionLogFixture.NOW);
       assertFalse(Files.exists(file));
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "b"), 4);
-      // simulates a truncation by Apache Kafka, which leaves the mark in place
+      // Restore the mark file, to simulate a truncation by Apache Kafka, which leaves that file in
+      // place.
       Files.write(file, mark);
       test.crash();
       assertEquals(List.of("0:a", "1:b"), test.readAll());
@@ -357,7 +370,10 @@ class PartitionLogRecoveryTest {
     }
   }
 
-  /** Searching 1 GiB for each of thousands of partitions would make startup far too slow. */
+  /**
+   * Scanning 1 GiB of preallocated space for each of thousands of partitions would make startup far
+   * too slow.
+   */
   @Test
   void recoveryDoesNotScanPreallocatedTail() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
@@ -534,7 +550,7 @@ class PartitionLogRecoveryTest {
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "one"), 5);
       test.log.becomeLeader(7);
       test.log.flush(); // writes the leader epoch checkpoint
-      // loses leadership before any append; the other leader has epoch 6
+      // The broker loses leadership before any append, and then follows a leader with epoch 6.
       test.log.truncateTo(1, PartitionLogFixture.NOW);
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "two"), 6);
       test.crash();

@@ -172,7 +172,7 @@ class PartitionLogTest {
       test.appendValues(1, "before");
       test.restart();
       assertFalse(readsWithoutBlocking(test, 0));
-      // large enough for one index entry per batch and occasional rolls
+      // Each value is large enough to get its own index entry and to roll the segment occasionally.
       String large = "x".repeat(5000);
       for (int offset = 1; offset < 1000; offset++) {
         test.appendValues(1, large);

@@ -30,8 +30,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Record batches and legacy message sets, through the leader's validation. Apache Kafka's consumer
- * must be able to read whatever is accepted, also after down-conversion.
+ * Fuzzes the leader's validation with record batches and legacy message sets. Apache Kafka's
+ * consumer must be able to read whatever is accepted, also after down-conversion.
  *
  * <p>Input: a byte that selects the topic config, a byte that selects a codec to apply after the
  * mutation (so that mutations also reach the records inside), and the records.
@@ -104,7 +104,7 @@ class RecordBatchFuzzTest implements FuzzTarget {
     if (codec != Compression.NONE && sent.readableBytes() >= RecordBatch.HEADER_SIZE) {
       sent = compress(sent, codec);
     }
-    // Followers and the log cleaner read batches that this broker has not validated.
+    // Also parse the input without validation, as followers and the log cleaner do.
     List<Entry> entries = read(sent);
 
     ByteBuf stored = Unpooled.buffer();
@@ -156,7 +156,10 @@ class RecordBatchFuzzTest implements FuzzTarget {
     return out;
   }
 
-  /** Returns null if the records are invalid, or too large to compare. */
+  /**
+   * Returns the keys and values of the records, or null if they are invalid or too large to
+   * compare.
+   */
   private static @Nullable List<Entry> read(ByteBuf buffer) {
     List<Entry> entries = new ArrayList<>();
     long bytes = 0;

@@ -20,7 +20,8 @@ class RetentionLoggingTest {
 
   @ParameterizedTest
   @CsvSource({"retention.ms, 1000", "retention.bytes, 72"})
-  void retentionLogsPartitionReasonAndOffsets(String key, String value) throws Exception {
+  void retentionLogMessageNamesPartitionReasonAndOffsets(String key, String value)
+      throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, key, value);
         BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
       test.appendValues(PartitionLogFixture.NOW - 2000, "a");
@@ -58,7 +59,7 @@ class RetentionLoggingTest {
   }
 
   @Test
-  void limitsPerPartitionLinesTo100PlusSummary() {
+  void logsAtMost100PartitionMessagesFollowedBySummary() {
     List<Runnable> timers = new ArrayList<>();
     RateLimitedPartitionLogger logger = new RateLimitedPartitionLogger(timers::add);
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture()) {

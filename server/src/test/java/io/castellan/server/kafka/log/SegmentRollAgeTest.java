@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class SegmentRollAgeTest {
   @Test
-  void maxCompactionLagCapsTheAgeOnlyInACompactedLog() {
+  void maxCompactionLagCapsSegmentRollAgeOnlyInCompactedLog() {
     assertEquals(5000, maxAgeMs("compact"));
     assertEquals(60_000, maxAgeMs("delete"));
   }

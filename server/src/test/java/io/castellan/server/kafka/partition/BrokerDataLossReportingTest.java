@@ -47,7 +47,10 @@ class BrokerDataLossReportingTest {
     assertPossibleDataLoss(false);
   }
 
-  /** For example, ZooKeeper is unreachable during startup. */
+  /**
+   * A startup that fails before it opens any log, for example because ZooKeeper is unreachable,
+   * must keep the clean shutdown file.
+   */
   @Test
   void failedStartupPreservesCleanShutdown() throws Exception {
     assertPossibleDataLoss(false);
@@ -106,7 +109,9 @@ class BrokerDataLossReportingTest {
   }
 
   /**
-   * Otherwise a slow startup that the operator interrupts would be followed by an equally slow one.
+   * A clean shutdown must skip the next recovery even if the controller has not been notified of
+   * the possible data loss. Otherwise a slow startup that the operator interrupts would be followed
+   * by an equally slow one.
    */
   @Test
   void recoveryIsNotRepeatedWhileDataLossFlagIsPending() throws Exception {

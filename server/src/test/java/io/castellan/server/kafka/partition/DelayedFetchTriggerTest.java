@@ -57,7 +57,7 @@ class DelayedFetchTriggerTest {
     hadUnstableRecords = true;
     start(1000, 0);
     first.lastStableOffset = 500;
-    first.append(78); // the transaction marker
+    first.append(78); // appends a transaction marker of 78 bytes
     assertEquals(1, woken.get());
   }
 
@@ -71,7 +71,7 @@ class DelayedFetchTriggerTest {
   }
 
   @Test
-  void idlePartitionPurgesFetchesCompletedElsewhere() {
+  void idlePartitionPurgesFetchesWokenByOtherPartitions() {
     for (int i = 0; i < 10_000; i++) {
       start(1, -1);
       first.append(1);

@@ -32,7 +32,7 @@ class ExternallyDeletedLogFilesTest {
   private static final int SELF = ReplicaManagerFixture.BROKER;
   private static final List<Integer> BOTH = List.of(SELF, 8);
 
-  /** Each segment holds two single-letter batches. */
+  /** With this config, each segment holds two single-letter batches. */
   private static final Map<String, String> CONFIG =
       Map.of("segment.bytes", "150", "index.interval.bytes", "1", "retention.ms", "-1");
 
@@ -143,7 +143,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void logEndingBelowHighWatermarkLeadsOnlyAsSoleIsrMember() throws Exception {
+  void replicaWithLogBelowCheckpointedHighWatermarkLeadsOnlyAsSoleIsrMember() throws Exception {
     fill();
     delete(root.resolve("one-0/00000000000000000004.log"));
     try (ReplicaManagerFixture broker = start()) {
@@ -230,7 +230,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void logWithOldTopicIdBecomesStrayOnlyForNewTopic() throws Exception {
+  void logWithOtherTopicIdIsRenamedToStrayOnlyIfTopicIsNew() throws Exception {
     fill();
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = start()) {

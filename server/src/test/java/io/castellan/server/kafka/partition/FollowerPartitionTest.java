@@ -52,7 +52,10 @@ class FollowerPartitionTest {
   /** The leaders that the partition stopped following, in order. */
   private final List<Integer> abandonedLeaders = Collections.synchronizedList(new ArrayList<>());
 
-  /** Two fsyncs for each of thousands of new logs would block the storage lanes. */
+  /**
+   * The storage lane must not wait for partition.metadata when it creates a log: two fsyncs for
+   * each of thousands of new logs would block it.
+   */
   @Test
   void topicIdFileIsAwaitedOnlyBeforeFirstRecord() throws Exception {
     BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
@@ -80,7 +83,10 @@ class FollowerPartitionTest {
     }
   }
 
-  /** A fetcher scans its partitions for stale ones only after this notification. */
+  /**
+   * A replica fetcher looks for partitions that it should drop only after it is notified that one
+   * has stopped following.
+   */
   @Test
   void notifiesFetcherWhenPartitionStopsFollowing() throws Exception {
     BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
@@ -109,9 +115,12 @@ class FollowerPartitionTest {
     }
   }
 
-  /** num.replica.fetchers changes while a new leader epoch starts. */
+  /**
+   * If num.replica.fetchers changes while a new leader epoch starts, the handle of the old epoch
+   * can reach the fetcher after the handle of the new one.
+   */
   @Test
-  void staleTransferredPartitionDoesNotReplaceCurrentOne() throws Exception {
+  void staleHandleDoesNotReplaceCurrentHandleInFetcher() throws Exception {
     BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     BlockingQueue<Integer> connectAttempts = new LinkedBlockingQueue<>();
     try (NettyTransport transport = NettyTransport.open("test-io", 1);
@@ -178,8 +187,9 @@ class FollowerPartitionTest {
   }
 
   /**
-   * Otherwise recovery would start above the truncation point and record too late a start offset
-   * for the new epoch. As leader, this replica would then let followers keep diverged records.
+   * A follower must checkpoint its lower recovery point after a truncation. Otherwise recovery
+   * would start above the truncation point and record too late a start offset for the new epoch. As
+   * leader, this replica would then let followers keep diverged records.
    */
   @Test
   void crashAfterTruncationPreservesNewEpochStartOffset() throws Exception {
@@ -236,7 +246,10 @@ class FollowerPartitionTest {
     }
   }
 
-  /** All partitions of a fetcher wait for each one's callback, whichever disk they are on. */
+  /**
+   * A fetcher waits for the callback of each of its partitions, so one partition that waited for
+   * disk space would stall those on other disks too.
+   */
   @Test
   void backsOffInsteadOfBlockingFetcherOnFullDisk() throws Exception {
     BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();

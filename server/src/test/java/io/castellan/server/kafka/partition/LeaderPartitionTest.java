@@ -127,7 +127,10 @@ class LeaderPartitionTest {
     ReplicaManagerFixture.await(() -> broker.find(ORDERS).role().isr().size() == 2);
   }
 
-  /** A follower rejoins the ISR only by fetching the partition. */
+  /**
+   * A follower rejoins the ISR only by fetching the partition, so it must not stay parked once it
+   * is removed.
+   */
   @Test
   void isrShrinkWakesParkedFollower() throws Exception {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
@@ -150,7 +153,10 @@ class LeaderPartitionTest {
     assertEquals(2, woken.get());
   }
 
-  /** Otherwise an acks=all append would wait for the follower's fetch to time out. */
+  /**
+   * A follower must stay registered for appends after a change of the log start offset wakes it.
+   * Otherwise an acks=all append would wait for the follower's fetch to time out.
+   */
   @Test
   void parkedFollowerIsWokenByAppendAfterLogStartOffsetMoves() throws Exception {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
@@ -218,11 +224,11 @@ class LeaderPartitionTest {
   }
 
   /**
-   * An error would prompt the operator to force a leader, which would lose the other replica's
-   * records.
+   * An ERROR line would prompt the operator to force a leader election, which would lose the
+   * records of the replica that is still in the ISR.
    */
   @Test
-  void logsOnlyWarningWhileReplacedDiskWaitsForIsrMember() {
+  void lostLogIsLoggedAsWarningNotErrorWhileAnotherIsrMemberCanLead() {
     broker.directories.verifyAndWriteMetaProperties(SELF, "cluster", List.of(ORDERS), 0);
     Logger logger = (Logger) LoggerFactory.getLogger(ReplicaManager.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
@@ -265,7 +271,8 @@ class LeaderPartitionTest {
   }
 
   /**
-   * Otherwise a consumer would be redirected back and forth between replicas and never reset its
+   * The leader must redirect a consumer to a follower only for offsets that every ISR member has.
+   * Otherwise the consumer would be redirected back and forth between replicas and never reset its
    * offset.
    */
   @Test
@@ -301,7 +308,10 @@ class LeaderPartitionTest {
     return new FollowerFetchInfo(follower, -1, leaderEpoch, offset, 0);
   }
 
-  /** Otherwise a former leader would retry its ISR changes forever. */
+  /**
+   * A rejected ISR change is retried only while the broker is the leader. Otherwise a former leader
+   * would retry it forever.
+   */
   @Test
   void formerLeaderStopsRetryingIsrChange() throws Exception {
     List<Integer> both = List.of(SELF, 8);

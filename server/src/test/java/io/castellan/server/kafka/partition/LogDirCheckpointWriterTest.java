@@ -101,8 +101,8 @@ class LogDirCheckpointWriterTest {
   }
 
   /**
-   * The controller's other requests must not wait, and space may be freed only when the log's files
-   * are removed.
+   * StopReplica must complete on a full disk, because the controller's other requests wait for it
+   * and space may be freed only when the log's files are removed.
    */
   @Test
   void fullDiskAllowsDeletionButDelaysRecreation() throws Exception {

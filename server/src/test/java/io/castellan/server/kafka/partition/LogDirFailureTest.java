@@ -201,7 +201,10 @@ class LogDirFailureTest {
     assertTrue(Files.exists(a.resolve(".kafka_cleanshutdown")));
   }
 
-  /** An empty replacement log would become leader and truncate the other replicas. */
+  /**
+   * The missing log may be in the offline directory. An empty replacement could become leader and
+   * make the other replicas truncate their logs.
+   */
   @Test
   void doesNotRecreateLogWhileDirectoryIsOfflineSinceStartup() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
@@ -310,7 +313,10 @@ class LogDirFailureTest {
     }
   }
 
-  /** The controller and truncating followers both wait for checkpoint writes. */
+  /**
+   * A slow segment fsync must not delay checkpoint writes, because the controller and truncating
+   * followers both wait for them.
+   */
   @Test
   void slowSegmentFsyncDoesNotBlockPartitionDeletion() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);

@@ -32,7 +32,8 @@ class PartitionFileDescriptorExhaustionTest {
 
   /** Exhausts the file descriptors at each step of a first append, a flush and a roll in turn. */
   @Test
-  void keepsDirectoryOnlineAndAcknowledgedRecords() throws Exception {
+  void runningOutOfFileDescriptorsKeepsDirectoryOnlineAndLosesNoAcknowledgedRecords()
+      throws Exception {
     boolean failed = true;
     int allowed = 0;
     for (; failed; allowed++) {

@@ -9,7 +9,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class PartitionRoleTest {
-  /** Adding replicas lag for the whole reassignment, which must not trigger an alert. */
+  /**
+   * The replicas that a reassignment is adding lag until it completes, which must not trigger an
+   * under-replication alert.
+   */
   @Test
   void addingReplicasDoNotMakePartitionUnderReplicated() {
     assertEquals("in sync", describe(role(List.of(1, 2), List.of(1, 2), List.of(), List.of())));

@@ -18,7 +18,8 @@ class ThrottlerTest {
     Throttler throttler = new Throttler(() -> 10_000, clock::nanoTime);
     clock.advanceMs(400);
     long start = System.nanoTime();
-    throttler.maybeThrottle(5_000); // 500 ms worth of bytes
+    // these bytes take 500 ms at the rate limit, and only 400 ms have passed
+    throttler.maybeThrottle(5_000);
     assertTrue(System.nanoTime() - start >= TimeUnit.MILLISECONDS.toNanos(100));
   }
 
@@ -32,7 +33,8 @@ class ThrottlerTest {
               throttler.maybeThrottle(1);
               clock.advanceMs(400);
               start.countDown();
-              throttler.maybeThrottle(1_000_000); // would sleep for days
+              // this call would sleep for days unless the throttler is stopped
+              throttler.maybeThrottle(1_000_000);
             });
     cleaner.start();
     start.await();

@@ -95,7 +95,7 @@ public final class DiskCrashStateReplayer {
     return files.computeIfAbsent(file, unknown -> new SimulatedFileContent());
   }
 
-  /** Writes a file image to a real file. */
+  /** Writes the content of a simulated file to a real file. */
   @FunctionalInterface
   private interface Copier {
     void copy(SimulatedFileContent image, Path target) throws IOException;

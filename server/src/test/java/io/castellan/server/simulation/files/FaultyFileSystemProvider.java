@@ -90,7 +90,8 @@ final class FaultyFileSystemProvider extends FileSystemProvider {
   }
 
   @Override
-  @SuppressWarnings("StreamResourceLeak") // closed by the wrapping stream
+  // the returned DirectoryStream closes the real one
+  @SuppressWarnings("StreamResourceLeak")
   public DirectoryStream<Path> newDirectoryStream(
       Path dir, DirectoryStream.Filter<? super Path> filter) throws IOException {
     disk.onOperation(Kind.LIST, real(dir), 0);

@@ -75,7 +75,8 @@ final class CleanedTransactionMetadata {
     advanceTo(batch.lastOffset());
     ControlRecord marker = ControlRecord.of(batch);
     if (marker == null) {
-      return true; // emptied by an earlier compaction
+      // an earlier compaction already removed the marker record from this batch
+      return true;
     }
     return switch (marker.type()) {
       case ABORT -> {

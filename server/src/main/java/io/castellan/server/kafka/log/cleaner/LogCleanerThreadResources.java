@@ -29,7 +29,7 @@ public final class LogCleanerThreadResources implements AutoCloseable {
   private ByteBuf writeBuffer = Unpooled.EMPTY_BUFFER;
 
   /**
-   * Creates a workspace.
+   * Creates the resources of one cleaner thread.
    *
    * @param throttle receives the number of bytes read or written, and blocks to enforce the rate
    *     limit

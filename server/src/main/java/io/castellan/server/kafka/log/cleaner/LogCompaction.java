@@ -31,9 +31,9 @@ import java.util.Map;
  *
  * <p>Runs off the log's lane, on a thread that may block on disk. It reads the segments of one
  * {@link LogView} and retains each only while reading it. The log is unchanged until its lane swaps
- * a {@link Cleaned} group in ({@link PartitionLog#replaceSegments}), which succeeds only if the
- * source segments are still part of the log. Retention and truncation therefore never wait for a
- * compaction.
+ * a {@link CompactedSegmentGroup} in ({@link PartitionLog#replaceSegments}), which succeeds only if
+ * the source segments are still part of the log. Retention and truncation therefore never wait for
+ * a compaction.
  */
 public final class LogCompaction implements CompactionPass, AutoCloseable {
 
@@ -314,7 +314,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
     return topicPartition;
   }
 
-  /** Releases the workspace's memory for the next pass. */
+  /** Releases the offset map and I/O buffers that this pass used. */
   @Override
   public void close() {
     workspace.clear();

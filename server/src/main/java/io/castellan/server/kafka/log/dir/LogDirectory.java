@@ -180,8 +180,8 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Clears the possible-data-loss flag once the controller has been notified, by recording the
-   * host's current boot id.
+   * Clears the possible-data-loss flag after the controller has been notified, and records the
+   * host's current boot id so that the next startup does not set the flag again.
    */
   public void clearDataLossFlag() {
     boolean marked =
@@ -429,7 +429,7 @@ public final class LogDirectory implements AutoCloseable {
     future.flushForClose();
     long end = future.logEndOffset();
     DurableFileOps.rename(future.directory(), directoryOf(topicPartition));
-    // closed last, so that the future log stays usable if the disk is full
+    // Close the future log only after the rename, so that it stays usable if the disk is full.
     future.closeWithoutFlush();
     // The old log's cleaner offset does not apply, because the future log may have been copied
     // before that compaction. It is compacted from the start.

@@ -291,7 +291,8 @@ public final class OffsetCheckpoints {
         file.write(present);
       } catch (StorageException e) {
         if (e.isFull()) {
-          return all; // see hasEntry()
+          // the stale entries stay in the file, so keep them for hasEntry() to report
+          return all;
         }
         throw e;
       }

@@ -39,7 +39,7 @@ public final class ProducerStateManager {
   private final TreeMap<Long, UnreplicatedTxn> unreplicatedTxns = new TreeMap<>();
   private final String partition;
 
-  /** Creates an empty state. */
+  /** Creates a state manager with no producers for the named partition. */
   public ProducerStateManager(String partition) {
     this.partition = partition;
   }

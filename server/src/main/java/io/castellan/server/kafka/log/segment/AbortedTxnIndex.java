@@ -32,7 +32,8 @@ public final class AbortedTxnIndex {
   private volatile Path path;
 
   /**
-   * Backs {@code entries}, unless it is empty. A slot that readers can see is never overwritten.
+   * The array behind {@code entries}, or an empty array until the next append. A slot that readers
+   * can see is never overwritten.
    */
   private AbortedTxn[] backingArray = {};
 

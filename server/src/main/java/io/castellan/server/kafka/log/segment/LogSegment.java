@@ -35,7 +35,10 @@ public final class LogSegment {
   /** An empty offset index is valid for a segment up to this size. */
   private static final int MIN_INDEXED_BYTES = 8 << 10;
 
-  /** A larger segment cannot result from a single append, so its offset index must have entries. */
+  /**
+   * A segment above this size cannot result from a single append, so its offset index must have
+   * entries.
+   */
   private static final int MAX_UNINDEXED_BYTES = 64 << 20;
 
   private final long baseOffset;
@@ -49,7 +52,10 @@ public final class LogSegment {
   private volatile int size;
   private volatile OpenSegmentCache openFiles = OpenSegmentCache.UNBOUNDED;
 
-  /** The CLOCK reference bit for the open file cache. A lost update only costs a reopen. */
+  /**
+   * Whether the files were used since the open segment cache last checked (the CLOCK algorithm's
+   * reference bit). A lost update only costs a reopen.
+   */
   private volatile boolean recentlyUsed;
 
   /** True until the first append creates the files of a new log's first segment. */
@@ -348,11 +354,13 @@ public final class LogSegment {
   public boolean closeFiles() {
     AppendOnlyFile open = file.get();
     if (open != null && !sealed && isLogMissing()) {
-      requestRepair(); // the open file is the only copy of acknowledged records
+      // the file was deleted, so its open descriptor holds the only copy of acknowledged records
+      requestRepair();
       return false;
     }
     if ((open != null && !open.isIdle()) || !refCount.tryLockExclusive()) {
-      // if there are no references, the last release closes the files
+      // The files are in use, unless every reference was released, in which case the last release
+      // closes them.
       return refCount.isReleased();
     }
     try {
@@ -433,7 +441,7 @@ public final class LogSegment {
   /** Returns the position of a batch from which to scan for an offset. */
   public int positionOf(long offset) {
     int position = indexes.offsets().lookup(offset);
-    // bounds-checked because index entries have no checksum
+    // Check the bounds of the position, because index entries have no checksum.
     return position >= 0 && position < size ? position : 0;
   }
 

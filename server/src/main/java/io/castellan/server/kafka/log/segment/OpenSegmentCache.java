@@ -130,7 +130,8 @@ public final class OpenSegmentCache {
 
   private void evict() {
     evictionScheduled.set(false);
-    int maxVisits = 2 * count.get(); // the second round evicts even recently used segments
+    // two passes over the segments; the second evicts even recently used ones
+    int maxVisits = 2 * count.get();
     for (int i = 0; i < maxVisits && isOverLimit(); i++) {
       LogSegment segment = opened.poll();
       if (segment == null) {

@@ -108,7 +108,8 @@ public final class PageCacheEstimator {
     if (last == null
         || position < last.newer.position
         || now - last.atNanos >= ESTIMATE_TTL_NANOS) {
-      // the first append, or the first after a truncation or a pause
+      // Start a new generation at the first append, and at the first one after a truncation or a
+      // long pause.
       AppendPosition first = new AppendPosition(position, offset);
       recentAppends = new RecentAppends(first, first, now);
     } else if (now - last.atNanos >= ESTIMATE_TTL_NANOS / 2) {

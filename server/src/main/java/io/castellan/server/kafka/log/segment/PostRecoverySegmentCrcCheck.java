@@ -4,13 +4,13 @@ import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.storage.StorageException;
 
 /**
- * The CRC check of the batches between the recovery point and the {@code LogRecoveryStartMarkFile},
- * which recovery skipped. They were never fsynced, so a volume that was detached or restored from a
- * snapshot may have lost them without a reboot.
+ * The CRC check of the batches between the recovery point and the recovery mark ({@code
+ * LogRecoveryStartMarkFile}), which recovery skipped. They were never fsynced, so a volume that was
+ * detached or restored from a snapshot may have lost them without a reboot.
  *
  * <p>One background thread calls {@link #verifyNextChunk} until all are verified. A reader on any
- * thread that gets there first verifies the batches that it is about to return. A corrupt batch is
- * therefore never served, and startup does not wait for the check.
+ * thread that reaches a batch before that thread verifies the batches that it is about to return. A
+ * corrupt batch is therefore never served, and startup does not wait for the check.
  */
 public final class PostRecoverySegmentCrcCheck {
   private static final int STEP_BYTES = 16 << 20;
@@ -78,7 +78,8 @@ public final class PostRecoverySegmentCrcCheck {
               SegmentBatchHeaderCursor.threadLocalForRecovery(), start, targetPosition);
     } catch (StorageException e) {
       if (endPosition == end) {
-        // otherwise the file was truncated during the read, and the next call retries
+        // The file was not truncated during the read, so the failure is real. After a truncation,
+        // the next call retries.
         throw e;
       }
     } finally {

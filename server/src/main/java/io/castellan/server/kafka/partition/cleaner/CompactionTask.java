@@ -55,7 +55,10 @@ public final class CompactionTask {
   private final Consumer<Outcome> onFinished;
   private @Nullable LogCompaction compaction;
 
-  /** Written on the log's lane while the cleaner lane waits for the swap. */
+  /**
+   * The progress of the latest segment swap. Written on the log's lane while the cleaner lane waits
+   * for the swap.
+   */
   private SwapState swapState = SwapState.NOT_STARTED;
 
   private long bytesBefore;
@@ -249,7 +252,8 @@ public final class CompactionTask {
           && e.getCause() instanceof IOException
           && directory != null
           && !partition.log().isClosed()) {
-        // a closed log was deleted, and perhaps recreated, meanwhile
+        // An I/O error in a log that is still open is a disk problem. A closed log was deleted, and
+        // perhaps recreated, during the compaction.
         if (storageError.isFull()) {
           log.warn(
               "Compaction postponed for lack of disk space or file descriptors partition={}"

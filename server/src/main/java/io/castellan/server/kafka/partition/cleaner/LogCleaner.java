@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * The log cleaner, which compacts logs with {@code cleanup.policy=compact} in order of dirty ratio,
  * on its own lanes. A log's storage lane only swaps the compacted segments in.
  *
- * <p>A config change stops the current {@link CleanerThreads} and then starts a new one (KIP-226).
+ * <p>A config change stops the current {@link CleanerThreads} and then starts new ones (KIP-226).
  * Owned by a lane that may block while the cleaner threads exit.
  */
 public final class LogCleaner implements AutoCloseable {

@@ -72,7 +72,7 @@ public final class FutureLogCopier {
     LogView source = move.partition().view();
     if (source.truncationCount() != move.sourceTruncationCount()) {
       truncateToSource(move);
-      return 0; // the next call takes a fresh view
+      return 0; // the next call copies from a fresh view of the source log
     }
     long offset = future.logEndOffset();
     if (offset < source.logStartOffset()) {

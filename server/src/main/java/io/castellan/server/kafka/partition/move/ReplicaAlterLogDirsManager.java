@@ -262,7 +262,8 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
 
   /** Deletes the future log of a cancelled move. The source log has all its records. */
   private void discard(LogDirMove move) {
-    // repeated, because the move may have been cancelled before the partition registered it
+    // Resume compaction here too, because the move may have been cancelled before the partition
+    // registered it.
     resumeCompaction(move);
     PartitionLog future = move.future();
     if (future != null) {

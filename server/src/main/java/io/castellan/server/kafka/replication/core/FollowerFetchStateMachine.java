@@ -18,7 +18,7 @@ public final class FollowerFetchStateMachine {
       permits Fetch, FetchEpochEndOffset, Truncate, TruncateFullyAndStartAt {}
 
   /**
-   * Fetch from the leader.
+   * The follower must fetch from the leader.
    *
    * @param offset the follower's log end offset
    * @param lastEpoch the follower's latest leader epoch if the leader reports diverging epochs,
@@ -27,15 +27,16 @@ public final class FollowerFetchStateMachine {
   public record Fetch(long offset, int lastEpoch) implements Step {}
 
   /**
-   * Send OffsetForLeaderEpoch to the leader.
+   * The follower must send OffsetForLeaderEpoch to the leader.
    *
    * @param epoch the follower's latest epoch that the leader may also have
    */
   public record FetchEpochEndOffset(int epoch) implements Step {}
 
   /**
-   * Truncate the records and leader epochs at and above an offset. This is needed even if no record
-   * is removed, because a former leader may have an empty epoch that the new leader does not know.
+   * The follower must truncate its records and leader epochs at and above an offset. This is needed
+   * even if no record is removed, because a former leader may have an empty epoch that the new
+   * leader does not know.
    *
    * @param offset the new log end offset
    * @param committedRecords the number of truncated offsets below the high watermark, which were
@@ -44,7 +45,7 @@ public final class FollowerFetchStateMachine {
   public record Truncate(long offset, long committedRecords) implements Step {}
 
   /**
-   * Delete the whole log, because it ends below the leader's log start offset.
+   * The follower must delete its whole log, because it ends below the leader's log start offset.
    *
    * @param offset the new log start and end offset
    */

@@ -4,7 +4,10 @@ package io.castellan.server.kafka.replication.core;
 final class FollowerReplicaState {
   private static final long UNKNOWN = -1;
 
-  /** Earlier than any clock value, whatever the clock's origin. */
+  /**
+   * The time of an event that has not happened. It is earlier than any clock value, whatever the
+   * clock's origin.
+   */
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   private final int brokerId;

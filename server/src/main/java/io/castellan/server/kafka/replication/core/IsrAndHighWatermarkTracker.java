@@ -244,7 +244,8 @@ public final class IsrAndHighWatermarkTracker {
     if (current == null
         || current.leaderEpoch() != leaderEpoch
         || newPartitionEpoch <= partitionEpoch) {
-      // a late response must not be taken for the response to the pending change
+      // Ignore the stale state. A late response to an earlier change must not be taken for the
+      // response to the pending one.
       return false;
     }
     isr = List.copyOf(committedIsr);

@@ -67,7 +67,10 @@ final class ReplicaFetcher {
 
   private @Nullable InterBrokerClient link;
 
-  /** The request versions negotiated on this link; null until the ApiVersions response arrives. */
+  /**
+   * The request versions negotiated on the current connection; null until the ApiVersions response
+   * arrives.
+   */
   private @Nullable ReplicaFetcherApiVersions versions;
 
   /**
@@ -84,7 +87,7 @@ final class ReplicaFetcher {
   /**
    * Creates a fetcher with no partitions.
    *
-   * @param linkFactory creates a link to the leader on this event loop, or returns null if the
+   * @param linkFactory creates a client for the leader on this event loop, or returns null if the
    *     leader's address is unknown
    */
   ReplicaFetcher(
@@ -101,8 +104,9 @@ final class ReplicaFetcher {
   }
 
   /**
-   * Adds a partition, replacing any earlier state for it. Thread-safe. A stale proxy is ignored,
-   * because a transferred partition may arrive after its successor from a newer epoch.
+   * Adds a partition, replacing any earlier state for it. Thread-safe. A stale handle is ignored,
+   * because a handle that another fetcher transfers may arrive after the handle for a newer leader
+   * epoch.
    */
   void add(ReplicaFetcherPartitionHandle partition) {
     loop.execute(
@@ -196,7 +200,7 @@ final class ReplicaFetcher {
   private void onPartitionReady(PartitionFetchState fetchState, ReplicaFetcherAction next) {
     partitionsInProgress--;
     if (partitions.get(fetchState.partition().topicPartition()) == fetchState) {
-      // otherwise it was replaced or removed
+      // Apply the action only if the partition's state was not replaced or removed in the meantime.
       applyNextAction(fetchState, next);
     }
     maybeSendRequest();
@@ -224,7 +228,8 @@ final class ReplicaFetcher {
     String topic = entry.topicPartition().topic();
     if (!topic.equals(topicNames.put(entry.topicId(), topic))
         && topicNames.size() > 2 * partitions.size()) {
-      topicNames.clear(); // most of the cached topics are no longer fetched
+      // rebuild the topic name cache, because most of its topics are no longer fetched
+      topicNames.clear();
       for (PartitionFetchState state : partitions.values()) {
         topicNames.put(state.partition().topicId(), state.partition().topicPartition().topic());
       }
@@ -285,7 +290,7 @@ final class ReplicaFetcher {
       return;
     }
     if (hasStalePartitions) {
-      // cleared before the scan, so that a concurrent change triggers another scan
+      // Clear the flag before the scan, so that a concurrent change triggers another scan.
       hasStalePartitions = false;
       partitions.values().removeIf(this::removeIfStale);
     }
@@ -461,8 +466,8 @@ final class ReplicaFetcher {
           public void onResponse(R response) {
             requestInFlight = false;
             lastFailure = "";
-            partitionsInProgress++; // blocks the next request until the whole response is
-            // dispatched
+            // delays the next request until the whole response is dispatched
+            partitionsInProgress++;
             if (!closed) {
               consumer.accept(response);
             }

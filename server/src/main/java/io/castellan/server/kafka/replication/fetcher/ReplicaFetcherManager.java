@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * each leader. Thread-safe.
  */
 public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoCloseable {
-  /** Creates connections to leaders. Thread-safe. */
+  /** Creates the clients that connect to leaders. Thread-safe. */
   public interface LinkFactory {
     /**
-     * Creates an unconnected link to a broker.
+     * Creates a client for a broker, without connecting it.
      *
-     * @param loop the event loop that will own the link
-     * @return the link, or null if the broker's address is unknown
+     * @param loop the event loop that will own the client
+     * @return the client, or null if the broker's address is unknown
      */
     @Nullable InterBrokerClient createLink(int brokerId, EventLoop loop);
   }

@@ -240,7 +240,7 @@ class LogCompactionTest {
   }
 
   @Test
-  void sizeRetentionDeletesPastEmptyCompactedSegments() throws Exception {
+  void emptySegmentsLeftByCompactionDoNotBlockSizeRetention() throws Exception {
     try (PartitionLogFixture test =
         create("cleanup.policy", "compact,delete", "retention.bytes", "3000")) {
       for (int i = 0; i < 40; i++) {

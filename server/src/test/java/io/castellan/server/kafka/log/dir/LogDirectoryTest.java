@@ -79,7 +79,8 @@ class LogDirectoryTest {
   }
 
   /**
-   * The first segment ends before the second begins, because the power loss removed its last batch.
+   * Simulates a power loss that removed the first segment's last batch. The log fails to open at
+   * the next startup, and must still be truncated at the gap when a later startup opens it.
    */
   @Test
   void logThatFailedToOpenAfterPowerLossGetsPowerLossRecoveryLater() throws Exception {
@@ -111,7 +112,10 @@ class LogDirectoryTest {
     }
   }
 
-  /** Operators sometimes delete the checkpoint files. */
+  /**
+   * Operators sometimes delete the checkpoint files. Without the recovery point, a gap left by
+   * compaction must not be taken for data loss.
+   */
   @Test
   void offsetGapIsNotTruncatedIfRecoveryPointCheckpointIsMissing() throws Exception {
     try (LogDirectory directory = LogDirectory.open(root)) {
@@ -123,7 +127,7 @@ class LogDirectoryTest {
       log.roll(PartitionLogFixture.NOW);
       append(log);
       log.closeWithoutFlush();
-      // leaves a gap, as compaction does
+      // Remove the first segment's last batch, which leaves an offset gap as compaction does.
       Files.write(first, Arrays.copyOf(Files.readAllBytes(first), bytes));
     }
     Files.writeString(root.resolve(HostCrashDetector.FILE), "another start");
@@ -294,8 +298,8 @@ class LogDirectoryTest {
   }
 
   /**
-   * The rest is copied again. Otherwise the source log would be replaced by a future log with
-   * missing records.
+   * The records after the gap are then copied again. Otherwise the source log would be replaced by
+   * a future log with missing records.
    */
   @Test
   void futureLogIsTruncatedAtGapLeftByPowerLoss() throws Exception {

@@ -46,7 +46,7 @@ class KafkaLogFormatCompatibilityTest {
 
   @Test
   void roundTripsApacheProducerSnapshot() throws Exception {
-    // Written by an Apache Kafka 3.4.1 broker.
+    // This snapshot was written by an Apache Kafka 3.4.1 broker.
     byte[] bytes =
         HexFormat.of()
             .parseHex(

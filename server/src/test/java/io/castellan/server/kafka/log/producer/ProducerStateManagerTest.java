@@ -172,7 +172,10 @@ class ProducerStateManagerTest {
     }
   }
 
-  /** KIP-1228: the marker was sent twice, and one copy was delayed. */
+  /**
+   * KIP-1228: the coordinator sent a marker twice, and the second copy arrives after the producer
+   * has started its next transaction.
+   */
   @Test
   void lateMarkerDoesNotEndNextTransaction() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {

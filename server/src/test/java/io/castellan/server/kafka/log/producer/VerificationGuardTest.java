@@ -55,7 +55,7 @@ class VerificationGuardTest {
    * A producer may start its next transaction before the markers of the previous one are written.
    */
   @Test
-  void epochBumpMarkerKeepsNextTransactionsVerification() throws Exception {
+  void epochBumpMarkerDoesNotInvalidateGuardOfNextTransaction() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard first = new VerificationGuard();
       append(test, 0, first);
@@ -78,7 +78,7 @@ class VerificationGuardTest {
   }
 
   @Test
-  void rejectsSecondBatchVerifiedBeforeFirst() throws Exception {
+  void rejectsSecondBatchUntilFirstVerifiedBatchIsAppended() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard first = new VerificationGuard();
       VerificationGuard second = new VerificationGuard();
@@ -90,7 +90,10 @@ class VerificationGuardTest {
     }
   }
 
-  /** Covers a producer's first transaction and a later one that continues its sequence. */
+  /**
+   * Checks the order both in a producer's first transaction and in a later transaction that
+   * continues its sequence numbers.
+   */
   @Test
   void inFlightBatchesAreAppendedInSequenceOrder() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {

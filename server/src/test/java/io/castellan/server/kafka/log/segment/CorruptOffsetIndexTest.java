@@ -21,7 +21,8 @@ class CorruptOffsetIndexTest {
   @TempDir Path root;
 
   /**
-   * The entry points to a later batch, into a batch, past the end of the file or before its start.
+   * Shifts the position in one index entry so that it points to a later batch, into a batch, past
+   * the end of the file or before its start.
    */
   @ParameterizedTest
   @ValueSource(ints = {72, 1, 20, 1 << 20, -(1 << 20)})

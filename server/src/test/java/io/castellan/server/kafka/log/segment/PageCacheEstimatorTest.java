@@ -119,7 +119,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void slowAppendsCountOnlyRecentSecondsAsCached() {
+  void steadyAppendsCountAsCachedOnlyWhileRecent() {
     for (int second = 0; second < 300; second++) {
       estimator.onAppend(second, second);
       assertTrue(

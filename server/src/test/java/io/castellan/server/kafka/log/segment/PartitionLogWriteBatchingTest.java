@@ -142,7 +142,7 @@ class PartitionLogWriteBatchingTest {
   }
 
   @Test
-  void commitFlushesStagedAppendsTogetherWithFlushMessages() throws Exception {
+  void flushMessagesTriggersFlushOnlyWhenStagedAppendsAreCommitted() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, "flush.messages", "1")) {
       stage(test, PartitionLogFixture.batch(1, "a"));
       stage(test, PartitionLogFixture.batch(1, "b"));

@@ -214,7 +214,10 @@ class ReplicaAlterLogDirsManagerTest {
     }
   }
 
-  /** A disk failed before its log could be deleted, and has come back. */
+  /**
+   * A partition can have two diverging logs if a disk failed before its log could be deleted and
+   * later came back.
+   */
   @Test
   void divergingDuplicateLogsTakeOnlyTheirPartitionOffline() throws Exception {
     createLogInBothDirectories();

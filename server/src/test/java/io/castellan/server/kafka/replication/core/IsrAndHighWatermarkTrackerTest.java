@@ -29,7 +29,7 @@ class IsrAndHighWatermarkTrackerTest {
     assertEquals(List.of(1, 2), proposed.isr());
     assertEquals(7, proposed.partitionEpoch());
 
-    // late enough that the follower no longer counts as caught up
+    // At this time the follower no longer counts as caught up.
     long later = NOW + 2 * MAX_LAG_MS;
     assertEquals(10, tracker.highWatermark(10, 20, 1, later));
     assertTrue(tracker.onRejected(proposed, NOW));
@@ -40,7 +40,8 @@ class IsrAndHighWatermarkTrackerTest {
   void highWatermarkIgnoresCaughtUpReplicaWhoseJoinWasRejected() {
     tracker.onFetch(2, 10, 0, -1, 10, NOW);
     assertTrue(tracker.onRejected(requireNonNull(tracker.maybeExpandIsr(2, 10)), NOW));
-    tracker.onFetch(2, 12, 0, -1, 12, NOW); // its last fetch before it shuts down
+    // the follower's last fetch before it shuts down
+    tracker.onFetch(2, 12, 0, -1, 12, NOW);
     assertEquals(20, tracker.highWatermark(10, 20, 1, NOW));
 
     requireNonNull(tracker.maybeExpandIsr(2, 12));
@@ -67,8 +68,7 @@ class IsrAndHighWatermarkTrackerTest {
   void acceptsRejectionAfterMaxLagTime() {
     tracker.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange proposed = requireNonNull(tracker.maybeExpandIsr(2, 10));
-    tracker.onOutcomeUnknown(
-        NOW); // for example, the replica was also the controller and has failed
+    tracker.onOutcomeUnknown(NOW); // for example, follower 2 was also the controller and has failed
 
     assertFalse(tracker.onRejected(proposed, NOW + MAX_LAG_MS - 1));
     assertTrue(tracker.onRejected(proposed, NOW + MAX_LAG_MS));
@@ -76,7 +76,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void followerIsNotCaughtUpByDefaultWhenClockIsNearZero() {
+  void followerThatNeverFetchedIsNotCaughtUpWhenClockIsNearZero() {
     IsrAndHighWatermarkTracker freshTracker =
         new IsrAndHighWatermarkTracker(1, MAX_LAG_MS, IsrEligibility.ALLOW_ALL);
     freshTracker.becomeLeader(
@@ -136,7 +136,10 @@ class IsrAndHighWatermarkTrackerTest {
         "the lagging replica counts until the shrink is committed");
   }
 
-  /** The follower was caught up on an idle partition, so its fetches skipped that partition. */
+  /**
+   * A parked follower is caught up on an idle partition, so its fetches skip that partition. Those
+   * fetches must still count for its lag time.
+   */
   @Test
   void parkedFollowerIsCaughtUpAsOfLastFetch() {
     becomeLeader(6, 8, List.of(1, 2, 3));

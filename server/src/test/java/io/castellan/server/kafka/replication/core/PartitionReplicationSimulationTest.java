@@ -176,7 +176,8 @@ class PartitionReplicationSimulationTest {
     private void sendLeaderAndIsr() {
       ReplicationSimulationController.State state = controller.state();
       for (ReplicationSimulationReplica broker : brokers) {
-        // a LeaderAndIsr request carries the target's broker epoch (KIP-380)
+        // Only the current incarnation accepts the request, because a LeaderAndIsr request carries
+        // the target's broker epoch (KIP-380).
         int incarnation = broker.incarnation;
         send(
             broker,
