@@ -93,7 +93,7 @@ public final class Castellan {
       log.error("Castellan failed to start: {}", reported.toString());
       log.debug("Stack trace of the startup failure", error);
     } finally {
-      System.exit(EXIT_FAILED); // even if logging runs out of memory
+      System.exit(EXIT_FAILED); // Exit even if logging the error runs out of memory.
     }
   }
 
@@ -133,11 +133,12 @@ public final class Castellan {
       started.complete(Optional.of(node));
     } catch (Exception e) {
       if (interrupted.get()) {
-        return; // the exception was caused by the interrupt
+        return; // The shutdown hook interrupted startup, which caused this exception.
       }
       throw e;
     } finally {
-      started.complete(Optional.empty()); // no effect unless startup failed
+      // Has no effect if startup succeeded, because the future is then already complete.
+      started.complete(Optional.empty());
     }
     if (interrupted.get()) {
       return; // startup finished first, so the shutdown hook closes the node
@@ -201,7 +202,7 @@ public final class Castellan {
     node.close();
     log.info("Castellan has shut down");
     if (node.hasFailed()) {
-      // the only way for a hook to set the exit code
+      // Calling halt() is the only way for a shutdown hook to set the exit code.
       Runtime.getRuntime().halt(EXIT_FAILED);
     }
   }

@@ -36,8 +36,9 @@ final class YoungGenerationSizer {
   private static final long TARGET_OLD_GEN_BYTES = 96 << 20;
 
   /**
-   * An attempt can fail: garbage in the old generation counts as live, and the JVM skips a
-   * requested collection while native code holds an array.
+   * Number of consecutive failed resize attempts after which the sizer gives up. An attempt can
+   * fail because garbage in the old generation counts as live, or because the JVM skips a requested
+   * collection while native code holds an array.
    */
   private static final int MAX_ATTEMPTS = 3;
 

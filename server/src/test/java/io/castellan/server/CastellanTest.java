@@ -55,7 +55,7 @@ class CastellanTest {
 
   /** During a rolling upgrade, each node's log must show which version it runs. */
   @Test
-  void logsVersionFirstToFileAndConsole() throws Exception {
+  void logsVersionAsFirstLineToFileAndConsole() throws Exception {
     Path file = directory.resolve("castellan.log");
 
     List<String> console =
@@ -110,7 +110,8 @@ class CastellanTest {
   }
 
   /**
-   * Other brokers need this member's vote, and the exit code must tell systemd about the failure.
+   * Other brokers need this ZooKeeper server's vote, so it keeps running when its own broker cannot
+   * start. The exit code must still report the failure to systemd.
    */
   @Test
   void ensembleMemberKeepsServingWithoutBrokerAndExitsWithFailure() throws Exception {

@@ -22,7 +22,7 @@ class ChrootWithTrailingCommentTest {
   @TempDir Path dir;
 
   @Test
-  void treatsCommentAsChrootOnlyIfClusterAlreadyExistsThere() throws Exception {
+  void treatsTrailingCommentAsChrootOnlyIfClusterAlreadyExistsThere() throws Exception {
     Map<String, String> zooCfg =
         Map.of(
             "dataDir", dir.resolve("zk").toString(),

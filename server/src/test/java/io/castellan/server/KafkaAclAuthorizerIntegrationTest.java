@@ -128,7 +128,7 @@ class KafkaAclAuthorizerIntegrationTest {
   }
 
   @Test
-  void logsDenialsButNotFallbacksOrFilters() throws Exception {
+  void logsDeniedRequestsButNotFallbackChecksOrFilteredTopics() throws Exception {
     create(zk, "/kafka-acl/Cluster/kafka-cluster", acl("User:ANONYMOUS", "ClusterAction"), OPEN);
     create(zk, "/kafka-acl/Topic/own", acl("User:ANONYMOUS", "Create"), OPEN);
     create(zk, "/kafka-acl/Topic/secret", ONLY_ALICE, OPEN);
@@ -151,7 +151,7 @@ class KafkaAclAuthorizerIntegrationTest {
   }
 
   @Test
-  void logsADynamicKeyWithoutEffectOnce() throws Exception {
+  void warnsOnceAboutDynamicConfigThatHasNoEffect() throws Exception {
     BlockingQueue<String> lines =
         captureLog("io.castellan.server.kafka.broker.DynamicBrokerConfig");
     Admin admin = broker(Map.of());

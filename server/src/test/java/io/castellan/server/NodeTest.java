@@ -46,7 +46,7 @@ class NodeTest {
   }
 
   @Test
-  void brokerConnectsToOtherHostNamesOverTcp() throws Exception {
+  void brokerConnectsOverTcpWhenZooKeeperHostIsNotLocalhost() throws Exception {
     int port = FreePorts.free();
     try (Node node = Node.start(zooKeeper(port), broker("127.0.0.2:" + port, "logs"))) {
       String connections = fourLetterWord(port, "cons");
@@ -56,7 +56,7 @@ class NodeTest {
   }
 
   @Test
-  void summaryOfSeparateNodesHasAddressesAndAbsolutePaths() throws Exception {
+  void startupSummaryListsAddressesAndAbsolutePaths() throws Exception {
     int port = FreePorts.free();
     int kafkaPort = FreePorts.free();
     Path workingDirectory = Path.of("").toAbsolutePath();
@@ -133,7 +133,10 @@ class NodeTest {
     }
   }
 
-  /** If the process exited, the ensemble would lose a member that the others need for a quorum. */
+  /**
+   * The broker must wait for a quorum instead of failing startup. If its process exited, the
+   * ensemble would lose a member that the others need for a quorum.
+   */
   @Test
   void brokerWaitsForQuorumOfColocatedEnsemble() throws Exception {
     int[] ports = IntStream.range(0, 6).map(i -> FreePorts.free()).toArray();
@@ -166,7 +169,8 @@ class NodeTest {
   }
 
   /**
-   * All brokers need this member's vote. Its own broker restarts once the disks are usable again.
+   * All brokers depend on this ZooKeeper server's vote. The broker in the same process restarts
+   * once its disks are usable again.
    */
   @Test
   void ensembleMemberKeepsServingWhenBrokerLogDirsFail() throws Exception {
@@ -192,7 +196,7 @@ class NodeTest {
           node.startupSummary());
       Files.move(logs, directory.resolve("gone"));
       Files.writeString(logs, "no directory");
-      // triggers the disk failure
+      // Creating a topic makes the broker write to the broken log directory.
       admin.createTopics(List.of(new NewTopic("t", 1, (short) 1)));
       awaitRefused(kafkaPort);
       admin.close(Duration.ZERO); // the request will never get a response

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The server side of SASL GSSAPI (RFC 4752), using the JDK and a keytab. Immutable and thread-safe.
  *
- * <p>It logs in only once. An acceptor needs no ticket that would have to be renewed, only its key,
- * which the JDK re-reads when the keytab changes.
+ * <p>The Kerberos login happens only once. A server that only accepts connections needs no ticket
+ * that would have to be renewed, only its key, which the JDK re-reads when the keytab changes.
  */
 public final class GssapiSaslMechanism implements SaslServerMechanism {
   /** The JDK's Kerberos login module. */

@@ -303,7 +303,11 @@ final class JaasParser {
     return text.substring(start, position);
   }
 
-  /** A no-break space or full-width semicolon may be part of a password, but not of a boolean. */
+  /**
+   * Returns whether the text in this range is {@code true} or {@code false}. A no-break space or
+   * full-width semicolon ends a boolean value, but may be part of any other value, such as a
+   * password.
+   */
   private boolean isBoolean(int from, int to) {
     return to - from <= "false".length() && text.substring(from, to).matches("(?i)true|false");
   }
@@ -353,7 +357,8 @@ final class JaasParser {
     if (file == null && text.startsWith(MISREAD_SPACE, position)) {
       return MISREAD_SPACE.length();
     }
-    // After another non-ASCII character, this may be a byte of a misread UTF-8 letter.
+    // A 0xA0 that follows another non-ASCII character may be a byte of a misread UTF-8 letter
+    // rather than a no-break space.
     char c = text.charAt(position);
     boolean partOfLetter =
         file == null && c == '\u00a0' && position > 0 && text.charAt(position - 1) >= 0x80;

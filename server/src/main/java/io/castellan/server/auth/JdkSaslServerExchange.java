@@ -36,7 +36,7 @@ final class JdkSaslServerExchange implements SaslServerExchange {
     try {
       server.dispose();
     } catch (SaslException e) {
-      // There is nothing else to release.
+      // A failure to dispose is ignored, because the exchange holds no other resources.
     }
   }
 }

@@ -107,7 +107,7 @@ public record ScramClientLogin(ScramHash hash, String user, String password)
           return iterations;
         }
       } catch (NumberFormatException e) {
-        // reported below
+        // The SaslException below also covers a count that is not a number.
       }
       throw new SaslException(
           "The server's SCRAM iteration count is invalid (must be from "

@@ -124,7 +124,8 @@ public final class UnsecuredOAuthBearerMechanism implements SaslServerMechanism 
     @Override
     public byte[] evaluateResponse(byte[] message) throws SaslException {
       if (failureMessage != null) {
-        throw new SaslException(failureMessage); // the client has acknowledged the error response
+        // The client has acknowledged the error response, so authentication now fails.
+        throw new SaslException(failureMessage);
       }
       String[] parts = new String(message, StandardCharsets.UTF_8).split(SEPARATOR);
       Matcher gs2Header = GS2_HEADER.matcher(parts[0]);

@@ -149,7 +149,8 @@ final class ConfigFile {
     List<String> warnings = new ArrayList<>();
     List<String> differences = differences();
     if (!differences.isEmpty()) {
-      // Correcting a line whose literal reading is in effect would hide existing data.
+      // Warn against correcting the file blindly: if the literal reading of a line is in effect,
+      // correcting that line would hide existing data.
       boolean caution = usesLiteralValue || chrootUndecided;
       warnings.add(
           ConfigFileCharsetDecoder.differenceWarning(path, product, differences)

@@ -172,8 +172,8 @@ public final class ConfigFileCharsetDecoder {
       edited.forEach(line -> text.append(line.text()).append('\n'));
       return text.toString().getBytes(charset);
     }
-    // The byte order mark hides the first key from Apache's servers, so it must not move to another
-    // line.
+    // The byte order mark makes Apache's servers misread the first key. It is kept only while that
+    // line stays first, so that it never affects a different key.
     boolean marked = byteOrderMark && !lines.isEmpty() && edited.indexOf(lines.get(0)) == 0;
     StringBuilder text = new StringBuilder(marked ? "\u00ef\u00bb\u00bf" : "");
     edited.forEach(line -> text.append(line.readAs(ISO_8859_1, line.text())).append('\n'));

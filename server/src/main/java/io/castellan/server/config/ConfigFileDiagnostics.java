@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 record ConfigFileDiagnostics(
     Map<String, Integer> lines, List<String> warnings, @Nullable String literalChroot) {
-  /** Used for a config that does not come from a file. */
+  /** Empty diagnostics, for a config that does not come from a file. */
   static final ConfigFileDiagnostics NONE = new ConfigFileDiagnostics(Map.of(), List.of(), null);
 
   /** Returns the message for an unknown key, suggesting the known key that it resembles, if any. */

@@ -240,7 +240,10 @@ public final class ConfigProviderResolver {
     };
   }
 
-  /** As in Apache Kafka, the value is the whole file, including any trailing line break. */
+  /**
+   * Returns a provider that reads one file per key from a directory. As in Apache Kafka, the value
+   * is the whole file, including any trailing line break.
+   */
   private static Provider directoryProvider(List<Path> allowed) {
     return (path, key) -> {
       Path directory = resolveIfAllowed(path, allowed);
@@ -260,7 +263,8 @@ public final class ConfigProviderResolver {
     BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
     if (found.isRegularFile()) {
       try (InputStream in = Files.newInputStream(file)) {
-        byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1); // files in /proc report no size
+        // Limit the read instead of checking the size, because files in /proc report no size.
+        byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
         if (bytes.length <= MAX_FILE_BYTES) {
           return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
         }
@@ -318,7 +322,7 @@ public final class ConfigProviderResolver {
         return path.toRealPath();
       }
     } catch (IOException e) {
-      // reported below
+      // The InvalidPathException below also covers a path that cannot be resolved.
     }
     throw new InvalidPathException(path.toString(), "each path must be absolute and must exist");
   }

@@ -32,10 +32,16 @@ public final class DynamicBrokerConfigKeys {
   private static final Set<String> LISTENER_LIMIT_KEYS =
       Set.of("max.connections", "max.connection.creation.rate");
 
-  /** Sizes a thread pool that Castellan does not have, for all listeners or for one. */
+  /**
+   * This key sizes a thread pool that Castellan does not have. It can be set for all listeners or
+   * for one.
+   */
   private static final String NETWORK_THREADS = "num.network.threads";
 
-  /** Read-only in Apache Kafka 3.9, which the key table follows, and dynamic since 4.0. */
+  /**
+   * Keys that are read-only in Apache Kafka 3.9, which the key table follows, and dynamic since
+   * 4.0.
+   */
   private static final Set<String> DYNAMIC_SINCE_4 =
       Set.of(
           "remote.log.manager.copier.thread.pool.size",
@@ -77,7 +83,8 @@ public final class DynamicBrokerConfigKeys {
     effective.add("errors.deadletterqueue.auto.create.topics.enable");
     effective.add("errors.deadletterqueue.topic.name.prefix");
     effective.add("num.replica.fetchers");
-    effective.add("num.recovery.threads.per.data.dir"); // applies at the next startup
+    // A new value is accepted at runtime and applies at the next startup.
+    effective.add("num.recovery.threads.per.data.dir");
     effective.add("transaction.partition.verification.enable");
     return Set.copyOf(effective);
   }
@@ -129,7 +136,10 @@ public final class DynamicBrokerConfigKeys {
         : LISTENER_LIMIT_KEYS.contains(key) || isListenerSecurityKey(key);
   }
 
-  /** Matches the listener addresses and the security config for listeners that are opened later. */
+  /**
+   * Returns whether a key is a per-broker key that Castellan supports: the listener addresses, and
+   * the security config for listeners that are opened later.
+   */
   private static boolean isSupportedPerBrokerKey(String key) {
     ConfigKey known = ConfigTable.broker().find(key);
     return known != null
@@ -138,8 +148,8 @@ public final class DynamicBrokerConfigKeys {
   }
 
   /**
-   * Matches listener security keys. Key stores apply immediately, the others only to listeners that
-   * are opened later.
+   * Returns whether a key is a supported security key of a listener. Key store changes apply
+   * immediately; other changes apply only to listeners that are opened later.
    */
   private static boolean isListenerSecurityKey(String key) {
     ConfigKey known = ConfigTable.broker().find(key);

@@ -14,7 +14,10 @@ public record FourLetterWhitelist(TextRelease texts, boolean all, Set<String> wo
   private static final String WHITELIST = "zookeeper.4lw.commands.whitelist";
   private static final String TEXTS = "zookeeper.castellan.4lw.texts";
 
-  /** ZooKeeper 3.4 allows these two only if whitelisted, because they iterate over every watch. */
+  /**
+   * ZooKeeper 3.4 allows wchp and wchc only if they are whitelisted, because they iterate over
+   * every watch.
+   */
   private static final Set<String> NOT_IN_3_4 = Set.of("wchp", "wchc");
 
   /** Returns whether this command is allowed. */
@@ -34,7 +37,7 @@ public record FourLetterWhitelist(TextRelease texts, boolean all, Set<String> wo
       }
     }
     if (settings.getBoolean("readonlymode.enabled")) {
-      words.add("isro"); // clients use it to find read-write servers
+      words.add("isro"); // Clients send isro to find a server that is not read-only.
     }
     return words.contains("*")
         ? new FourLetterWhitelist(texts, true, Set.of())

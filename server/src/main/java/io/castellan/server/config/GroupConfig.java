@@ -106,7 +106,8 @@ public final class GroupConfig {
       }
     }
     if (!known) {
-      // Apache Kafka's message repeats the key and value too.
+      // The key and the value deliberately appear twice in the message, as they do in Apache
+      // Kafka's.
       throw ConfigException.invalid(
           "share.auto.offset.reset",
           reset,

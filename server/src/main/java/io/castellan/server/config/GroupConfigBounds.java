@@ -20,7 +20,7 @@ record GroupConfigBounds(String minKey, int min, String maxKey, int max) {
   static GroupConfigBounds of(String name, Settings broker) {
     int dot = name.indexOf('.') + 1;
     String groupTypePrefix = "group." + name.substring(0, dot);
-    // Two keys have bounds whose names omit "num.".
+    // For keys whose name contains "num.", the names of the min and max keys omit that part.
     String rest = name.substring(dot).replace("num.", "");
     String minKey = groupTypePrefix + "min." + rest;
     String maxKey = groupTypePrefix + "max." + rest;

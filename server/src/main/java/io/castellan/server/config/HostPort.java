@@ -28,7 +28,7 @@ public record HostPort(String host, int port) {
         return new HostPort(host, port);
       }
     } catch (NumberFormatException e) {
-      // Reported below, like a port that is out of range.
+      // The ConfigException below also covers a port that is not a number.
     }
     throw new ConfigException(
         key + ": " + text + " is not a valid address. Use host:port, with a port from 1 to 65535");

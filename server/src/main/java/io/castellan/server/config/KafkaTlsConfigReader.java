@@ -62,7 +62,8 @@ final class KafkaTlsConfigReader {
   }
 
   /**
-   * KIP-684: a SASL_SSL listener requests client certificates only if its prefixed key says so. The
+   * Returns a listener's client authentication mode. A SASL_SSL listener requests client
+   * certificates only if {@code ssl.client.auth} is set with its listener prefix (KIP-684). The
    * broker-wide key is meant for SSL listeners, where certificates are the only authentication.
    */
   private static ClientCertificates clientCertificates(ListenerConfigView keys, String protocol) {

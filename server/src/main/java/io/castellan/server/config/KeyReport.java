@@ -29,7 +29,7 @@ public record KeyReport(
       String listener = Settings.listenerOf(name);
       ConfigKey key = settings.table().find(plain);
       if (isOutsideTable(name)) {
-        continue; // read by the authorizer or a config provider
+        continue; // The authorizer or a config provider reads this key.
       }
       if (key == null) {
         unknown.add(settings.notes().unknownKey(name, suggestion(name)));

@@ -162,7 +162,8 @@ final class LenientPropertiesParser {
       skipBlanks();
       toHalfWidthAndRecord(text.charAt(position++));
     }
-    // A password may start with a no-break space, unless one also follows the key.
+    // A no-break space after the separator may be the start of a password, so it is skipped only if
+    // the key is also followed by non-ASCII whitespace.
     boolean nonAsciiAfterKey = keyEnd < text.length() && text.charAt(keyEnd) >= 0x80;
     if (!syntax.isVerbatim() || (nonAsciiAfterKey && isBlank(text.charAt(keyEnd)))) {
       skipBlanks();
@@ -213,7 +214,8 @@ final class LenientPropertiesParser {
       return false;
     }
     boolean numbered = at + 1 < text.length() && Character.isDigit(text.charAt(at + 1));
-    return !isEscaped(text, at - 1) && !(numbered && syntax.isName()); // "Rack #3"
+    // In a name such as "Rack #3", a # before a digit does not start a comment.
+    return !isEscaped(text, at - 1) && !(numbered && syntax.isName());
   }
 
   /**

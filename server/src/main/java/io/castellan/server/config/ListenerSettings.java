@@ -114,8 +114,8 @@ public record ListenerSettings(
   }
 
   /**
-   * As in Apache Kafka, the inter-broker listener must be advertised, even in a single-broker
-   * cluster.
+   * Returns the name of the inter-broker listener. As in Apache Kafka, it must be advertised, even
+   * in a single-broker cluster.
    */
   private static String interBroker(Settings settings, List<Endpoint> advertised) {
     String name = settings.getString("inter.broker.listener.name");

@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps an existing installation on its data directories, broker id and chroot.
+ * Decides whether the literal or the intended reading of a config file applies, so that an existing
+ * installation keeps its data directories, broker id and chroot.
  *
  * <p>Apache's servers read a config file literally: a trailing comment becomes part of a directory
  * name, and a key after a byte order mark is not set. If the literal reading already points to
@@ -164,7 +165,8 @@ final class LiteralConfigFallbackResolver {
       return;
     }
     if (literal != null && !literal.equals("-1") && !literal.equals(stored)) {
-      return; // neither reading matches the directories, which is reported later in startup
+      // Neither reading of the broker id matches meta.properties; startup reports that later.
+      return;
     }
     String key = file.values().containsKey(BROKER_ID) ? BROKER_ID : NODE_ID;
     file.warn(
@@ -295,7 +297,8 @@ final class LiteralConfigFallbackResolver {
     try (DirectoryStream<Path> matches = Files.newDirectoryStream(dir, glob)) {
       return matches.iterator().hasNext();
     } catch (IOException e) {
-      return true; // it may hold data, and opening it reports the error
+      // Assume that an unreadable directory holds data; opening it later reports the error.
+      return true;
     }
   }
 
@@ -331,7 +334,7 @@ final class LiteralConfigFallbackResolver {
     try {
       return ConfigProviderResolver.resolve(values, System.getenv());
     } catch (ConfigException e) {
-      return values; // reported when the effective values are resolved
+      return values; // The error is reported later, when the effective values are resolved.
     }
   }
 

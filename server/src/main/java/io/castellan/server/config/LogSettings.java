@@ -54,7 +54,10 @@ public record LogSettings(
         recoveryThreads(settings));
   }
 
-  /** Defaults to at least two threads, because one cannot keep both the disk and the CPU busy. */
+  /**
+   * Returns the number of recovery threads per log directory. The default is at least two, because
+   * one thread cannot keep both the disk and the CPU busy.
+   */
   private static int recoveryThreads(Settings settings) {
     String key = "num.recovery.threads.per.data.dir";
     return settings.isSet(key)

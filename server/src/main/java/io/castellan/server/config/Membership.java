@@ -111,7 +111,8 @@ public record Membership(
       }
     }
     boolean grouped = entries.keySet().stream().anyMatch(Membership::isGroupOrWeightKey);
-    if (grouped && !missing.isEmpty()) { // weights alone also imply hierarchical quorums
+    if (grouped && !missing.isEmpty()) {
+      // Weight lines imply hierarchical quorums even if there are no group lines.
       throw new ConfigException(
           "Servers "
               + missing
@@ -129,7 +130,7 @@ public record Membership(
           if (key.startsWith(WEIGHT)) {
             long weight = number(key, value.trim());
             if (weight < 0 || weight > Integer.MAX_VALUE) {
-              // so that sums of weights cannot overflow
+              // The upper limit ensures that a sum of weights cannot overflow.
               throw new ConfigException(
                   key
                       + ": "

@@ -16,7 +16,8 @@ public record ShareGroupSettings(boolean served, int maxSize, int maxSessions) {
   static ShareGroupSettings of(Settings settings) {
     GroupConfigBounds.checkInherited("share.", settings);
     return new ShareGroupSettings(
-        // Apache Kafka 4.x enables share groups regardless of this key, and its default omits them.
+        // Apache Kafka 4.x enables share groups even if group.coordinator.rebalance.protocols omits
+        // them, as its default does. Only the value "classic" disables them here.
         !settings.isSet(PROTOCOLS) || !settings.getList(PROTOCOLS).equals(List.of("classic")),
         settings.getInt("group.share.max.size"),
         settings.getInt("group.share.max.share.sessions"));

@@ -22,7 +22,7 @@ public enum TextRelease {
   private final String line;
   private final String version;
 
-  @SuppressWarnings("ImmutableEnumChecker") // created by Set.of
+  @SuppressWarnings("ImmutableEnumChecker") // Set.of returns an immutable set.
   private final Set<String> unknownWords;
 
   TextRelease(String line, String version, Set<String> unknownWords) {

@@ -137,8 +137,9 @@ public record TopicConfig(
   }
 
   /**
-   * KIP-937: the before and after limits override the older difference limit, unless they are
-   * unlimited.
+   * Returns the limit on how far a timestamp may be in the past or future. The before and after
+   * keys override the older {@code message.timestamp.difference.max.ms}, unless they are unlimited
+   * (KIP-937).
    */
   private static long timestampLimit(Settings topic, String name) {
     long limit = topic.getLong(name);

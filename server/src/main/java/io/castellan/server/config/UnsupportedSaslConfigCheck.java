@@ -54,7 +54,8 @@ final class UnsupportedSaslConfigCheck {
         }
       }
     } else if (isCustom(keys, mechanism, HANDLER, keys.mechanismOverride(mechanism, HANDLER))) {
-      // Apache Kafka, too, reads this key only with a listener and mechanism prefix.
+      // As in Apache Kafka, the callback handler key is read only with a listener and mechanism
+      // prefix.
       throw new ConfigException(
           HANDLER
               + " names a custom class, but Castellan cannot load Apache Kafka plugins. Remove the"

@@ -85,7 +85,9 @@ public final class ZkDynamicConfigFile {
     kept.addAll(text.lines().subList(next, text.lines().size()));
     if (!kept.isEmpty() && kept.get(kept.size() - 1).text().endsWith("\\")) {
       kept.add(
-          new ConfigFileCharsetDecoder.Line("", StandardCharsets.UTF_8)); // ends the continuation
+          // An empty line ends the backslash continuation, so that the new key starts its own
+          // entry.
+          new ConfigFileCharsetDecoder.Line("", StandardCharsets.UTF_8));
     }
     kept.add(
         new ConfigFileCharsetDecoder.Line(
@@ -149,7 +151,8 @@ public final class ZkDynamicConfigFile {
   private static @Nullable Membership readProposal(Path file, ConfigFile zooCfgFile) {
     try {
       String text = Files.readString(file);
-      if (text.trim().isEmpty()) { // NUL bytes count as blank
+      if (text.trim().isEmpty()) {
+        // trim() also removes NUL bytes, so a zeroed file counts as empty.
         zooCfgFile.addWarning(
             file
                 + ": the proposed ensemble configuration is empty or zeroed and is ignored. The"
@@ -166,7 +169,8 @@ public final class ZkDynamicConfigFile {
     try {
       return Long.parseLong(name.substring(name.lastIndexOf('.') + 1), 16);
     } catch (NumberFormatException e) {
-      return 0; // a hand-written file has no version
+      // The name of a dynamic file that an operator created has no version suffix.
+      return 0;
     }
   }
 }

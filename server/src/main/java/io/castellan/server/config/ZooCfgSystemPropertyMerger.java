@@ -60,7 +60,7 @@ final class ZooCfgSystemPropertyMerger {
 
   private void addLine(String name, String value) {
     if (name.startsWith("server.") || name.startsWith("group.") || name.startsWith("weight.")) {
-      return; // parsed by Membership
+      return; // Membership parses these keys.
     }
     if (COMMAND_LINE_ONLY.contains(name)) {
       unknown.add(
@@ -79,7 +79,8 @@ final class ZooCfgSystemPropertyMerger {
 
   private void addProperty(String name, String value) {
     if (name.equals("fsync.warningthresholdms")) {
-      addProperty(PREFIX + name, value); // ZooKeeper 3.4 reads it with and without the prefix.
+      // ZooKeeper 3.4 reads this property both with and without the "zookeeper." prefix.
+      addProperty(PREFIX + name, value);
     } else if (COMMAND_LINE_ONLY.contains(name)
         || (name.startsWith(PREFIX) && table.find(name) != null)) {
       if (!values.containsKey(name)) {
@@ -137,8 +138,8 @@ final class ZooCfgSystemPropertyMerger {
   }
 
   /**
-   * Apache ZooKeeper reads system properties with {@code Integer.getInteger}, which also accepts
-   * 0x1fffff.
+   * Converts a hexadecimal value such as 0x1fffff to decimal. Apache ZooKeeper accepts that form
+   * because it reads system properties with {@code Integer.getInteger}.
    */
   private static String decodeHex(String name, String value) {
     try {

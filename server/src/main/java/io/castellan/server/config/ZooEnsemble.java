@@ -38,7 +38,10 @@ public record ZooEnsemble(
   private static final int FAST_LEADER_ELECTION = 3;
   private static final int DEFAULT_BIND_RETRIES = 3;
 
-  /** Apache ZooKeeper keeps at least this many, whatever is configured. */
+  /**
+   * Apache ZooKeeper keeps at least this many committed transactions in memory, even if
+   * commitLogCount is lower.
+   */
   private static final int MIN_COMMIT_LOG_COUNT = 500;
 
   /** Returns the ensemble config, or null for a standalone server. */
@@ -100,7 +103,9 @@ public record ZooEnsemble(
     return false;
   }
 
-  /** A negative value means the default, as in Apache ZooKeeper. */
+  /**
+   * Returns the number of bind retries. A negative value means the default, as in Apache ZooKeeper.
+   */
   private static int retries(int configured) {
     return configured < 0 ? DEFAULT_BIND_RETRIES : configured;
   }

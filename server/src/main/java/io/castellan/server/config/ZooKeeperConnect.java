@@ -26,8 +26,9 @@ public record ZooKeeperConnect(
   private static final int DEFAULT_PORT = 2181;
 
   /**
-   * Apache Kafka's default of 10 makes a new controller spend most of its time waiting while it
-   * loads a large cluster. ZooKeeper itself starts throttling at 1,000 outstanding requests.
+   * The default for {@code zookeeper.max.in.flight.requests}. Apache Kafka's default of 10 makes a
+   * new controller spend most of its time waiting while it loads a large cluster. ZooKeeper itself
+   * starts throttling at 1,000 outstanding requests.
    */
   private static final int DEFAULT_MAX_IN_FLIGHT = 250;
 

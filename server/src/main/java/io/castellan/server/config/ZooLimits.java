@@ -20,8 +20,8 @@ public record ZooLimits(
     int maxRecordExtraBytes,
     int sessionlessTimeoutMs,
     ZooThrottle throttle) {
-  // ZOOKEEPER-1513: a txn can be larger than its request. Apache ZooKeeper allows another
-  // jute.maxbuffer by default, and at least this much.
+  // A transaction can be larger than its request (ZOOKEEPER-1513). By default Apache ZooKeeper
+  // allows it another jute.maxbuffer bytes, and never fewer than this minimum.
   private static final int MIN_EXTRA_BYTES = 1024;
 
   static ZooLimits of(Settings settings) {

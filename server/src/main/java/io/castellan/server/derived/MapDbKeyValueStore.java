@@ -55,7 +55,8 @@ final class MapDbKeyValueStore implements RebuildableKeyValueStore {
       throw new UnreadableException("the last commit did not complete");
     }
     if (isNew) {
-      DurableFileOps.delete(commitMarker); // left over from a deleted store
+      // A marker without a store file is left over from a deleted store.
+      DurableFileOps.delete(commitMarker);
     }
     try {
       DB db = DBMaker.fileDB(file.toFile()).fileChannelEnable().transactionEnable().make();

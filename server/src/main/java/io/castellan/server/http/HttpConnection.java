@@ -130,7 +130,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
     gate.setPaused(isBusy());
     if (inputDrained && !isBusy()) {
-      close(); // all responses are sent, or the last request is incomplete
+      // The client has stopped sending, and either all responses are sent or its last request is
+      // incomplete.
+      close();
     }
   }
 
@@ -171,7 +173,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private void onContent(HttpContent content) {
     HttpBodyConsumer consumer = body;
     if (consumer == null) {
-      content.release(); // the empty last chunk of a request without a body
+      content.release(); // This is the empty last chunk of a request that has no body.
       return;
     }
     boolean last = content instanceof LastHttpContent;
@@ -191,7 +193,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private void afterChunk(HttpBodyConsumer consumer, boolean last) {
     storing = false;
     if (body != consumer) {
-      return; // the connection closed, or the response was sent before the body ended
+      // The connection has closed, or the response was sent before the request body ended.
+      return;
     }
     if (last) {
       body = null;
@@ -306,8 +309,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Runs a step of the current call on the event loop, or the fallback if the call has already
-   * ended.
+   * Runs an action for the current request on the event loop, or runs the fallback if that request
+   * has already ended.
    */
   private void runOnEventLoop(HttpRequestContext call, Runnable step, Runnable ifCallEnded) {
     Runnable checked =

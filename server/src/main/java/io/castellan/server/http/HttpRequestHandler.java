@@ -4,7 +4,7 @@ package io.castellan.server.http;
 @FunctionalInterface
 public interface HttpRequestHandler {
   /**
-   * Handles a request on the connection's event loop, which must not be blocked. Every call must
+   * Handles a request on the connection's event loop, which must not be blocked. Every request must
    * get exactly one response, now or later.
    */
   void handle(HttpRequestContext call);

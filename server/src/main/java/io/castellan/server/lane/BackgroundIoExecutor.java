@@ -19,7 +19,7 @@ public final class BackgroundIoExecutor implements Executor {
   private final Lane lane;
   private final int quietMs;
 
-  // Owned by the lane.
+  // The following fields are accessed only on the lane.
   private final Queue<Runnable> waiting = new ArrayDeque<>();
   private long lastSubmitMs;
 
@@ -57,7 +57,8 @@ public final class BackgroundIoExecutor implements Executor {
     Runnable task;
     while (elapsedNanos < SLICE_NANOS && (task = waiting.peek()) != null) {
       task.run();
-      // only now, or a task submitted meanwhile would schedule a second slice
+      // Remove the task only after it has run. Otherwise a submission in the meantime would find
+      // the queue empty and schedule a second slice.
       waiting.remove();
       elapsedNanos = lane.clock().nanoTime() - startNanos;
     }

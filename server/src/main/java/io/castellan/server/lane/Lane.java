@@ -68,7 +68,7 @@ public final class Lane implements Executor, AutoCloseable {
   private volatile boolean threadWaitsForHold;
   private volatile boolean closing;
   private volatile boolean failed;
-  // Owned by the thread that holds the lane.
+  // The following fields are accessed only by the thread that holds the lane.
   private long timerSequence;
   private @Nullable Executor inlineCallerExecutor;
   private @Nullable ScheduledTaskHandle wakeUpTimer;
@@ -155,7 +155,8 @@ public final class Lane implements Executor, AutoCloseable {
    * #enqueue}.
    */
   public void wake() {
-    VarHandle.fullFence(); // see enqueue()
+    // Orders the queue offer before the read of the holder; see enqueue().
+    VarHandle.fullFence();
     if (holder.get() == null) {
       LockSupport.unpark(thread);
     }
@@ -207,11 +208,13 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   private void runInline(@Nullable Executor callerExecutor) {
-    VarHandle.fullFence(); // see enqueue()
+    // Orders the queue offer before the read of the holder; see enqueue().
+    VarHandle.fullFence();
     Thread caller = Thread.currentThread();
     // The current holder checks the queue again after it releases the lane.
     if (thread == null || threadWaitsForHold || !holder.compareAndSet(null, caller)) {
-      return; // also never overtake the lane's waiting thread, which has timers to run
+      // A caller also yields to a waiting lane thread, which may have timers to run.
+      return;
     }
     try {
       inlineCallerExecutor = callerExecutor;
@@ -219,7 +222,7 @@ public final class Lane implements Executor, AutoCloseable {
       inlineCallerExecutor = null;
     } catch (Throwable cause) {
       fail(cause);
-      return; // the failed lane is never released
+      return; // A failed lane is never released, so no further task runs on it.
     }
     boolean wakeUpChanged = !Objects.equals(timers.peek(), wakeUpTimer);
     holder.set(null);
@@ -408,7 +411,7 @@ public final class Lane implements Executor, AutoCloseable {
     try {
       while (acquire()) {
         while (runOnce() > 0) {
-          // More tasks may have arrived.
+          // Keep draining, because more tasks may have arrived.
         }
         if (closing && queue.isEmpty()) {
           return;
@@ -467,7 +470,8 @@ public final class Lane implements Executor, AutoCloseable {
     try {
       log.error("A worker thread stopped after an unexpected error thread={}", name, cause);
     } finally {
-      onFailure.accept(this, cause); // even if logging runs out of memory
+      // Call the failure handler even if logging runs out of memory.
+      onFailure.accept(this, cause);
     }
   }
 

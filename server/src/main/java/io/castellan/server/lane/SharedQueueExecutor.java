@@ -38,7 +38,8 @@ public final class SharedQueueExecutor implements Executor {
     }
     idle.add(lane);
     if (!tasks.isEmpty()) {
-      dispatchToIdleLane(); // a task submitted since the last poll may have found no idle lane
+      // A task submitted since the last poll may have found no idle lane.
+      dispatchToIdleLane();
     }
   }
 }

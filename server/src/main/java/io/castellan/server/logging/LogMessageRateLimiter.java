@@ -16,7 +16,10 @@ import java.util.function.LongSupplier;
 final class LogMessageRateLimiter {
   private static final long REFILL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Libraries pass formatted messages as the format, so distinct formats are unbounded. */
+  /**
+   * Limits the number of buckets. Some libraries pass already formatted messages as the format
+   * string, so the number of distinct formats is unbounded.
+   */
   private static final int MAX_BUCKETS = 1024;
 
   private static final String ANY_FORMAT = "*";
@@ -89,7 +92,10 @@ final class LogMessageRateLimiter {
       return count;
     }
 
-    /** Reports the count, directly to the appenders so that the report is not limited itself. */
+    /**
+     * Logs the number of suppressed lines directly to the appenders, so that this report is not
+     * rate-limited itself.
+     */
     @Override
     public void run() {
       logger.callAppenders(

@@ -36,8 +36,8 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
       List.of("io.castellan.", "io.netty.", "kafka.authorizer.", "org.apache.zookeeper.audit.");
 
   /**
-   * Exceptions to {@link #UNLIMITED}. These loggers write once per failed partition of a client's
-   * request, or once per failed request to a broker.
+   * Prefixes of the loggers that are rate-limited although they match {@link #UNLIMITED}. They
+   * write once per failed partition of a client's request, or once per failed request to a broker.
    */
   static final List<String> LIMITED =
       List.of(

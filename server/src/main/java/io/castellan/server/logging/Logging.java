@@ -51,7 +51,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
       OutputStreamAppender<ILoggingEvent> file =
           startAppender(context, "file", rollingAppender(context, path));
       root.addAppender(file);
-      toFile = file.isStarted(); // false if the file is not writable
+      toFile = file.isStarted(); // The appender does not start if the file is not writable.
     }
     if (!toFile || Boolean.getBoolean("castellan.log.console")) {
       root.addAppender(startAppender(context, "console", new ConsoleAppender<>()));

@@ -58,7 +58,7 @@ public final class ZooKeeperTools {
     System.exit(exitCode);
   }
 
-  /** Output is always UTF-8, regardless of the terminal's locale. */
+  /** Returns a buffered stream that always writes UTF-8, regardless of the terminal's locale. */
   private static PrintStream stream(FileDescriptor descriptor, int bufferBytes) {
     return new PrintStream(
         new java.io.BufferedOutputStream(new FileOutputStream(descriptor), bufferBytes),

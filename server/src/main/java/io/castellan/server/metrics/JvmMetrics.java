@@ -171,7 +171,7 @@ public final class JvmMetrics {
       byState.put(state, 0);
     }
     for (ThreadInfo thread : threads.getThreadInfo(threads.getAllThreadIds(), 0)) {
-      if (thread != null) { // null if the thread has terminated
+      if (thread != null) { // The entry is null if the thread has terminated.
         byState.merge(thread.getThreadState(), 1, Integer::sum);
       }
     }
@@ -221,7 +221,8 @@ public final class JvmMetrics {
         }
       }
     } catch (IOException notLinux) {
-      return; // these two metrics need /proc
+      // The virtual and resident memory metrics are omitted on systems without /proc.
+      return;
     }
   }
 

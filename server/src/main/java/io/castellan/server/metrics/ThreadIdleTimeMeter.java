@@ -34,7 +34,8 @@ public final class ThreadIdleTimeMeter {
   private long cpuNanos() {
     long total = 0;
     for (long id : threadIds) {
-      total += Math.max(0, THREADS.getThreadCpuTime(id)); // -1 for a terminated thread
+      // getThreadCpuTime returns -1 for a terminated thread.
+      total += Math.max(0, THREADS.getThreadCpuTime(id));
     }
     return total;
   }

@@ -50,8 +50,8 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
               open.decrementAndGet();
               budget.release();
             });
-    // Pause before calling the gate, so that a concurrent resume by another thread is not
-    // overwritten.
+    // Pause accepting before calling the throttle, so that a concurrent resume by another thread is
+    // not overwritten.
     ctx.channel().config().setAutoRead(false);
     long waitMs = gate.onAccepted(connection);
     if (waitMs <= 0) {
@@ -85,10 +85,14 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
           budget.processLimit(),
           rejected);
     }
-    connection.unsafe().closeForcibly(); // it has no event loop yet
+    // A normal close is not possible, because the connection has no event loop yet.
+    connection.unsafe().closeForcibly();
   }
 
-  /** The connection stays in the listen backlog, so retrying immediately would spin. */
+  /**
+   * Pauses accepting after accept() has failed. The pending connection stays in the listen backlog,
+   * so retrying immediately would spin.
+   */
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     if (ctx.channel().config().isAutoRead()) {

@@ -27,14 +27,17 @@ final class ConnectionBufferBudget {
   static final ConnectionBufferBudget PROCESS =
       new ConnectionBufferBudget(Long.getLong(PROPERTY, PlatformDependent.maxDirectMemory() / 4));
 
-  /** A smaller backlog is not recorded. */
+  /** A connection's backlog is recorded only if it has at least this many bytes. */
   static final int MIN_BYTES = 32 * 1024;
 
   private static final Logger log = LoggerFactory.getLogger(ConnectionBufferBudget.class);
 
   private final long maxBytes;
 
-  /** Ordered by the time of last progress. Guarded by this, like {@link #totalBytes}. */
+  /**
+   * The accounts that have a backlog, longest-stalled first. Guarded by this, like {@link
+   * #totalBytes}.
+   */
   private final Set<Account> accounts = new LinkedHashSet<>();
 
   private long totalBytes;
@@ -162,7 +165,8 @@ final class ConnectionBufferBudget {
           maxBytes);
       releasing.incrementAndGet();
       InboundBackpressureHandler.abort(channel);
-      channel.eventLoop().execute(releasing::decrementAndGet); // runs after channelInactive
+      // This task runs after channelInactive, when the decoder has released its buffers.
+      channel.eventLoop().execute(releasing::decrementAndGet);
     }
   }
 }

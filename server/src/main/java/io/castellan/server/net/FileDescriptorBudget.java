@@ -9,9 +9,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * that storage and cluster traffic need. Thread-safe.
  *
  * <p>Connections get the process's limit minus a reserve for outgoing connections and non-segment
- * files, the open segment files, and headroom for more segments. The last three small steps of that
- * share are each restricted to a higher {@link Priority}. If the logs outgrow their headroom while
- * connections hold the rest, they close their least recently used files; see {@link #isExhausted}.
+ * files, the open segment files, and headroom for more segments. Within that share, each of the
+ * three higher {@link Priority} levels may use a few more descriptors than the level below it. If
+ * the logs outgrow their headroom while connections hold the rest, they close their least recently
+ * used files; see {@link #isExhausted}.
  */
 public final class FileDescriptorBudget {
   /** Which connections are still accepted when descriptors run short, lowest priority first. */
@@ -40,7 +41,10 @@ public final class FileDescriptorBudget {
    */
   private static final int MIN_RESERVE = 96;
 
-  /** The number of event loops grows with the cores, and each uses up to three descriptors. */
+  /**
+   * Descriptors reserved per core. The number of event loops grows with the cores, and each loop
+   * uses up to three descriptors.
+   */
   private static final int RESERVE_PER_CORE = 4;
 
   private static final int MAX_EXTRA_RESERVE = 4096;
@@ -48,7 +52,10 @@ public final class FileDescriptorBudget {
   private static final int MIN_STEP = 16;
   private static final int MAX_STEP = 256;
 
-  /** Keeps the server reachable even under a very low limit. */
+  /**
+   * The minimum number of client connections, which keeps the server reachable even under a very
+   * low open file limit.
+   */
   private static final int MIN_CLIENTS = 16;
 
   private final long processLimit;
@@ -56,7 +63,10 @@ public final class FileDescriptorBudget {
   private final AtomicInteger connections = new AtomicInteger();
   private final AtomicInteger logFiles = new AtomicInteger();
 
-  /** Loaded on first use, so that binding a port does not wait for the MXBean. */
+  /**
+   * Holds the process-wide budget, which is created on first use so that binding a port does not
+   * wait for the operating system MXBean.
+   */
   private static final class ProcessHolder {
     static final FileDescriptorBudget BUDGET =
         new FileDescriptorBudget(readLimit(), Runtime.getRuntime().availableProcessors());

@@ -71,7 +71,8 @@ final class HalfCloseEpollHandler implements IoHandler {
     }
 
     @Override
-    @SuppressWarnings("TypeParameterUnusedInFormals") // Netty's signature
+    // The signature is inherited from Netty's IoRegistration.
+    @SuppressWarnings("TypeParameterUnusedInFormals")
     public <T> T attachment() {
       return epoll.attachment();
     }

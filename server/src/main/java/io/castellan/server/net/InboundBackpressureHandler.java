@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Backpressure.</b> Turning auto-read off is not enough: one read can bring thousands of
  * small requests, and after a FIN epoll reads the whole socket buffer regardless. Input is
  * therefore dispatched in chunks (see {@link RequestBoundaryFinder}), and the rest is held
- * undecoded while the gate is paused. The socket is read only while nothing is held.
+ * undecoded while this handler is paused. The socket is read only while nothing is held.
  *
- * <p><b>Fairness.</b> A connection's turn ends after {@link #MAX_TURN_CHUNKS} chunks or {@link
- * #MAX_TURN_NANOS}. Its next turn comes after the event loop has polled its other sockets. Every
- * turn ends with {@code channelReadComplete}, so handlers batch per turn. {@link LargeRequestPacer}
- * spaces out slow requests.
+ * <p><b>Fairness.</b> A connection's turn on the event loop ends after {@link #MAX_TURN_CHUNKS}
+ * chunks or {@link #MAX_TURN_NANOS}. Its next turn comes after the event loop has polled its other
+ * sockets. Every turn ends with {@code channelReadComplete}, so handlers batch per turn. {@link
+ * LargeRequestPacer} spaces out slow requests.
  *
  * <p><b>Half-close.</b> The end of input does not close the connection; see {@link
  * InputShutdownEvent}.
@@ -44,7 +44,10 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   /** A flush of this size may still be in the socket's buffer when the connection closes. */
   private static final int LARGE_FLUSH_BYTES = 16 * 1024;
 
-  /** Unlike epoll, the JDK's selector only sees a FIN by reading all input before it. */
+  /**
+   * How much input is still read from a paused NIO connection. Unlike epoll, the JDK's selector
+   * sees a FIN only after all input before it has been read.
+   */
   private static final int NIO_READ_AHEAD_BYTES = ORDINARY_HELD_BYTES;
 
   private static final long LINGER_MS = 2_000;
@@ -75,7 +78,7 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   private boolean lingering;
   private boolean hadLargeFlush;
 
-  /** Creates the gate for one connection; see {@link #install}. */
+  /** Creates the handler for one connection; {@link #install} adds it to the pipeline. */
   public InboundBackpressureHandler(Channel channel, RequestBoundaryFinder framing) {
     this(channel, framing, ConnectionBufferBudget.PROCESS);
   }
@@ -89,8 +92,8 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   }
 
   /**
-   * Adds the gate to the end of the pipeline, and allows half-close. The decoder must follow, and
-   * the last handler must act on {@link InputShutdownEvent#DRAINED}.
+   * Adds this handler to the end of the pipeline, and allows half-close. The decoder must follow,
+   * and the last handler must act on {@link InputShutdownEvent#DRAINED}.
    *
    * @param mayUseTls whether the pipeline has a TLS handler, or may get one
    */
@@ -149,8 +152,9 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   }
 
   /**
-   * Input that arrives at a closed socket (a trailing newline, close_notify) makes the kernel reset
-   * the connection and drop what it has not sent. So wait briefly for the peer to close first.
+   * Shuts down the output and waits briefly for the peer to close first. Input that arrives at a
+   * closed socket, such as a trailing newline or close_notify, would make the kernel reset the
+   * connection and drop unsent data.
    */
   private void linger(SocketChannel socket) {
     lingering = true;
@@ -257,7 +261,8 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   /** Updates auto-read and schedules a turn if there is held input to dispatch. */
   private void updateReadState() {
     if (dispatching) {
-      // the local transport would deliver new input immediately, ahead of the remainder
+      // Do not resume reading during a dispatch: Netty's local transport would deliver new input
+      // immediately, ahead of the rest of the current buffer.
       return;
     }
     boolean wantsInput = (!paused && held.isEmpty()) || heldBytes < readAheadBytes;
@@ -269,7 +274,7 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
     ChannelHandlerContext ctx = context;
     if (hasWork && !closing && !turnScheduled && ctx != null) {
       turnScheduled = true;
-      // Unlike execute(), this lets the loop poll its sockets before the task runs.
+      // Unlike execute(), schedule() lets the event loop poll its sockets before the task runs.
       Future<?> unused =
           ctx.executor().schedule(() -> runTurn(ctx), turnDelayNanos, TimeUnit.NANOSECONDS);
     }

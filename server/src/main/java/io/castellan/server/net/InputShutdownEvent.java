@@ -1,13 +1,13 @@
 package io.castellan.server.net;
 
 /**
- * User events that a {@link InboundBackpressureHandler} fires when the peer stops sending, each
+ * User events that an {@link InboundBackpressureHandler} fires when the peer stops sending, each
  * once and in this order. TCP cannot distinguish a half-closed peer from one that is gone, so both
  * are treated alike. A peer that is gone resets the connection when a response reaches it.
  */
 public enum InputShutdownEvent {
   /**
-   * The peer will send nothing more. Requests that are waiting by choice, such as long polls,
+   * The peer will send nothing more. Requests that are deliberately delayed, such as long polls,
    * should complete now.
    */
   CLOSED,

@@ -12,10 +12,16 @@ import java.util.concurrent.TimeUnit;
  * small requests wait for one slow request instead of one per connection.
  */
 final class LargeRequestPacer {
-  /** Well above the time that a large Produce request takes. */
+  /**
+   * A request that takes at least this long counts as slow. The value is well above the time that a
+   * large Produce request takes.
+   */
   static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** Enough for a new client to connect and make a few round trips. */
+  /**
+   * How long large requests are delayed after a slow one. This is enough for a new client to
+   * connect and make a few round trips.
+   */
   static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private static final FastThreadLocal<LargeRequestPacer> CURRENT = new FastThreadLocal<>();

@@ -4,7 +4,10 @@ import io.netty.buffer.ByteBuf;
 
 /** Finds the ends of length-prefixed frames in a stream, without copying or keeping any bytes. */
 final class LengthPrefixedBoundaryFinder implements RequestBoundaryFinder {
-  /** A request of this size does not fit into one read, so its length is known before its end. */
+  /**
+   * The size from which a request counts as large. Such a request does not fit into one read, so
+   * its length is known before its last bytes arrive.
+   */
   static final int LARGE_BYTES = 64 * 1024;
 
   private final int requestsPerChunk;

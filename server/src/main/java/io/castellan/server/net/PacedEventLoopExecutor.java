@@ -61,6 +61,7 @@ public final class PacedEventLoopExecutor implements Executor {
       task.run();
     }
     scheduled.set(false);
-    flush(); // the remaining tasks, and any that were queued while this one was scheduled
+    // Schedule the remaining tasks, including any that were queued while this batch was scheduled.
+    flush();
   }
 }

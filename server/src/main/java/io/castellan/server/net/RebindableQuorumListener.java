@@ -48,7 +48,7 @@ public final class RebindableQuorumListener implements AutoCloseable {
       ServerSocketListener listener =
           addresses.contains(bindAddress) ? null : listening.remove(bindAddress);
       if (listener != null) {
-        // unbind first, because the new address may use the same port
+        // Unbind the old address first, because the new address may use the same port.
         listener.stopListening();
         retired.add(listener);
       }
@@ -85,7 +85,8 @@ public final class RebindableQuorumListener implements AutoCloseable {
     listening.put(bindAddress, listener);
     listener.accept();
     if (closed) {
-      close(); // closed concurrently
+      // Another thread closed this listener during the bind and may have missed the new socket.
+      close();
     }
   }
 

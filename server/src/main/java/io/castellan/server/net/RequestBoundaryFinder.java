@@ -3,8 +3,8 @@ package io.castellan.server.net;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Finds the request boundaries at which a {@link InboundBackpressureHandler} may pause a
- * connection's input. It validates nothing, which is left to the decoder behind the gate.
+ * Finds the request boundaries at which an {@link InboundBackpressureHandler} may pause a
+ * connection's input. It validates nothing; that is left to the decoder later in the pipeline.
  */
 @FunctionalInterface
 public interface RequestBoundaryFinder {
@@ -25,7 +25,8 @@ public interface RequestBoundaryFinder {
   }
 
   /**
-   * Returns a framing for one connection whose requests have a four-byte big-endian length prefix.
+   * Returns a boundary finder for one connection whose requests have a four-byte big-endian length
+   * prefix.
    *
    * @param requestsPerChunk the maximum number of requests that one chunk completes
    */

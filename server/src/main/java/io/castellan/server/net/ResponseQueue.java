@@ -68,7 +68,7 @@ public final class ResponseQueue {
   /**
    * Creates the queue for one connection.
    *
-   * @param gate the connection's request gate
+   * @param gate the handler that pauses and resumes the connection's input
    * @param maxOutstanding the total weight of outstanding requests at which the input is paused
    *     until half of it has completed
    * @param maxOutstandingBytes the total size of outstanding requests at which the input is paused
@@ -145,7 +145,8 @@ public final class ResponseQueue {
     inReadBurst = false;
     if (flushNeeded) {
       Executor loop = channel.eventLoop();
-      loop.execute(() -> loop.execute(this::flush)); // their responses need one more task
+      // Defer twice, because the pending tasks send their responses in a further task.
+      loop.execute(() -> loop.execute(this::flush));
     }
   }
 
@@ -211,11 +212,12 @@ public final class ResponseQueue {
       slot.discard();
     }
     slots.clear();
-    drainArrivals(); // releases messages that were waiting for the peer to read
+    drainArrivals(); // This releases the messages that were waiting for the peer to read.
   }
 
   private void updatePaused() {
-    // Resuming after every single response would give the lanes ever smaller batches.
+    // A full queue resumes reading only when half of it has completed. Resuming after every
+    // response would give the lanes ever smaller batches.
     full =
         outstandingWeight >= maxOutstanding
             || (full && outstandingWeight > maxOutstanding - maxOutstanding / 2);
@@ -243,7 +245,7 @@ public final class ResponseQueue {
 
   private void submit(Object slotOrMessage, Executor executor) {
     if (channel.eventLoop().inEventLoop() && inReadBurst && arrivals.isEmpty() && mayWrite()) {
-      take(slotOrMessage); // flushed at the end of the burst
+      take(slotOrMessage); // The write is flushed at the end of the current read burst.
       return;
     }
     arrivals.offer(slotOrMessage);
@@ -405,7 +407,8 @@ public final class ResponseQueue {
       this.thenClose = thenClose;
       this.responseBytes = queue.countedBytes(message);
       if (!STATE.compareAndSet(this, CLAIMED, DONE)) {
-        discardMessage(message); // discarded while it was being completed
+        // The slot was discarded while this thread was completing it.
+        discardMessage(message);
         return;
       }
       queue.count(responseBytes);

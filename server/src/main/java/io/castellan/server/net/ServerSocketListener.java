@@ -86,7 +86,7 @@ public final class ServerSocketListener implements AutoCloseable {
   }
 
   /**
-   * Binds a port without accepting yet, with a gate that controls when further connections are
+   * Binds a port without accepting yet, with a throttle that controls when further connections are
    * accepted.
    *
    * @throws IOException naming the address, if the port cannot be bound

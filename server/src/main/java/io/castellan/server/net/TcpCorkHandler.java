@@ -52,7 +52,7 @@ public final class TcpCorkHandler extends ChannelOutboundHandlerAdapter {
   }
 
   private void cork(boolean corked) {
-    if (channel.isOpen()) { // a failed flush closes the channel
+    if (channel.isOpen()) { // A failed flush may have closed the channel.
       channel.config().setTcpCork(corked);
     }
   }

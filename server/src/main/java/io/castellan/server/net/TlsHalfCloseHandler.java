@@ -47,7 +47,9 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
       started = true;
       if (input.getByte(input.readerIndex()) != HANDSHAKE) {
         ctx.fireChannelRead(input);
-        ctx.pipeline().remove(this); // plaintext, on a unified port or by mistake
+        // The connection is plaintext, either on a port that accepts both TLS and plaintext or by
+        // mistake.
+        ctx.pipeline().remove(this);
         return;
       }
     }
@@ -100,7 +102,8 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
     ended = true;
     SslHandler tls = ctx.pipeline().get(SslHandler.class);
     if (tls == null || !sawApplicationData) {
-      ctx.channel().close(); // no request was sent
+      // The peer sent no request, so there is no response to wait for.
+      ctx.channel().close();
       return;
     }
     // Defer twice, because the SslHandler may deliver the first plaintext in a task that it queues

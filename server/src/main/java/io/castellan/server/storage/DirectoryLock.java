@@ -61,7 +61,7 @@ public final class DirectoryLock implements AutoCloseable {
     try {
       return channel.tryLock();
     } catch (OverlappingFileLockException e) {
-      return null; // another part of this process holds it
+      return null; // Another part of this process holds the lock.
     }
   }
 

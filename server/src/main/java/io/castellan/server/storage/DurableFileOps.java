@@ -23,7 +23,8 @@ public final class DurableFileOps {
   }
 
   /**
-   * Opens the directory before the change, so that running out of file descriptors changes nothing.
+   * Applies a change to a directory and fsyncs the directory. The directory is opened before the
+   * change, so that running out of file descriptors changes nothing.
    */
   private static void changeAndFsync(Path directory, Runnable change) {
     FileChannel opened;

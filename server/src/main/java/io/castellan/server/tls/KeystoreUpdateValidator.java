@@ -29,7 +29,8 @@ public final class KeystoreUpdateValidator {
     try {
       before = KeyStoreLoader.keyCertificates(current);
     } catch (ConfigException unreadable) {
-      return; // a store that can no longer be read must remain replaceable
+      // Skip the comparison, so that a key store that can no longer be read can still be replaced.
+      return;
     }
     List<X509Certificate> after = KeyStoreLoader.keyCertificates(next);
     if (!allowed.subject() && !subjects(before).equals(subjects(after))) {

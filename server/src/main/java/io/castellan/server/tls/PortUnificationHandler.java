@@ -38,6 +38,7 @@ final class PortUnificationHandler extends ByteToMessageDecoder {
     } else {
       onPlain.run();
     }
-    context.pipeline().remove(this); // passes on the bytes already read
+    // Removing this decoder passes the bytes already read to the next handler.
+    context.pipeline().remove(this);
   }
 }

@@ -108,7 +108,9 @@ final class SslContextFactory {
       trust = x509(factory);
     }
     if (settings.names().rules() == TlsSettings.NameRules.JDK) {
-      return trust; // the engine's endpoint identification algorithm enables the check
+      // The JDK verifies the host name itself, through the engine's endpoint identification
+      // algorithm.
+      return trust;
     }
     if (trust instanceof X509ExtendedTrustManager extended) {
       return new HostVerifyingTrustManager(extended, settings.names());

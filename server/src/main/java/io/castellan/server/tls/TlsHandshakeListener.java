@@ -4,8 +4,8 @@ import java.security.cert.X509Certificate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Is notified of a connection's TLS handshake, on its event loop and before any application data is
- * read.
+ * Receives the start and the outcome of a connection's TLS handshake, on its event loop and before
+ * any application data is read.
  */
 public interface TlsHandshakeListener {
   /** A listener that ignores all events. */

@@ -38,7 +38,7 @@ final class TlsHandshakeMonitor extends ChannelInboundHandlerAdapter {
     } else {
       failed = true;
       logFailure(context, completion.cause());
-      listener.onFailure(); // the SslHandler closes the connection
+      listener.onFailure(); // The SslHandler closes the connection itself.
     }
   }
 

@@ -37,7 +37,7 @@ final class ZkClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger log = LoggerFactory.getLogger(ZkClientConnection.class);
   private static final int MIN_TICK_MS = 10;
 
-  /** No other request is in flight during a login, so any xid works. */
+  /** The xid of SASL requests. No other request is in flight during a login, so any value works. */
   private static final int LOGIN_XID = 0;
 
   private static final byte[] EMPTY_TOKEN = {};

@@ -67,7 +67,9 @@ final class ZkClientSession {
   private int timeoutMs;
   private int lastXid;
 
-  /** Whether neither this session nor a previous process's session still exists on the server. */
+  /**
+   * True once neither this client's session nor a previous process's session exists on the server.
+   */
   private boolean closedOnServer;
 
   private long lastZxid;
@@ -131,7 +133,7 @@ final class ZkClientSession {
       }
       loop.execute(this::finishClose);
     } catch (RejectedExecutionException loopEnded) {
-      // the event loop has shut down; the server will expire the session
+      // The event loop has shut down, so the session is left for the server to expire.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -320,7 +322,8 @@ final class ZkClientSession {
   private <T> void complete(PendingZkOp<T> op, int err, JuteReader reader) {
     ZkResult<T> result;
     if (err == KeeperError.OK.code()) {
-      // if this throws, the op is still queued and fails with the rest
+      // Decode before dequeuing: if decoding throws, the operation is still in the sent queue and
+      // fails with the others when the connection closes.
       result = op.read(reader);
     } else {
       KeeperError everEstablished = KeeperError.fromCode(err);
@@ -405,7 +408,8 @@ final class ZkClientSession {
 
   /**
    * Handles a failed SASL login. If no login ever succeeded, the config is wrong and the failure is
-   * final. Otherwise the server's users may be being changed, so the client reconnects.
+   * final. Otherwise the server's users may be in the middle of an update, so the client
+   * reconnects.
    */
   void onLoginFailed(ZkClientConnection source) {
     if (everEstablished) {

@@ -27,7 +27,10 @@ final class ZkConnector {
   /** The pause after every server has been tried, as in Apache's client. */
   private static final int ROUND_PAUSE_MS = 1000;
 
-  /** Jitter, because many clients usually lose their connections at the same time. */
+  /**
+   * The maximum random delay before a reconnect, because many clients usually lose their
+   * connections at the same time.
+   */
   private static final int MAX_JITTER_MS = 100;
 
   private static final int MIN_CONNECT_TIMEOUT_MS = 1000;

@@ -244,7 +244,8 @@ class ArchitectureTest {
 
   /** Every mutable object belongs to one lane or event loop, and only those have threads. */
   private static List<Rule> threads() {
-    // Castellan registers the JVM's shutdown hook, which has to be a Thread.
+    // The Castellan class is exempt because it registers the JVM's shutdown hook, which has to be a
+    // Thread.
     DescribedPredicate<JavaClass> others =
         not(in("server.lane", "server.net").or(belongToAnyOf(Castellan.class)));
     return List.of(

@@ -72,7 +72,8 @@ class JaasFuzzTest implements FuzzTarget {
   }
 
   /**
-   * Other encodings, non-ASCII spaces and full-width punctuation are deliberately read differently.
+   * Returns whether Castellan deliberately reads this character differently from the JDK: invalid
+   * UTF-8, a non-ASCII space or full-width punctuation.
    */
   private static boolean isReinterpreted(char c) {
     return c == '\ufffd'

@@ -86,12 +86,12 @@ class BrokerConfigTest {
   }
 
   @Test
-  void onlyKeysMarkedObeyedChangeTheConfig() {
+  void brokerKeyChangesParsedConfigOnlyIfMarkedAsSupported() {
     Map<String, String> base = new TreeMap<>(MINIMAL);
     base.put("zookeeper.connection.timeout.ms", "5");
-    // the other password.encoder keys apply only with a secret
+    // The other password.encoder keys apply only if a secret is set.
     base.put("password.encoder.secret", "s");
-    // the default depends on the machine
+    // Set explicitly, because the default number of recovery threads depends on the machine.
     base.put("num.recovery.threads.per.data.dir", "1");
     Map<String, String> secured = new TreeMap<>(base);
     secured.put("listeners", "PLAINTEXT://:9092,SASL_SSL://:9093,SSL://:9094");
@@ -244,7 +244,10 @@ class BrokerConfigTest {
     assertRejected("process.roles: broker selects KRaft mode", "process.roles", "broker");
   }
 
-  /** KIP-684: otherwise clients with a password but no certificate could not authenticate. */
+  /**
+   * The broker-wide ssl.client.auth must not apply to SASL_SSL listeners, or clients with a
+   * password but no certificate could not authenticate (KIP-684).
+   */
   @Test
   void saslSslListenerRequestsClientCertificateOnlyWithPrefixedKey() {
     String[] settings = {
@@ -268,7 +271,10 @@ class BrokerConfigTest {
     assertEquals(List.of(), config.report().withoutEffectLines());
   }
 
-  /** This form of the key is the one in Apache Kafka's documentation. */
+  /**
+   * Apache Kafka's documentation shows connections.max.reauth.ms with a listener and mechanism
+   * prefix.
+   */
   @Test
   void maxReauthMsCanBeSetPerMechanism() {
     BrokerConfig config =
@@ -320,7 +326,10 @@ class BrokerConfigTest {
     return Objects.requireNonNull(config.listeners().security(listener).tls()).clientCertificates();
   }
 
-  /** Ignoring such a plugin would let clients bypass its restrictions on the migrated brokers. */
+  /**
+   * Ignoring a custom policy or principal builder would let clients bypass its restrictions on the
+   * brokers that already run Castellan.
+   */
   @Test
   void rejectsCustomPolicyAndPrincipalBuilderClasses() {
     String why =
@@ -467,7 +476,7 @@ class BrokerConfigTest {
       case "listeners" -> Map.of(key.name(), "PLAINTEXT://:9100");
       case "advertised.listeners" -> Map.of(key.name(), "PLAINTEXT://elsewhere:9092");
       case "listener.security.protocol.map" -> Map.of(key.name(), "PLAINTEXT:PLAINTEXT");
-      // Any other value must name an existing listener.
+      // A non-default value for these keys must name an existing listener, so add one.
       case "security.inter.broker.protocol",
           "inter.broker.listener.name",
           "control.plane.listener.name" ->

@@ -183,7 +183,7 @@ class ConfigFileTest {
       random.ints(12, 0, alphabet.length()).forEach(i -> text.append(alphabet.charAt(i)));
       byte[] bytes = text.toString().getBytes(UTF_8);
       Map<String, String> expected = StrictPropertiesParser.parseOrEmpty(bytes);
-      expected.remove(""); // a lone backslash yields an empty key
+      expected.remove(""); // java.util.Properties turns a lone backslash into an empty key.
       for (ConfigValueSyntax syntax :
           List.of(ConfigValueSyntax.PLAIN, ConfigValueSyntax.PATH, ConfigValueSyntax.SECRET)) {
         Map<String, String> actual = new TreeMap<>();
@@ -260,7 +260,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void readsFirstNumberOfMyid() throws IOException {
+  void usesFirstNumberInMyidFileAsServerId() throws IOException {
     byte[] cfg =
         "dataDir=%s\ninitLimit=5\nsyncLimit=2\nserver.12=a:1:2;3\nserver.13=b:1:2;3\n"
             .formatted(dir)

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class ConfigKeyDefinitionsTest {
   @Test
-  void hasEveryBrokerKeyOfKafka392() {
+  void hasEveryBrokerKeyOfApacheKafka392() {
     List<ConfigKey> keys =
         ConfigTable.broker().keys().stream()
             .filter(k -> List.of("3.9", "internal").contains(k.line()))

@@ -74,7 +74,10 @@ class ConfigProviderResolverTest {
     }
   }
 
-  /** Apache Kafka would use the reference text itself as the password. */
+  /**
+   * Apache Kafka leaves an unresolvable reference in place, so the reference text itself would
+   * become the password.
+   */
   @Test
   void rejectsUnresolvableReferences() {
     Map<String, String> entries = providers();

@@ -77,7 +77,7 @@ class ConfigSyntaxFuzzTest implements FuzzTarget {
         LenientPropertiesParser.parse(ConfigFileCharsetDecoder.of(file), syntax);
     Map<String, String> values = new TreeMap<>();
     entries.forEach(entry -> values.put(entry.key(), entry.value()));
-    // Properties turns a lone backslash into an empty key, which is never used
+    // java.util.Properties turns a lone backslash into an empty key, which is never used.
     values.remove("");
     if (isAscii(file) && entries.stream().allMatch(entry -> entry.extensions().isEmpty())) {
       Map<String, String> expected = StrictPropertiesParser.parseOrEmpty(file);

@@ -15,9 +15,9 @@ class DynamicBrokerConfigKeysTest {
             .filter(key -> key.effect() == KeyEffect.OBEYED && !key.isReadOnly())
             .map(ConfigKey::name)
             .filter(name -> !DynamicBrokerConfigKeys.takesEffect(name))
-            // per listener only
+            // Some keys take effect only with a listener prefix.
             .filter(name -> !DynamicBrokerConfigKeys.takesEffect("listener.name.x." + name))
-            // per listener and mechanism
+            // Others take effect only with a listener and mechanism prefix.
             .filter(name -> !DynamicBrokerConfigKeys.takesEffect("listener.name.x.plain." + name))
             .toList();
 

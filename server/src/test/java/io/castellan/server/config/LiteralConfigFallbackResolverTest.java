@@ -40,7 +40,7 @@ class LiteralConfigFallbackResolverTest {
   }
 
   @Test
-  void dataInDirectoryCommonToBothReadingsKeepsIntendedDirs() throws IOException {
+  void usesIntendedLogDirsWhenOnlyDirectorySharedByBothReadingsHasData() throws IOException {
     brokerData("a", 1, "c");
 
     assertEquals(
@@ -73,7 +73,7 @@ class LiteralConfigFallbackResolverTest {
   }
 
   @Test
-  void keepsGeneratedBrokerId() throws IOException {
+  void keepsGeneratedBrokerIdWhenApacheKafkaIgnoredBrokerIdLine() throws IOException {
     String text = "\ufeffbroker.id=7\nlog.dirs=@/data\n" + CONNECT;
     assertEquals(7, broker(text).identity().brokerId());
     brokerData("data", 7, "c");
@@ -87,7 +87,7 @@ class LiteralConfigFallbackResolverTest {
   }
 
   @Test
-  void keepsAmbiguousDirectoryThatExists() throws IOException {
+  void keepsExistingLogDirWhoseNameContainsUnexpandedVariable() throws IOException {
     brokerData("${HOME}", 1, "c");
 
     BrokerConfig config = broker(CONNECT + "log.dirs=@/${HOME}\n");
@@ -97,7 +97,7 @@ class LiteralConfigFallbackResolverTest {
   }
 
   @Test
-  void literalChrootIsPresentOnlyIfDifferent() throws IOException {
+  void offersLiteralChrootOnlyIfItDiffersFromIntendedChroot() throws IOException {
     BrokerConfig config = broker("zookeeper.connect=a:2181/kafka  # our zk\n");
 
     assertEquals("/kafka", config.zooKeeper().chroot());

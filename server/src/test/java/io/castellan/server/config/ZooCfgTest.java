@@ -51,7 +51,7 @@ class ZooCfgTest {
           Map.entry("quorum.auth.enableSasl", "true"),
           Map.entry("quorum.auth.learnerRequireSasl", "true"));
 
-  /** Keys that have at most one valid value in combination with those entries. */
+  /** Keys that have at most one valid value in combination with {@link #PREREQUISITES}. */
   private static final Set<String> SINGLE_VALUE_KEYS =
       Set.of(
           "quorum.auth.enableSasl",
@@ -86,7 +86,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void onlyKeysMarkedObeyedChangeTheConfig() {
+  void zooCfgKeyChangesParsedConfigOnlyIfMarkedAsSupported() {
     ZooCfg before = with(PREREQUISITES);
     List<String> wrong = new ArrayList<>();
     for (ConfigKey key : ConfigTable.zoo().keys()) {
@@ -135,7 +135,7 @@ class ZooCfgTest {
     assertEquals(2, before.own().id());
     for (String name : ENSEMBLE_KEYS) {
       if (name.equals("dynamicConfigFile") || name.equals("standaloneEnabled")) {
-        continue; // covered by separate tests
+        continue; // Separate tests cover dynamicConfigFile and standaloneEnabled.
       }
       assertEquals(KeyEffect.OBEYED, ConfigTable.zoo().get(name).effect(), name);
       Map<String, String> lines = new TreeMap<>(member);
@@ -212,7 +212,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void fileOverridesSystemProperties() {
+  void zooCfgOverridesSystemProperties() {
     assertEquals(500, with(Map.of(), "zookeeper.snapCount", "500").disk().snapCount());
     assertEquals(
         900, with(Map.of("snapCount", "900"), "zookeeper.snapCount", "500").disk().snapCount());
@@ -221,7 +221,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void reportsThatUnprefixedPropertyHasNoEffectInFile() {
+  void reportsThatJuteMaxbufferHasNoEffectInZooCfg() {
     ZooCfg cfg = with(Map.of("jute.maxbuffer", "99"));
 
     assertEquals(1_048_575, cfg.limits().maxRequestBytes());
@@ -416,7 +416,8 @@ class ZooCfgTest {
       case "maxSessionTimeout" -> "70000";
       case "zookeeper.ssl.clientAuth", "zookeeper.ssl.quorum.clientAuth" -> "want";
       case "zookeeper.ssl.protocol", "zookeeper.ssl.quorum.protocol" -> "TLSv1.3";
-      // the AdminServer is off unless one of its keys is set
+      // The AdminServer is off unless one of its keys is set, so setting the default value also has
+      // an effect.
       case "zookeeper.admin.enableServer" -> "true";
       case "metricsProvider.className" ->
           "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";

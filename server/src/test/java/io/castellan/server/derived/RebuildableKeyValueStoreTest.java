@@ -86,7 +86,10 @@ class RebuildableKeyValueStoreTest {
     }
   }
 
-  /** Otherwise a new checkpoint offset could be combined with old values. */
+  /**
+   * A half-written store must be discarded, because it could combine a new checkpoint offset with
+   * old values.
+   */
   @Test
   void recreatesStoreAfterInterruptedCommit() throws IOException {
     Path file = directory.resolve("store");
@@ -106,7 +109,8 @@ class RebuildableKeyValueStoreTest {
     Path file = directory.resolve("store");
     try (RebuildableKeyValueStore store = RebuildableKeyValueStoreFactory.open(file)) {
       store.map("m").put(bytes("a"), bytes("1"));
-      Thread.currentThread().interrupt(); // closes the store's file channel
+      // The interrupt closes the store's file channel, which makes the commit fail.
+      Thread.currentThread().interrupt();
       assertThrows(RuntimeException.class, store::commit);
     } finally {
       assertTrue(Thread.interrupted());

@@ -62,7 +62,7 @@ final class FuzzRunner implements AutoCloseable {
     }
     long limit = target.allocationLimitBytes(input.length) + overheadPerByte * input.length;
     if (allocatedBytes > limit) {
-      // Class loading allocates too, but only the first time.
+      // Measure again, because the first run may have included allocations for class loading.
       measure(input);
       assertTrue(
           allocatedBytes <= limit,

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * finds the methods by name, so nothing is compiled against it.
  */
 public final class JazzerEntryPoint {
-  /** Jazzer's hooks on string comparisons and map lookups allocate too. */
+  /**
+   * Additional allocation allowed per input byte, because Jazzer's hooks on string comparisons and
+   * map lookups also allocate.
+   */
   private static final int HOOK_BYTES_PER_BYTE = 16 * 1024;
 
   private static @Nullable FuzzRunner run;

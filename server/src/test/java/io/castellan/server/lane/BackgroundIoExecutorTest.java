@@ -51,7 +51,7 @@ class BackgroundIoExecutorTest {
   }
 
   @Test
-  void laterTaskStartsNewQuietPeriod() {
+  void taskSubmittedAfterQueueDrainedWaitsForNewQuietPeriod() {
     paced.execute(() -> ran.add(1));
     advanceMs(1000);
     paced.execute(() -> ran.add(2));

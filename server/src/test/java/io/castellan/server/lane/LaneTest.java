@@ -184,7 +184,9 @@ class LaneTest {
     lane.start();
     int perThread = 20_000;
     int threads = 4;
-    long[] counts = new long[threads + 1]; // deliberately unsynchronized
+    // Deliberately unsynchronized: the counts are correct only if the lane runs tasks one at a
+    // time.
+    long[] counts = new long[threads + 1];
     int[] drains = {0};
     lane.execute(() -> lane.onDrained(() -> drains[0]++));
     CountDownLatch ran = new CountDownLatch(threads * perThread);
@@ -245,7 +247,7 @@ class LaneTest {
   }
 
   @Test
-  void inlineCallerAlsoRunsTasksQueuedMeanwhile() throws Exception {
+  void inlineCallerAlsoRunsTasksQueuedWhileItHoldsLane() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     List<String> ran = new ArrayList<>();
     lane.onDrained(

@@ -13,7 +13,7 @@ class ResourceStackTest {
   private final List<String> closed = new ArrayList<>();
 
   @Test
-  void closesInReverseOrderPastAFailure() {
+  void closesResourcesInReverseOrderEvenIfOneThrows() {
     stack.add(() -> closed.add("first"));
     stack.add(
         () -> {
@@ -28,7 +28,7 @@ class ResourceStackTest {
   }
 
   @Test
-  void leavesOpenOnlyResourcesThatAreStillInUseAtTheirTurn() {
+  void skipsOnlyResourcesThatAreStillInUseWhenTheyWouldBeClosed() {
     stack.add(() -> closed.add("socket"));
     stack.addUnlessInUse(() -> closed.add("hung files"), () -> true);
     stack.addUnlessInUse(() -> closed.add("files"), () -> !closed.contains("writer"));
@@ -40,7 +40,7 @@ class ResourceStackTest {
   }
 
   @Test
-  void hidesInterruptFromResourcesAndRestoresIt() {
+  void clearsInterruptFlagWhileClosingResourcesAndRestoresItAfterwards() {
     stack.add(() -> closed.add("interrupted=" + Thread.currentThread().isInterrupted()));
     Thread.currentThread().interrupt();
 

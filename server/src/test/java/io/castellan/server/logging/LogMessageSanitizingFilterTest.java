@@ -152,7 +152,7 @@ class LogMessageSanitizingFilterTest {
   }
 
   @Test
-  void survivesConfigurationReload() {
+  void filterStaysInstalledAfterLogbackConfigurationReload() {
     context.reset();
     configure();
     log.warn("id={}", "a\nb");
@@ -183,7 +183,7 @@ class LogMessageSanitizingFilterTest {
   }
 
   @Test
-  void rateLimitsUnboundedDistinctMessages() {
+  void distinctMessagesShareOneRateLimitOnceBucketLimitIsReached() {
     for (int i = 0; i < 5000; i++) {
       log.warn("preformatted " + i);
     }

@@ -21,7 +21,10 @@ import org.slf4j.LoggerFactory;
 
 /** Tests which connections a listener admits when file descriptors run short. */
 class ConnectionAdmissionHandlerTest {
-  /** 1,024 descriptors on two cores, minus a reserve of 136, 128 for new logs and 3 steps of 16. */
+  /**
+   * The expected client connection limit: 1,024 descriptors on two cores, minus a reserve of 136,
+   * 128 for new log files and 16 for each of the three higher priorities.
+   */
   private static final int CLIENTS = 712;
 
   private final MockTicker time = Ticker.newMockTicker();
@@ -42,7 +45,7 @@ class ConnectionAdmissionHandlerTest {
   }
 
   @Test
-  void rejectsClientsFirstThenQuietListenersThenQuorum() {
+  void rejectsClientsFirstAndQuorumPeersLastWhenDescriptorsRunOut() {
     assertEquals(CLIENTS, connect(listener(ConnectionAcceptThrottle.OPEN), 1000));
     assertEquals(
         FileDescriptorBudget.QUIET_CONNECTIONS,

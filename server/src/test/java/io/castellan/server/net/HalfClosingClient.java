@@ -50,7 +50,8 @@ public enum HalfClosingClient {
    */
   public byte[] exchange(int port, Path trustStore, byte[] requests) throws Exception {
     try (Socket socket = new Socket()) {
-      socket.setReceiveBufferSize(RECORD_BYTES); // so that large responses back up
+      // A small receive buffer makes large responses back up in the server.
+      socket.setReceiveBufferSize(RECORD_BYTES);
       socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       socket.setSoTimeout(TIMEOUT_MS);
       if (this == PLAINTEXT) {

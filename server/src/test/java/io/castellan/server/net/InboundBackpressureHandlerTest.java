@@ -92,7 +92,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void turnEndsAtChunkLimit() {
+  void yieldsEventLoopAfterMaximumNumberOfRequestChunks() {
     TestConnection connection = new TestConnection(Integer.MAX_VALUE);
     int turn = InboundBackpressureHandler.MAX_TURN_CHUNKS;
     connection.receive(2 * turn + 1);
@@ -100,7 +100,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void turnEndsEarlyWhenRequestsAreSlow() {
+  void yieldsEventLoopEarlyWhenRequestsAreSlow() {
     TestConnection connection = new TestConnection(Integer.MAX_VALUE);
     connection.onRequest = reply -> time.advance(600, TimeUnit.MICROSECONDS);
     connection.receive(5);
@@ -144,9 +144,10 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void closesHalfClosedPeerThatDoesNotReadAfterOnePeriod() {
+  void closesHalfClosedConnectionAfterStallTimeoutIfPeerDoesNotRead() {
     TestConnection connection = stalledConnection(1);
-    connection.replies.next(); // so that nothing more is written
+    // An outstanding request keeps the connection from writing anything more.
+    connection.replies.next();
     connection.endInput();
     connection.advanceMs(StalledConnectionTimer.PERIOD_MS - 1);
     assertTrue(connection.channel.isOpen());
@@ -176,7 +177,8 @@ class InboundBackpressureHandlerTest {
 
   @Test
   void doesNotCloseConnectionThatHasCaughtUp() {
-    stalledConnection(2).channel.unsafe().flush(); // as when the socket becomes writable
+    // Flush the buffered response, as Netty does when the socket becomes writable.
+    stalledConnection(2).channel.unsafe().flush();
     for (int i = 0; i < 3; i++) {
       stalledConnection(2);
     }
@@ -259,7 +261,7 @@ class InboundBackpressureHandlerTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5, 7, 100})
-  void framingFindsFrameEndsForAnyReadSize(int readBytes) {
+  void boundaryFinderFindsFrameEndsForAnyReadSize(int readBytes) {
     ByteBuf stream = Unpooled.buffer();
     List<Integer> ends = new ArrayList<>();
     for (int length : new int[] {3, 0, 1, 300, 0, 0, 9}) {

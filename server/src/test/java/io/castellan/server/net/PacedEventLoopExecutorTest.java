@@ -14,11 +14,11 @@ class PacedEventLoopExecutorTest {
   private static final int TASKS = 10_000;
 
   @Test
-  void otherLoopTasksRunAheadOfLargeBurst() throws Exception {
+  void largeBurstOfTasksDoesNotDelayOtherEventLoopTasks() throws Exception {
     try (NettyTransport transport = NettyTransport.open("paced", 1)) {
       EventLoop loop = transport.eventLoops().next();
       PacedEventLoopExecutor paced = new PacedEventLoopExecutor(loop);
-      List<Integer> ran = new ArrayList<>(); // owned by the loop
+      List<Integer> ran = new ArrayList<>(); // Accessed only on the event loop.
       CompletableFuture<Integer> ranBefore = new CompletableFuture<>();
       CompletableFuture<List<Integer>> all = new CompletableFuture<>();
       loop.execute(

@@ -162,7 +162,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void writesToChannelWhenHeldLimitIsExceeded() {
+  void writesToUnwritableChannelOnceTooManyMessagesAreQueued() {
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
     for (int i = 0; i <= ResponseQueue.MAX_HELD; i++) {
       replies.push(i);
@@ -259,7 +259,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void releasesResponsesCompletedAroundClose() {
+  void releasesUnsentResponsesCompletedBeforeOrAfterConnectionCloses() {
     ResponseSlot first = replies.next();
     ResponseSlot second = replies.next();
     ByteBuf held = Unpooled.buffer(1);

@@ -15,7 +15,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ServerSocketListenerTest {
-  /** Otherwise a new client waits one iteration of a busy loop for each connection ahead of it. */
+  /**
+   * If the listener accepted only one connection per event loop iteration, a new client would wait
+   * a full iteration of a busy loop for each connection ahead of it.
+   */
   @Test
   void acceptsWaitingConnectionsInOneLoopIteration() throws Exception {
     int count = 20;

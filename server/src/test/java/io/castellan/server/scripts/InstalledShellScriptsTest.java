@@ -80,8 +80,8 @@ class InstalledShellScriptsTest {
   }
 
   /**
-   * As a drop-in for ZooKeeper's script, falling back to the sample would serve an empty tree to an
-   * ensemble's clients.
+   * These scripts replace Apache ZooKeeper's. If they fell back to the sample config, the server
+   * would serve an empty tree to an ensemble's clients.
    */
   @Test
   void zkScriptsDoNotFallBackToSampleConfig() throws Exception {
@@ -191,7 +191,10 @@ class InstalledShellScriptsTest {
     }
   }
 
-  /** A JVM with two collectors does not start, and -Xmx overrides a percentage. */
+  /**
+   * The scripts must omit their default flags, because a JVM with two collectors does not start and
+   * a default -Xmx would override the operator's MaxRAMPercentage.
+   */
   @Test
   void operatorHeapAndGcFlagsReplaceDefaults() throws Exception {
     String file = home.resolve("config/server.properties").toString();
@@ -215,7 +218,7 @@ class InstalledShellScriptsTest {
   }
 
   @Test
-  void commandLineNamesTheRunningServers() throws Exception {
+  void processCommandLineContainsApacheMainClassNames() throws Exception {
     Path file = home.resolve("config/server.properties");
 
     assertEquals(0, run(Map.of(), "castellan", "run").exitCode());
@@ -289,7 +292,8 @@ class InstalledShellScriptsTest {
   private ScriptResult run(Map<String, String> environment, String... args) throws Exception {
     Map<String, String> all = new HashMap<>(environment);
     all.put("JAVA_HOME", java.toString());
-    all.putIfAbsent("PATH", "/usr/bin:/bin"); // a PATH that may lack Maven
+    // Use a minimal PATH, because running an existing build must not need Maven.
+    all.putIfAbsent("PATH", "/usr/bin:/bin");
     return new ShellScriptRunner(home.resolve("bin"), dir).run(all, args);
   }
 

@@ -254,7 +254,7 @@ class ShellScriptEnvironmentTest {
         server.accept().close();
       }
     } catch (IOException closed) {
-      // the test is over
+      // The test has finished and closed the server socket.
     }
   }
 

@@ -111,7 +111,8 @@ class AppendOnlyFileTest {
       file.append(ByteBuffer.wrap(new byte[] {'x'}));
       file.stage(single);
       file.truncate(10);
-      file.stage(single); // not written, as the file is closed first
+      // These staged bytes are never written, because the file is closed first.
+      file.stage(single);
     }
     assertEquals("abcdefabxa", Files.readString(path));
     assertTrue(single.release());

@@ -125,7 +125,8 @@ class BundledNativeLibraryLoaderTest {
           System.out.println(codec + "=" + in.read());
         }
       }
-      Runtime.getRuntime().halt(0); // like a kill, so no shutdown hook deletes anything
+      // Halt as if killed, so that no shutdown hook can delete the extracted libraries.
+      Runtime.getRuntime().halt(0);
     }
   }
 }

@@ -49,7 +49,7 @@ class CheckpointFileTest {
   }
 
   @Test
-  void createAndDeleteAreIdempotent() throws Exception {
+  void createDirectoryAndDeleteFileAreIdempotent() throws Exception {
     Path nested = directory.resolve("a").resolve("b");
     DurableFileOps.createDirectory(nested);
     DurableFileOps.createDirectory(nested);

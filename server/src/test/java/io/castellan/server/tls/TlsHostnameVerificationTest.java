@@ -86,7 +86,7 @@ class TlsHostnameVerificationTest {
   }
 
   @Test
-  void zooKeeperRulesDependOnFipsMode() {
+  void zooKeeperHostnameVerificationDependsOnFipsMode() {
     assertTrue(accepts(zooKeeper("ip"), "kafka.invalid"), "by common name");
     assertTrue(accepts(zooKeeper("ip", FIPS, "true"), "kafka.invalid"));
     assertFalse(accepts(zooKeeper("ip", FIPS, "false"), "kafka.invalid"));
@@ -117,7 +117,7 @@ class TlsHostnameVerificationTest {
   }
 
   @Test
-  void jcaKeysAreAppliedOrRejected() {
+  void providerAndAlgorithmKeysAreAppliedIfValidAndRejectedIfUnknown() {
     Map<String, String> valid =
         Map.of(
             "ssl.provider", "SunJSSE",

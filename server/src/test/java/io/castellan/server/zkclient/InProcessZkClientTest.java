@@ -20,7 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the client against a server in the same process, where both ends share one event loop. */
 class InProcessZkClientTest implements ZkSessionEventListener {
-  /** Long enough that no ping flushes a stuck request during the test. */
+  /**
+   * The session timeout is long enough that no ping is sent during the test, since a ping would
+   * also flush a stuck request.
+   */
   private static final int SESSION_TIMEOUT_MS = 600_000;
 
   @TempDir Path dir;

@@ -161,7 +161,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void survivesServerRestart() throws Exception {
+  void keepsSessionAndEphemeralNodeAcrossServerRestart() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     long session = client.sessionId();
     server.restart();
@@ -183,7 +183,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void rejectsOperationSubmittedBeforeExpiryWasDelivered() throws Exception {
+  void failsOperationSubmittedAfterSessionExpiryButBeforeListenerIsNotified() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     recorder.next("CONNECTED");
     CompletableFuture<KeeperError> late = new CompletableFuture<>();
@@ -221,7 +221,7 @@ final class ZkClientTest {
 
   /** A pause of the client's own process must not be mistaken for an unresponsive server. */
   @Test
-  void keepsConnectionAfterClientPause() throws Exception {
+  void keepsConnectionOpenAfterClientEventLoopWasPaused() throws Exception {
     recorder.next("CONNECTED");
     assertTrue(call(done -> client.exists("/", false, done::accept)).isOk());
     CompletableFuture<Void> pause = new CompletableFuture<>();
@@ -236,7 +236,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void authenticatesEveryConnection() throws Exception {
+  void resendsDigestCredentialsAfterReconnect() throws Exception {
     ZkClientSettings settings =
         new ZkClientSettings("", SESSION_MS)
             .withIdentities(List.of(new ZkClientSettings.Identity("digest", bytes("ann:secret"))));
@@ -270,7 +270,10 @@ final class ZkClientTest {
     }
   }
 
-  /** A login for a server without SASL, which succeeds only if it is complete immediately. */
+  /**
+   * A SASL login that fails a set number of times. The test server has no SASL, so an exchange
+   * succeeds only if it reports completion immediately.
+   */
   private static final class ScriptedSaslLogin implements SaslClientLogin {
     final AtomicInteger remainingFailures = new AtomicInteger();
 
@@ -297,10 +300,11 @@ final class ZkClientTest {
   }
 
   /**
-   * This works even if the previous client is still alive and reconnects when its session is moved.
+   * Closing the previous process's session deletes its ephemeral nodes, even if the previous client
+   * is still alive and reconnects when the session is taken over.
    */
   @Test
-  void closesPreviousProcessSessionFirst() throws Exception {
+  void closesSessionOfPreviousProcessBeforeOpeningNewSession() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     recorder.next("CONNECTED");
     ZkSessionCredentials key =

@@ -43,8 +43,8 @@ public record DynamicConfigPasswordCipher(
   }
 
   /**
-   * Matches by suffix, as Apache Kafka does, so a password with a missing or wrong prefix is still
-   * encrypted.
+   * Returns whether a key holds a password. Keys are matched by suffix, as in Apache Kafka, so a
+   * password with a missing or wrong listener prefix is still encrypted.
    */
   private static boolean isPassword(String name) {
     return NAMES.stream().anyMatch(name::endsWith);
@@ -89,7 +89,8 @@ public record DynamicConfigPasswordCipher(
           if (!isPassword(name)) {
             encoded.put(name, value);
           } else if (value.equals(storedValue)) {
-            encoded.put(name, storedValue); // keep a value that could not be decrypted
+            // The value is ciphertext that could not be decrypted, so it is stored unchanged.
+            encoded.put(name, storedValue);
           } else if (encoder == null) {
             throw new ConfigException("Password encoder secret not configured");
           } else {

@@ -43,7 +43,10 @@ public final class DynamicConfigUpdateValidator {
     checkLocalRetention("bytes", before.getLong(bytes), after.getLong(bytes), before, after);
   }
 
-  /** A count of -1 is derived from another key, so there is no size to compare with. */
+  /**
+   * Checks that a thread count at most halves or doubles. A remote log thread count of -1 is
+   * derived from another key, so it has no size to compare.
+   */
   private static void checkThreads(String key, int current, int next) {
     if (next == current || (next == -1 && key.startsWith("remote."))) {
       return;

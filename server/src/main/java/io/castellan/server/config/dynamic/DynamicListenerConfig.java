@@ -105,13 +105,17 @@ public final class DynamicListenerConfig {
       try {
         return ListenerSettings.of(merged(file, candidate));
       } catch (ConfigException unusable) {
-        // retry with fewer dynamic values
+        // These dynamic values are invalid. Fall back to the dynamic config without its listener
+        // addresses, and finally to server.properties alone.
       }
     }
     return ListenerSettings.of(file);
   }
 
-  /** An open listener must keep its protocol, because connected clients are using it. */
+  /**
+   * Rejects a change of an open listener's security protocol, because connected clients are using
+   * that protocol.
+   */
   private static void checkProtocol(
       String listener, Map<String, String> current, Map<String, String> updated) {
     if (!Objects.equals(current.get(listener), updated.get(listener))) {

@@ -40,7 +40,8 @@ record PasswordEncoder(
   private static final String KEY_FACTORY = "PBKDF2WithHmacSHA512";
 
   /**
-   * Limit for stored values, so that a value written to ZooKeeper cannot occupy a thread for hours.
+   * The maximum iteration count accepted in a stored password, so that a value written to ZooKeeper
+   * cannot occupy a thread for hours.
    */
   private static final int MAX_ITERATIONS = 10_000_000;
 

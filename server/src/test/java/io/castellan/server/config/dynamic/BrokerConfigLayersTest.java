@@ -66,9 +66,12 @@ class BrokerConfigLayersTest {
         rejected.getMessage());
   }
 
-  /** The message could quote any value, not only one that is being changed. */
+  /**
+   * A validation error can quote any config value, including one that came from a config provider
+   * and is not being changed.
+   */
   @Test
-  void errorNamesOnlyKeysIfAnyLayerUsesProvider() {
+  void errorMessageOmitsValuesIfAnyDynamicLayerUsesConfigProvider() {
     ConfigException problem = new ConfigException("listeners: SECRET");
     Map<String, String> own = Map.of("listeners", "x");
     Map<String, String> withReference =
@@ -85,7 +88,10 @@ class BrokerConfigLayersTest {
         BrokerConfigLayers.redactedMessage(problem, EMPTY_CONFIG, List.of(own, withReference)));
   }
 
-  /** Otherwise a dynamically added provider could read files that the static one may not. */
+  /**
+   * If the restrictions in server.properties did not apply, a dynamically added provider could read
+   * files that the statically configured provider may not.
+   */
   @Test
   void staticProviderRestrictionsApplyToDynamicConfig(@TempDir Path directory) throws Exception {
     Path open = Files.createDirectory(directory.resolve("open"));

@@ -57,7 +57,7 @@ class ConfigDescriptionTest {
   }
 
   @Test
-  void valueInheritedAcrossUnitsHasNoSynonyms() {
+  void retentionMsInheritedFromLogRetentionHoursHasNoSynonyms() {
     ConfigDescription retention =
         find(ConfigDescription.ofTopic(Map.of(), BrokerConfigLayers.of(FILE)), "retention.ms");
 

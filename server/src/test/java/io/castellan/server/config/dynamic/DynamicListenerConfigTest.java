@@ -105,11 +105,14 @@ class DynamicListenerConfigTest {
 
     Files.delete(directory.resolve("ks"));
     assertRejected(dynamicConfig, "listener.name.out.ssl.keystore.password: ${dir:");
-    // the broken config can be removed
+    // The dynamic config can be removed even though its reference no longer resolves.
     assertEquals("[PLAINTEXT://:9092]", changed(dynamicConfig, Map.of()));
   }
 
-  /** Ignoring the class would give clients other principals than the operator expects. */
+  /**
+   * Ignoring a custom principal builder would give clients different principals than the operator
+   * expects.
+   */
   @Test
   void rejectsCustomPrincipalBuilder() {
     for (String key : List.of(BUILDER, "listener.name.out." + BUILDER)) {
